@@ -15,7 +15,7 @@
 // Package client/rql builds the text and the parameters of a query.
 //
 // What belongs to a document has a value of its own that a session makes: Attachments, Counters,
-// TimeSeries. What they write, and patches, are acts (act.go): noted, and sent behind the documents
+// TimeSeries. What they write, and patches, are acts (deferred.go): noted, and sent behind the documents
 // of a save.
 //
 // Subscriptions (subscriptions.go) are durable feeds of documents. Consume (worker.go) is their

@@ -8,15 +8,15 @@
 // stops them to match a version of the database's record, and Close stops them all. States reports
 // the jobs on this node, and Tasks (status.go) reports the tasks in the cluster.
 //
-// Each job has one goroutine (work.go), while there is something to do. It waits for the clock, and
+// Each job has one goroutine (runner.go), while there is something to do. It waits for the clock, and
 // Close waits for it. What a pass does lies in packages of their own, where it is more than a few
 // lines: expiry, rollup, tombstone.
 //
 // The goroutine of a task first waits until this node owns it, and claims it (ownership.go). While
 // it makes passes, a second one watches for the end of the ownership, and a third one saves
 // progress. A pass sees all of that as a Task (task.go). They sleep until one goroutine of the Set
-// finds that a decision concerns them (news.go). Claims and saves of all tasks go into the log
-// together, by a goroutine that lives while some wait (batch.go).
+// finds that a decision concerns them (notify.go). Claims and saves of all tasks go into the log
+// together, by a goroutine that lives while some wait (batcher.go).
 //
 // Locks are taken in this order: that of the Set, of a work, of a Task, of a batch.
 package job

@@ -219,7 +219,7 @@ func sorted[V any](m map[string]V) []string {
 	return slices.SortedFunc(maps.Keys(m), func(a, b string) int { return cmp.Compare(strings.ToLower(a), strings.ToLower(b)) })
 }
 
-// Texts. The same are made of a database (read_test.go), line by line, so that a difference tells
+// Texts. The same are made of a database (dbmodel_dump_test.go), line by line, so that a difference tells
 // what it is.
 
 // text returns the dump of the whole model.
