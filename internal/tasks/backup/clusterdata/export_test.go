@@ -2,10 +2,6 @@ package clusterdata
 
 import (
 	"bytes"
-	"crypto/sha256"
-	"encoding/hex"
-	"maps"
-	"slices"
 )
 
 // The lists of a record's members.
@@ -19,15 +15,4 @@ func CaptureWithoutGuards(decisionID string, index uint64) []byte {
 	out.add(&h)
 	_, _ = out.end() // a buffer does not fail
 	return file.Bytes()
-}
-
-// Digest is the same for the same data, whether it came whole or in parts. Pending transactions do not count: they depend on the state of the documents.
-func (d *Data) Digest() string {
-	sum := sha256.New()
-	for _, e := range slices.SortedFunc(maps.Values(d.entries), compare) {
-		if e.Kind != transactionKind {
-			e.addTo(sum)
-		}
-	}
-	return hex.EncodeToString(sum.Sum(nil))
 }

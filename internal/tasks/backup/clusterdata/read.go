@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -156,3 +157,14 @@ func decode[T any](e *entry) (value T, err error) {
 
 // HasGuard reports whether the data lists an atomic guard for the document with the given ID.
 func (d *Data) HasGuard(id string) bool { return d.get(guardKind, strings.ToLower(id)) != nil }
+
+// Digest is the same for the same data, whether it came whole or in parts. Pending transactions do not count: they depend on the state of the documents.
+func (d *Data) Digest() string {
+	sum := sha256.New()
+	for _, e := range slices.SortedFunc(maps.Values(d.entries), compare) {
+		if e.Kind != transactionKind {
+			e.addTo(sum)
+		}
+	}
+	return hex.EncodeToString(sum.Sum(nil))
+}
