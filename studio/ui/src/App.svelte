@@ -1,4 +1,7 @@
-<!-- The frame around every view: menu, search, notices, figures of the database. -->
+<!--
+  The app shell around every view: menu, search, notifications and the statistics of the current
+  database.
+-->
 <script lang="ts">
   import { tick, untrack, type Component } from "svelte";
   import { MediaQuery } from "svelte/reactivity";
@@ -33,14 +36,16 @@
   import { watchAttention } from "./views/tasks/attention.svelte";
 
   let searching = $state<"" | "everything" | "databases">("");
-  let keys = $state(false); // shows them
-  let account = $state(false); // shows it
-  let shown = $state.raw<{ view: View; Component: Component }>(); // as soon as it is loaded
+  let keys = $state(false); // the shortcuts dialog is open
+  let account = $state(false); // the account dialog is open
+  // set once the view's module is loaded
+  let shown = $state.raw<{ view: View; Component: Component }>();
   let failure = $state<unknown>(null);
-  let unfolded = $state(false); // the menu, in a narrow window
+  let unfolded = $state(false); // the menu drawer of narrow windows is open
   let main: HTMLElement;
 
-  const narrow = new MediaQuery("max-width: 760px"); // as in the styles below, and in those of the views
+  // the same breakpoint as in the styles below and in the views
+  const narrow = new MediaQuery("max-width: 760px");
 
   const me = $derived(session.me!);
   const exposed = $derived(exposure(me));
@@ -71,7 +76,8 @@
         if (wanted !== view) return;
         const isNext = shown !== undefined;
         shown = { view: wanted, Component: module.default };
-        // Who left by a link that is gone goes on in the view, not at the top of the page.
+        // If the link that the user followed no longer exists, keyboard focus continues in the new
+        // view, not at the top of the page.
         if (isNext) void tick().then(() => document.activeElement === document.body && main.focus({ preventScroll: true }));
       },
       (e) => (failure = e),
@@ -95,7 +101,7 @@
     ),
   );
 
-  // Help opens in a new tab while the view has unsaved work.
+  // Help opens in a new tab while the view has unsaved changes.
   function keepWork({ currentTarget }: { currentTarget: HTMLAnchorElement }) {
     currentTarget.target = hasUnsaved() ? "_blank" : "";
   }
@@ -180,7 +186,10 @@
         </p>
       </section>
     {:else if shown?.view === view}
-      <!-- Until then nothing: the view before would take this address for its own. -->
+      <!--
+        Render nothing until the new view is loaded. The previous view would treat the new URL as
+        its own.
+      -->
       {#key `${place.database}/${place.view}`}<div class="shown"><shown.Component /></div>{/key}
     {/if}
   </main>
@@ -329,7 +338,7 @@
     align-items: center;
     gap: 8px;
     padding: 7px 16px;
-    background: #b3261e; /* in both themes */
+    background: #b3261e; /* the same in both themes */
     color: #fff;
   }
   .exposed a {
@@ -346,7 +355,7 @@
     align-items: center;
     gap: 18px;
     padding: 0 12px;
-    overflow: auto hidden; /* in a narrow window it scrolls, and not the page */
+    overflow: auto hidden; /* in a narrow window this element scrolls instead of the page */
     scrollbar-width: none;
     border-top: 1px solid var(--line);
     background: var(--surface);

@@ -1,4 +1,7 @@
-<!-- Shows the Studio once the server has said who the user is, and the sign-in page over it whenever the server doesn't know them. -->
+<!--
+  Renders the Studio once the server has identified the user, and covers it with the sign-in page
+  whenever the server rejects the browser.
+-->
 <script lang="ts">
   import App from "./App.svelte";
   import Problem from "./components/Problem.svelte";
@@ -10,10 +13,10 @@
 
   const RETRY_MS = 3000;
 
-  // What the address asks for comes meanwhile.
+  // Preload the view that the URL names while the user is being identified.
   void find(place.view, place.database)
     ?.load()
-    .catch(() => {}); // App tries it again, and tells
+    .catch(() => {}); // App retries, and reports the error
 
   async function begin() {
     await identify();

@@ -1,4 +1,7 @@
-<!-- The sign-in page. It is a dialog that fills the window, so that it also covers open dialogs, and all below it stays as it is. -->
+<!--
+  The sign-in page. It is a full-window dialog, so it also covers open dialogs, and everything
+  beneath it keeps its state.
+-->
 <script lang="ts">
   import { messageOf, sendOnce } from "./lib/api";
   import { modal } from "./lib/modal";
@@ -9,7 +12,8 @@
   let busy = $state(false);
   let failure = $state("");
 
-  // That a browser comes without credentials is no news on this page; a certificate or key that was refused is.
+  // Missing credentials are expected on this page and are not reported. A rejected certificate or
+  // key is reported.
   const refusal = $derived(/\[(no-credentials|session-ended)\]/.test(session.refusal ?? "") ? "" : session.refusal);
 
   async function submit() {
@@ -28,7 +32,7 @@
   }
 </script>
 
-<!-- The user may have signed in on another tab. -->
+<!-- The user may have signed in from another tab. -->
 <svelte:document onvisibilitychange={() => document.hidden || busy || identify()} />
 
 <dialog

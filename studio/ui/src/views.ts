@@ -1,4 +1,5 @@
-// Every view of the Studio. Start reading here: the menu, the search and the router are made from this table.
+// The table of all views of the Studio. Start reading here: the menu, the search and the router are
+// built from it.
 
 import type { Component } from "svelte";
 
@@ -42,25 +43,30 @@ import { may, type Permission } from "./lib/session.svelte";
 
 type Icon = typeof Database;
 
-// groups are the headings of the menu, in their order; the first one needs none. Those of the server stay when no database is open.
+// groups lists the menu headings in order. The first group has no heading. Server-level views stay
+// in the menu when no database is open.
 export const groups = ["", "Documents", "Indexes", "Data", "Database", "Diagnostics", "Server"] as const;
 
 export interface View {
-  path: string; // in the address, behind the database for views of one
+  path: string; // the path in the URL; in a database view it follows the database name
   title: string;
-  of: "server" | "database" | "both"; // both: of the database the user is in, or of the server when there is none
-  needs: Permission; // to open it; where there is no database, only operators have the permissions of databases
-  group?: (typeof groups)[number]; // its heading in the menu; a view without one is reached from others
-  under?: string; // the path of the one that is marked in the menu, for a view without a heading
+  // "both" applies to the current database, or to the server if no database is open
+  of: "server" | "database" | "both";
+  // The permission required to open the view. Without a database, only operators have database
+  // permissions.
+  needs: Permission;
+  // the menu heading; a view without one is reached from other views
+  group?: (typeof groups)[number];
+  under?: string; // for a view without a group, the path of the menu entry to highlight
   icon?: Icon;
-  words?: string; // more that the search finds it by
-  help: string; // its page in docs, with a heading or without: "backup.md#restore"
+  words?: string; // extra keywords for the search
+  help: string; // the page in docs, with an optional anchor: "backup.md#restore"
   load: () => Promise<{ default: Component }>;
 }
 
-// besideEditor loads the editor together with a view that begins with one.
+// withEditor loads CodeMirror in parallel with a view that shows an editor at once.
 function besideEditor<T>(view: Promise<T>): Promise<T> {
-  import("./editor/CodeMirror.svelte").catch(() => {}); // the view tries it again, and tells
+  import("./editor/CodeMirror.svelte").catch(() => {}); // the view retries, and reports the error
   return view;
 }
 
@@ -654,10 +660,11 @@ export const views: View[] = [
   },
 ];
 
-// isAt tells whether a view is there for a database, or for the server when its name is empty.
+// isInScope reports whether a view exists for a database, or for the server if database is empty.
 export const isAt = (v: View, database: string) => v.of === "both" || v.of === (database ? "database" : "server");
 
-// isOffered tells whether the menu and the search lead to a view while the user is in a database, or in none.
+// isOffered reports whether the menu and the search list a view while the given database is open.
+// An empty name means that none is open.
 export const isOffered = (v: View, database: string) => (v.of !== "database" || database !== "") && may(v.needs, database);
 
 export const find = (path: string, database: string) => views.find((v) => v.path === path && isAt(v, database));

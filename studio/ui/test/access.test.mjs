@@ -13,7 +13,8 @@ const DAY_MS = 86_400_000;
 const asAdmin = (studio, place, options) => studio.page(place, { certificate: { pfx: studio.file("admin.pfx") }, ...options });
 const press = (within, name) => within.getByRole("button", { name, exact: true }).click();
 
-// downloaded confirms the open dialog, and returns a file of the archive that comes. Its name is first found in its own header, before its content.
+// downloaded confirms the open dialog, and returns a file from the downloaded archive. The file's
+// name first occurs in its own header, just before its content.
 async function downloaded(page, name) {
   const [download] = await Promise.all([page.waitForEvent("download"), press(page, "Create and download")]);
   const zip = readFileSync(await download.path());
@@ -105,7 +106,8 @@ suite("access", () => {
 
     const user = await studio.page("#/db/Northwind/patch", { expected: refused });
     await signIn(user, key);
-    await user.getByRole("textbox").first().waitFor(); // it has the rights of the old one
+    // the new key has the permissions of the old one
+    await user.getByRole("textbox").first().waitFor();
     await user.context().close();
     await keys
       .getByRole("row", { name: /second/ })

@@ -1,4 +1,4 @@
-// What the tests of backups and of restores share.
+// Helpers shared by the backup and restore tests.
 
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -15,14 +15,14 @@ export const note = (studio, id, Text) =>
   studio.call("PUT", `/databases/Northwind/docs?id=${id}`, { Text, "@metadata": { "@collection": "Notes" } });
 export const textOf = async (studio, db, id) => (await studio.call("GET", `/databases/${db}/docs?id=${id}`)).Results[0].Text;
 
-// proven waits until the first schedule has passed a drill and is idle.
+// waitForProvenBackup waits until the first schedule has passed a restore drill and is idle.
 export const proven = (studio, db) =>
   until("a proven backup", async () => {
     const { LastProven, Tasks } = await status(studio, db);
     return LastProven && !Tasks[0].Running;
   });
 
-// fits fails if a window of a phone would scroll sideways.
+// assertFitsPhone fails if the page would scroll horizontally on a phone.
 export async function fits(page) {
   const size = page.viewportSize();
   await page.setViewportSize({ width: 390, height: 800 });
@@ -31,7 +31,8 @@ export async function fits(page) {
   await page.setViewportSize(size);
 }
 
-// damage flips a bit in the largest part of pages below folder, and returns the name of the file. A second call repairs it.
+// toggleCorruption flips a bit in the largest .part file under folder, and returns the file's name.
+// A second call repairs the file.
 export function damage(folder) {
   const parts = readdirSync(folder, { recursive: true }).filter((name) => name.endsWith(".part"));
   const [[name, content]] = parts.map((name) => [name, readFileSync(path.join(folder, name))]).sort((a, b) => b[1].length - a[1].length);

@@ -58,7 +58,7 @@ test("a backup shows its progress and is canceled; a schedule is edited, verifie
   await accessibleInBoth(page);
   await fits(page);
 
-  await page.reload(); // without the notifications, which cover buttons
+  await page.reload(); // clear the notifications, which cover buttons
   await button(page, "Disable").click();
   await button(page, "Enable").waitFor();
   assert.ok(await button(page, "Back up now").isDisabled());
@@ -85,7 +85,8 @@ test("a server-wide schedule with a new key is restored on an empty server", not
   await editor.getByRole("row", { name: /^Scratch No backup schedule/ }).waitFor();
   await accessibleInBoth(editor);
   await fits(editor);
-  await editor.getByRole("link", { name: "Main" }).click(); // the key stays although the browser never gets it again
+  // the key is kept, although the browser never receives it again
+  await editor.getByRole("link", { name: "Main" }).click();
   await editor.getByLabel("Scratch").uncheck();
   await button(editor, "Save").click();
   await proven(lost, "Scratch");

@@ -1,4 +1,5 @@
-// A real browser at the real binary. Each page fails its test when anything reaches the console as an error.
+// The test harness: drives a real browser against the real server binary. Any error on a page's
+// console fails the test.
 
 import assert from "node:assert/strict";
 import { accessSync, constants, mkdirSync, readFileSync } from "node:fs";
@@ -15,10 +16,10 @@ import { Server, tempDir } from "../../../test/e2e/server.mjs";
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 const PICTURES = fileURLToPath(new URL("../../../docs/studio", import.meta.url));
 const NAMES = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"];
-// The last one gives this machine a name that pages don't take for loopback.
+// The last flag gives this machine a host name that pages don't recognize as loopback.
 const FLAGS = ["--disable-background-networking", "--disable-sync", "--host-resolver-rules=MAP db.rookery.test 127.0.0.1"];
 
-// browserPath is the browser of ROOKERY_BROWSER, or the first one on PATH.
+// browserPath returns the browser named by ROOKERY_BROWSER, or else the first one on PATH.
 export function browserPath() {
   if (process.env.ROOKERY_BROWSER) return process.env.ROOKERY_BROWSER;
   for (const name of NAMES) {
@@ -27,7 +28,7 @@ export function browserPath() {
         accessSync(path.join(dir, name), constants.X_OK);
         return path.join(dir, name);
       } catch {
-        /* the next one */
+        /* Try the next candidate. */
       }
     }
   }
@@ -37,19 +38,24 @@ export function browserPath() {
 export { tempDir };
 
 export class Studio {
-  // open starts a server and a browser, both gone when the suite t ends. sample: with the sample data in database Northwind; args: settings of the server.
-  // secured: with TLS, and call is its first administrator.
+  // open starts a server and a browser, and stops both when the suite t ends.
+  //
+  // The option sample loads the sample data into the database Northwind, and args are the server's
+  // settings. With secured, the server uses TLS, and call authenticates as its first administrator.
   static async open(t, { sample = false, secured = false, args = ["--RunInMemory=true"] } = {}) {
     const studio = new Studio();
-    t.after(() => studio.browser?.close()); // before the end of the server, which pages would complain about
+    // close before the server stops, or the pages would log errors
+    t.after(() => studio.browser?.close());
     if (secured) {
       studio.dir = tempDir(t);
       args = ["--secure", "--ServerUrl=https://127.0.0.1:0", `--DataDir=${studio.dir}`, ...args];
     }
-    studio.server = await Server.start(t, args, secured ? { startMs: 60_000 } : {}); // finding an RSA key takes a random time
+    // generating an RSA key takes a random amount of time
+    studio.server = await Server.start(t, args, secured ? { startMs: 60_000 } : {});
     studio.url = studio.server.url;
     studio.browser = await chromium.launch({ executablePath: browserPath(), args: FLAGS });
-    t.after(() => assert.deepEqual(studio.errors, [], "errors on the console")); // last: what follows a hook that fails is left out
+    // registered last, because the hooks after a failing one are skipped
+    t.after(() => assert.deepEqual(studio.errors, [], "errors on the console"));
     if (sample) {
       await studio.call("PUT", "/admin/databases?name=Northwind", { DatabaseName: "Northwind" });
       await studio.call("POST", "/databases/Northwind/studio/sample-data");
@@ -57,7 +63,7 @@ export class Studio {
     return studio;
   }
 
-  // beside starts only a browser, for servers that the test starts afterwards: it sets url.
+  // beside starts only a browser. The test starts its own servers afterward, and sets url.
   static async beside(t) {
     const studio = new Studio();
     studio.browser = await chromium.launch({ executablePath: browserPath(), args: FLAGS });
@@ -65,9 +71,9 @@ export class Studio {
     return studio;
   }
 
-  errors = []; // that reached the console of any page
+  errors = []; // the console errors of all pages
 
-  // call speaks with the server past the browser.
+  // call sends a request directly to the server, bypassing the browser.
   async call(method, to, body) {
     const content = body === undefined ? undefined : JSON.stringify(body);
     const answer = await (this.dir ? this.#asAdmin(method, to, content) : fetch(this.url + to, { method, body: content }));
@@ -76,12 +82,12 @@ export class Studio {
     return text === "" ? undefined : JSON.parse(text);
   }
 
-  // file returns one of the certificates of a secured server.
+  // file returns one of the certificate files of a secured server.
   file(name) {
     return readFileSync(path.join(this.dir, "certificates", name));
   }
 
-  // fetch takes no client certificate.
+  // This uses https.request, because fetch does not support client certificates.
   async #asAdmin(method, to, body = "") {
     const pem = this.file("admin.pem");
     const options = { method, ca: this.file("ca.pem"), cert: pem, key: pem, headers: { "Content-Length": Buffer.byteLength(body) } };
@@ -101,8 +107,9 @@ export class Studio {
     return this.call("POST", "/admin/api-keys", { Account, Name: "first", ...grant, ...more });
   }
 
-  // page opens the Studio at a place such as "#/databases", after prepare(page). Errors on its console fail the test, unless expected(text) says that they belong to it.
-  // The browser has a certificate ({ pfx }, or { cert, key } as PEM), or a session from an API key, or neither.
+  // page opens the Studio at a URL hash such as "#/databases", after calling prepare(page). A
+  // console error fails the test unless expected(text) returns true. The browser has a client
+  // certificate ({ pfx }, or { cert, key } as PEM), a session from an API key, or neither.
   async page(
     place = "",
     { theme = "light", expected = () => false, width = 1280, height = 800, prepare = () => {}, certificate, key } = {},
@@ -111,7 +118,7 @@ export class Studio {
       viewport: { width, height },
       colorScheme: theme,
       acceptDownloads: true,
-      ignoreHTTPSErrors: true, // the browser doesn't know the cluster's authority
+      ignoreHTTPSErrors: true, // the browser does not trust the cluster's certificate authority
       clientCertificates: certificate && [{ origin: this.url, ...certificate }],
     });
     if (key) {
@@ -128,7 +135,7 @@ export class Studio {
   }
 }
 
-// refused is for the option expected: the server has turned a request down.
+// isForbidden matches the console error of a 403 response. Pass it as the option expected.
 export const refused = (text) => text.includes("status of 403");
 
 // signIn fills in the sign-in page.
@@ -137,9 +144,9 @@ export async function signIn(page, key) {
   await page.getByRole("button", { name: "Sign in", exact: true }).click();
 }
 
-// accessible holds what page shows now against the rules of WCAG 2.2 AA.
+// assertAccessible checks the current state of the page against WCAG 2.2 AA.
 export async function accessible(page) {
-  await page.evaluate(AXE); // the security policy allows no script element
+  await page.evaluate(AXE); // the Content Security Policy forbids adding a script element
   const { violations } = await page.evaluate(() => globalThis.axe.run({ runOnly: ["wcag2a", "wcag2aa", "wcag21aa", "wcag22aa"] }));
   assert.deepEqual(
     violations.map((v) => `${v.id}: ${v.nodes.map((n) => `${n.target} ${n.any[0]?.message ?? ""}`).join("; ")}`),
@@ -147,7 +154,8 @@ export async function accessible(page) {
   );
 }
 
-// accessibleInBoth is accessible in the theme that page shows, and in the other one, which it leaves again.
+// assertAccessibleInBothThemes checks the current theme and the other one, then restores the
+// current theme.
 export async function accessibleInBoth(page) {
   for (const _ of ["this theme", "the other one"]) {
     await accessible(page);
@@ -155,20 +163,22 @@ export async function accessibleInBoth(page) {
   }
 }
 
-// write replaces the text of an editor. What is there goes first: a browser would give new text the style of the old, which the security policy forbids.
+// setEditorText replaces the text of an editor. It deletes the old text first, because the browser
+// would copy its style inline to the new text, which the Content Security Policy forbids.
 export async function write(page, label, text) {
   await page.getByRole("textbox", { name: label }).press("Control+a");
   await page.keyboard.press("Delete");
   await page.keyboard.insertText(text);
-  await page.keyboard.press("Escape"); // completion would take the next key
+  // close the completion list, which would capture the next key
+  await page.keyboard.press("Escape");
 }
 
-// picture writes what page shows to docs/studio/NAME.png when ROOKERY_PICTURES is set.
+// saveScreenshot writes a screenshot to docs/studio/NAME.png if ROOKERY_PICTURES is set.
 export async function picture(page, name) {
   if (!process.env.ROOKERY_PICTURES) return;
   mkdirSync(PICTURES, { recursive: true });
   await page.screenshot({ path: path.join(PICTURES, `${name}.png`) });
 }
 
-/** Options for a test that "npm run test:main" leaves to "npm test". */
+/** Options for a test that runs in "npm test" but is skipped in "npm run test:main". */
 export const notMain = { skip: process.env.npm_lifecycle_event === "test:main" && "not one of the main paths" };

@@ -53,7 +53,7 @@ suite("cluster", () => {
     await northwind.getByText(/^1 pending, .+ from A: Node B does not respond\.$/).waitFor();
     await northwind.getByText(/^1 pending, .+ from C: Node B does not respond\.$/).waitFor();
     await page.getByRole("listitem").filter({ hasText: "Node B does not respond" }).waitFor();
-    const other = await page.context().newPage(); // any node shows the same
+    const other = await page.context().newPage(); // every node shows the same status
     await other.goto(`${third.url}/studio/#/cluster`);
     await other.getByRole("heading", { name: "Node B does not respond" }).waitFor();
     await other

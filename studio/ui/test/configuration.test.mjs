@@ -53,7 +53,8 @@ test("pages that configure a database", async (t) => {
     );
     assert.equal(stored.PolicyCheckFrequency, "00:00:01");
 
-    // What a client has saved meanwhile is not overwritten, and a change that deletes nothing asks nothing.
+    // A concurrent change by a client is not overwritten, and a change that deletes nothing needs
+    // no confirmation.
     await studio.call("POST", `${DB}/timeseries/names/config`, { Collection: "Sensors", TimeSeries: "Heat", ValueNames: ["Celsius"] });
     await page.getByRole("button", { name: "Remove ByDay" }).click();
     await save(page);
@@ -79,7 +80,7 @@ test("pages that configure a database", async (t) => {
     await accessibleInBoth(page);
     await save(page);
     await page.getByText("Compression saved.").first().waitFor();
-    // Revisions are compressed without a configuration, and stay so with one.
+    // Revisions are compressed by default, and stay compressed once a configuration is saved.
     assert.deepEqual(await stored(), { Collections: ["Logs", "Orders"], CompressAllCollections: false, CompressRevisions: true });
 
     await page.reload();

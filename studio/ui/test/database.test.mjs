@@ -69,7 +69,8 @@ test("a database shows what it does, has and obeys", async (t) => {
 
   await t.test("settings tell who set them, and a database may have its own", async () => {
     const page = await studio.page("#/settings?filter=timeout+operation", {
-      expected: (text) => /400|503/.test(text), // of the value that is none, and of figures that are asked for while the database is opened anew
+      // caused by the invalid value, and by statistics requests while the database reloads
+      expected: (text) => /400|503/.test(text),
     });
     await page.getByRole("row", { name: /^Cluster.OperationTimeoutInSec .* 17 15 Command line/ }).waitFor();
     await accessibleInBoth(page);
@@ -82,7 +83,7 @@ test("a database shows what it does, has and obeys", async (t) => {
       .locator("tbody tr")
       .first()
       .getByRole("button", { name: /^Change/ })
-      .waitFor(); // what cannot be changed here comes behind
+      .waitFor(); // settings that cannot be changed here come last
     await page.getByRole("button", { name: "Change Patching.MaxStepsForScript" }).click();
     await page.getByLabel("Value for Northwind").fill("many");
     await page.getByRole("button", { name: "Save" }).click();

@@ -13,7 +13,7 @@ test("document", async (t) => {
   const raw = async (id) => (await fetch(`${docs}?id=${id}`)).text();
   const open = (id, more = "") => studio.page(`#/db/Northwind/document?id=${id}${more}`, { expected: refusals });
 
-  // write puts text in the place of all that the editor has.
+  // write replaces the whole text of the editor.
   async function write(page, text) {
     await page.locator(".cm-content").last().click();
     await page.keyboard.press("Control+a");
@@ -35,7 +35,8 @@ test("document", async (t) => {
       .waitFor();
     await page.locator(".cm-lintRange-error").waitFor();
     await write(page, '{"Price":3.50,"Number":12345678901234567890,"Of":"companies/1-A","New":[1,2],"@metadata":{"@collection":"Notes"}}');
-    await page.getByRole("alert").waitFor({ state: "detached" }); // it was about another text
+    // the error referred to the previous text
+    await page.getByRole("alert").waitFor({ state: "detached" });
     await page.getByRole("button", { name: "Format" }).click();
     await page.getByText("[1, 2]").waitFor();
     await page.keyboard.press("Control+s");
@@ -62,7 +63,7 @@ test("document", async (t) => {
     await page.getByText("Unsaved").waitFor({ state: "detached" });
     assert.match(await raw("notes/1"), /"me"/);
 
-    // Work that is not saved is not lost by a click.
+    // A click does not discard unsaved changes.
     await write(page, "{}");
     await page.getByRole("link", { name: "Notes" }).click();
     await page.getByRole("dialog", { name: "Leave without saving?" }).getByRole("button", { name: "Cancel" }).click();
@@ -83,7 +84,7 @@ test("document", async (t) => {
 
     await page.getByRole("tab", { name: "Counters" }).click();
     await page.getByLabel("Counter name").fill("likes");
-    await page.getByLabel("Value").fill("9007199254740993"); // more than a number of JavaScript holds
+    await page.getByLabel("Value").fill("9007199254740993"); // too large for a JavaScript number
     await panel.getByRole("button", { name: "Set" }).click();
     await panel.getByRole("cell", { name: "9007199254740993" }).waitFor();
     await page.getByLabel("Counter name").fill("likes");
@@ -113,7 +114,7 @@ test("document", async (t) => {
     await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
     await panel.getByRole("gridcell", { name: "123.25" }).waitFor({ state: "detached" });
 
-    // One is changed; of several, those between them stay.
+    // One entry is edited. When several are deleted, the entries between them stay.
     const select = (row) => panel.getByRole("checkbox", { name: `Select row ${row}`, exact: true }).click();
     const entries = async () => (await studio.call("GET", "/databases/Northwind/timeseries?docId=employees/1-A&name=HeartRate")).Entries;
     const were = await entries();
@@ -158,7 +159,7 @@ test("document", async (t) => {
     await page.waitForURL(/id=shippers%2F\d+-A/);
     await page.getByRole("link", { name: "Clone" }).click();
     await page.getByText('"Quick"').waitFor();
-    await page.getByLabel("ID").fill("shippers/1-A"); // is taken
+    await page.getByLabel("ID").fill("shippers/1-A"); // this ID already exists
     await page.getByRole("button", { name: "Save" }).click();
     await page.getByRole("button", { name: "Change the ID" }).click();
     await page.getByLabel("ID").fill("shippers/copy");

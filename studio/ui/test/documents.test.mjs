@@ -22,7 +22,7 @@ test("documents", async (t) => {
     await grid.getByRole("link", { name: "orders/830-A" }).waitFor();
     await accessible(page);
 
-    // What others write comes by itself, with figures as they were written.
+    // Writes by other clients appear automatically, with their numbers exactly as written.
     await studio.call("PUT", "/databases/Northwind/docs?id=orders/new", { Freight: 1, "@metadata": { "@collection": "Orders" } });
     await fetch(`${studio.url}/databases/Northwind/docs?id=orders/exact`, {
       method: "PUT",
@@ -32,7 +32,7 @@ test("documents", async (t) => {
     await grid.getByText("12345678901234567890").waitFor();
     await collections.getByRole("link", { name: "Orders 832" }).waitFor();
 
-    // The end of the table is there without what lies between.
+    // The end of the table loads without the rows in between.
     await grid.focus();
     await page.keyboard.press("End");
     await grid.getByRole("link", { name: "orders/1-A", exact: true }).waitFor();
@@ -42,7 +42,8 @@ test("documents", async (t) => {
     const page = await studio.page(documents("Orders"), { theme: "dark" });
     await page.getByRole("button", { name: "Columns" }).click();
     await page.getByRole("checkbox", { name: "Company" }).uncheck();
-    await page.locator('#fields option[value="ShipTo.City"]').waitFor({ state: "attached" }); // is proposed
+    // the field is suggested
+    await page.locator('#fields option[value="ShipTo.City"]').waitFor({ state: "attached" });
     await page.getByLabel("Add a field").fill("ShipTo.City");
     await page.getByRole("button", { name: "Add" }).click();
     await accessible(page);
@@ -69,7 +70,7 @@ test("documents", async (t) => {
     assert.equal(lines.length, 3, lines.join("\n"));
     assert.match(lines[0], /^'@id,Name,.*'@metadata\.@last-modified$/);
 
-    // What is exported as JSON can be imported.
+    // A JSON export can be imported again.
     await page.getByRole("button", { name: "Export" }).click();
     await page.getByLabel("JSON Lines").check();
     const second = page.waitForEvent("download");

@@ -1,4 +1,4 @@
-// Nodes are killed and restarted, and the pages say what the API says.
+// Kills and restarts nodes, and checks that the views agree with the API.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -16,7 +16,8 @@ const SHORT_TIMES = [
 ];
 const unreachable = (text) => /ERR_(CONNECTION|EMPTY|SOCKET)|status of (400|503)/.test(text);
 
-// agree waits until the page shows what the API tells, and that is what the test has brought about.
+// agree waits until the page shows what the API reports, and both match the state that the test
+// expects.
 async function agree(what, shown, told, holds = () => true) {
   let both;
   await until(what, async () => isDeepStrictEqual(...(both = await Promise.all([shown(), told()]))) && holds(both[1])).catch((e) =>
@@ -109,10 +110,10 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
     await visit("observer");
     await click("Suspend observer");
     await page.getByRole("heading", { name: "The observer is suspended" }).waitFor();
-    await page.reload(); // without the notices
+    await page.reload(); // clear the notifications
     await visit("cluster");
     await click("Resume observer");
-    await click("Demote node C"); // so that the lead can only go to B
+    await click("Demote node C"); // so that only B can become the leader
     await page.getByRole("row").filter({ hasText: "Watcher" }).waitFor();
     if ((await status()).Leader !== "B") await click("Hand over leadership");
     await diagram("B leads", (now) => now.leader === "B");
@@ -227,7 +228,7 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
   });
 });
 
-// What real nodes on one machine cannot be brought to is put into the answer of one.
+// States that real nodes on one machine cannot reach are injected into the response of one node.
 test("the page shows a one-way cut, a sick node, settings that differ and a pending upgrade", async (t) => {
   const studio = await Studio.open(t, { sample: true });
   const status = await studio.call("GET", "/admin/cluster/status");

@@ -11,7 +11,8 @@ suite("the first minute", () => {
     await accessible(page);
     await page.getByRole("button", { name: "Use sample data" }).click();
     await page.getByRole("button", { name: /Database Northwind/ }).waitFor();
-    await page.getByText("1,0", { exact: false }).first().waitFor(); // documents in the footer
+    // the document count in the footer
+    await page.getByText("1,0", { exact: false }).first().waitFor();
     assert.match(page.url(), /#\/db\/Northwind\/documents$/);
   });
 });
@@ -19,7 +20,8 @@ suite("the first minute", () => {
 suite("databases", () => {
   test("one is created, encrypted, disabled, enabled, compacted and deleted", async (t) => {
     const studio = await Studio.open(t, { args: ["--Security.UnsecuredEncryption.Allowed=true", `--DataDir=${tempDir(t)}`] });
-    const page = await studio.page("", { expected: (text) => text.includes("503") }); // figures may be asked for while the database closes
+    // statistics may be requested while the database closes
+    const page = await studio.page("", { expected: (text) => text.includes("503") });
     const begin = page.getByRole("button", { name: "Create database" });
     await begin.press("Enter");
     await page.keyboard.type("Shelf"); // the first field has the focus
@@ -49,7 +51,7 @@ suite("databases", () => {
     page.on("request", (request) => request.url().endsWith("/admin/compact") && (size = 1 << 20));
     await row.getByRole("button", { name: "Compact" }).click();
     await page
-      .getByText("Shop compacted from 5.0 MiB to 1.0 MiB.") // as the list tells it
+      .getByText("Shop compacted from 5.0 MiB to 1.0 MiB.") // the same sizes as in the list
       .first()
       .waitFor();
     await page.unrouteAll({ behavior: "wait" });
@@ -106,7 +108,8 @@ suite("the frame", () => {
     await page.reload();
     assert.equal(await page.locator("html").getAttribute("data-theme"), "light");
 
-    // The name of the database leads to the others, and the view that is left does not ask for anything at the new address.
+    // Clicking the database name offers the other databases. The previous view must send no
+    // requests for the new URL.
     const asked = [];
     const other = await studio.page("#/db/Northwind/documents", {
       prepare: (page) => page.on("request", (request) => asked.push(request.url())),
@@ -132,7 +135,7 @@ suite("the frame", () => {
     await other.getByRole("heading", { name: "Databases" }).click();
     await center.waitFor({ state: "hidden" });
 
-    // In a low window the menu scrolls to where the user is.
+    // In a short window, the menu scrolls to the current view.
     const low = await studio.page("#/db/Northwind/debug-package", { height: 500 });
     const here = low.getByRole("navigation", { name: "Views" }).getByRole("link", { name: "Debug package" });
     await here.evaluate(() => new Promise(requestAnimationFrame));

@@ -6,7 +6,7 @@ import { Studio } from "./browser.mjs";
 
 const DB = "/databases/Northwind";
 
-// valuesOf moves the pointer along a chart, and returns what its legend says of the first line.
+// valuesOf moves the pointer along a chart, and returns the legend's values for the first line.
 async function valuesOf(page, title) {
   const chart = page.getByRole("img", { name: `${title} over time` });
   await chart.scrollIntoViewIfNeeded();
@@ -25,7 +25,8 @@ test("charts show what happened before they were opened", async (t) => {
   await studio.call("PUT", `${DB}/indexes`, { Indexes: [{ Name: "Notes", Maps: ["map('Notes', n => ({ N: n.N }))"] }] });
   const samples = async () => (await studio.call("GET", `${DB}/subscriptions/history?name=Notes`)).Results.length;
   async function nextSample() {
-    for (const before = await samples(); (await samples()) === before;) await setTimeout(500); // the server takes one every five seconds
+    // the server takes a sample every five seconds
+    for (const before = await samples(); (await samples()) === before;) await setTimeout(500);
   }
   await nextSample();
   for (let N = 0; N < 200; N++) await studio.call("PUT", `${DB}/docs?id=notes/${N}`, { N, "@metadata": { "@collection": "Notes" } });
@@ -42,12 +43,13 @@ test("charts show what happened before they were opened", async (t) => {
 
   await t.test("traffic", async () => {
     const page = await studio.page("#/db/Northwind/traffic?kind=write");
-    await page.getByRole("img", { name: /^20\d requests in 1 min/ }).waitFor(); // with those that made the database
+    // including the requests that created the database
+    await page.getByRole("img", { name: /^20\d requests in 1 min/ }).waitFor();
     await page.getByLabel("Kind").selectOption("Queries");
     await page.getByRole("img", { name: /^1 request in 1 min/ }).waitFor();
     await studio.call("POST", `${DB}/queries`, { Query: "from Notes limit 1" });
     await page.getByRole("img", { name: /^2 requests in 1 min/ }).waitFor();
-    await page.getByLabel("Filter").fill("limit 1"); // the server's sums have no texts
+    await page.getByLabel("Filter").fill("limit 1"); // the server's totals have no query texts
     await page.getByRole("img", { name: /^1 request in 1 min/ }).waitFor();
   });
 

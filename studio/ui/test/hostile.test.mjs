@@ -3,7 +3,8 @@ import { test } from "node:test";
 
 import { Studio } from "./browser.mjs";
 
-// What somebody stores may be markup with scripts. It is shown as text in every view; a page that made elements of it would have some with this class.
+// Stored data may contain markup with scripts. Every view must show it as text; a view that
+// rendered it as HTML would contain elements with this class.
 const MARK = '<b class="hostile">x</b><img class="hostile" src="x" onerror="document.title=1">';
 const IN_ADDRESS = encodeURIComponent(MARK);
 const ID = `notes/${MARK}`;
@@ -25,7 +26,7 @@ test("markup in documents is shown, and never run", async (t) => {
   const Appends = [1, 2, 3].map((n) => ({ Timestamp: `2026-01-0${n}T00:00:00Z`, Values: [n], Tag: MARK }));
   await studio.call("POST", `/databases/Notes/timeseries?docId=${id}`, { Name: MARK, Appends });
 
-  // An attachment that is a page runs nothing either when somebody opens it.
+  // Opening an HTML attachment runs no script either.
   const attachment = `/databases/Notes/attachments?id=${id}&name=${IN_ADDRESS}`;
   const opened = await studio.page(`..${attachment}`, { expected: (text) => /Content Security Policy|status of 400/.test(text) });
   await opened.locator(".hostile").first().waitFor({ state: "attached" });
@@ -42,7 +43,7 @@ test("markup in documents is shown, and never run", async (t) => {
     query(`from ${quoted} where search(Text, 'hostile') include highlight(Text, 200, 1), explanations(), timings()`),
     query(`from ${quoted} select facet(Text)`),
     query(`from ${quoted} as d select timeseries(from ${quoted}) as Heart`),
-    query(`from ${quoted} where ${MARK}`), // an error that tells of it
+    query(`from ${quoted} where ${MARK}`), // an error message that quotes the markup
     ...["indexes", "io", "export"].map((view) => `#/db/Notes/${view}`),
     `#/db/Notes/terms?name=${encodeURIComponent(`Auto/${MARK}/BySearch(Text)`)}&field=Text`,
     "#/db/Notes/revisions-bin",
@@ -57,7 +58,8 @@ test("markup in documents is shown, and never run", async (t) => {
   }
 });
 
-// Ways to run a script, each of which calls ran(), in each of the ways to break out of what surrounds a text.
+// Script payloads that each call ran(), combined with each way of breaking out of the surrounding
+// context.
 const SCRIPTS = [
   "<script>ran()</script>",
   "<img src=x onerror=ran()>",
@@ -83,7 +85,8 @@ const SCRIPTS = [
 const ESCAPES = ["", '"', "'", '">', "'>", "-->", "</script>", "</title>", "</textarea>", "]]></pre>"];
 const CORPUS = ESCAPES.flatMap((escape) => SCRIPTS.map((script) => escape + script));
 
-// watch counts what has run, and what only the content policy has stopped: the Studio must not need it.
+// watch records the scripts that ran, and those that only the Content Security Policy blocked. The
+// Studio must not rely on the policy.
 const watch = (page) =>
   page.addInitScript(() => {
     globalThis.incidents = [];
@@ -121,7 +124,7 @@ test("200 documents with scripts in their IDs, names and values run nothing", as
   }));
   await studio.call("POST", "/databases/Notes/bulk_docs", { Commands });
 
-  // Tables draw the rows that are in sight: in this window, all.
+  // Tables render only the visible rows. In this window, all rows are visible.
   const tall = await studio.page("#/db/Notes/documents", { height: 8000, prepare: watch });
   for (const place of ["documents", `query?q=${encodeURIComponent("from @all_docs")}`, "statistics"]) {
     await tall.goto(`${studio.url}/studio/#/db/Notes/${place}`);
@@ -138,7 +141,7 @@ test("200 documents with scripts in their IDs, names and values run nothing", as
     await assertHarmless(page, idOf(i));
   }
 
-  // Should markup get into the page after all, the policy stops it; and this test would have noticed.
+  // If markup did get into the page, the policy would block it, and this test would notice.
   const before = studio.errors.length;
   await page.evaluate(() => document.body.insertAdjacentHTML("beforeend", "<details open ontoggle=ran()>"));
   await page.waitForFunction(() => incidents.length > 0);

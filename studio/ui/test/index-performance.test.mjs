@@ -10,14 +10,15 @@ suite("performance of indexes", () => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/db/Northwind/index-performance?span=30");
     await studio.call("PUT", "/databases/Northwind/indexes", { Indexes: [ORDERS] });
-    const row = page.getByRole("row", { name: /^Orders\/Lines .*830/ }); // it has come live
+    // the batch arrived through the live feed
+    const row = page.getByRole("row", { name: /^Orders\/Lines .*830/ });
     await row.waitFor();
     const { Results } = await studio.call("GET", "/databases/Northwind/indexes/performance?name=Orders/Lines");
     const entries = Results[0].Performance.reduce((sum, b) => sum + b.OutputCount, 0);
     assert.match(await row.innerText(), new RegExp(`830\\s+${entries.toLocaleString("en-US")}`));
     await accessible(page);
 
-    // What is drawn is where the pointer finds it.
+    // Hovering over a drawn batch finds that batch.
     await page.getByRole("button", { name: "Show all" }).click();
     await page.waitForURL(/at=/);
     await page.reload();

@@ -15,7 +15,8 @@ suite("indexes", () => {
     await write(page, "Reduce", "from r in results group r by r.City into g select new { City = g.Key, Count = g.Sum(x => x.Count) }");
     await accessible(page);
 
-    // Nothing is stored by a test, which shows the entries, the results, and where it fails.
+    // Testing an index stores nothing. It shows the entries, the results and the position of
+    // errors.
     await page.getByRole("button", { name: "Test" }).click();
     const made = page.getByRole("region", { name: "Test" });
     await made.getByRole("tab", { name: /^Results/ }).waitFor();

@@ -9,7 +9,8 @@ suite("running queries", () => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/db/Northwind/running-queries");
     await page.getByText("No running queries").waitFor();
-    await studio.call("POST", "/databases/Northwind/admin/indexes/stop"); // so a query waits
+    // so that a query has to wait
+    await studio.call("POST", "/databases/Northwind/admin/indexes/stop");
     const answer = fetch(`${studio.url}/databases/Northwind/queries`, {
       method: "POST",
       body: `{"Query":"from Orders where Freight > $least","QueryParameters":{"least":1.50},"WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:10:00"}`,
@@ -35,7 +36,7 @@ suite("the storage report", () => {
     await page.getByRole("cell", { name: "Documents", exact: true }).getByRole("link").click();
     await page.getByRole("row", { name: /^Journals/ }).waitFor();
 
-    // The areas of the map are as large as what they stand for.
+    // The areas of the treemap are proportional to the sizes.
     const boxes = await page
       .locator(".map .box:not(.inner)")
       .evaluateAll((list) => list.map((box) => ({ area: (box.offsetWidth + 1) * (box.offsetHeight + 1), name: box.title.split(":")[0] })));
@@ -58,7 +59,7 @@ suite("the storage report", () => {
     await again.goto(`${studio.url}/studio/#/storage`);
     await again.getByRole("row", { name: /^Northwind/ }).waitFor();
 
-    // Who keeps journals on the disk is told.
+    // The view lists the clients that keep journals on the disk.
     await studio.call("POST", "/databases/Northwind/snapshots?seconds=30");
     await studio.call("PUT", "/databases/Northwind/docs?id=newer", { Text: "x" });
     await again.goto(`${studio.url}/studio/#/db/Northwind/storage`);
@@ -98,7 +99,8 @@ suite("the debug package", () => {
     await file("databases/Shop/stats.json").waitFor();
     await accessible(page);
     const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("link", { name: "Download" }).click()]);
-    const archive = readFileSync(await download.path()).toString("latin1"); // names are not compressed
+    // file names are not compressed
+    const archive = readFileSync(await download.path()).toString("latin1");
     for (const name of await page.locator("td.mono").allInnerTexts()) assert.ok(archive.includes(name), `${name} is missing`);
     assert.ok(!archive.includes("databases/Northwind/"), "what was left out is there");
     await page.goto(`${studio.url}/studio/#/db/Shop/debug-package`);

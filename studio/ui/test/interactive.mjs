@@ -1,19 +1,19 @@
-// Measures how long views take until somebody can use them, from an empty cache: "make bench-studio" prints medians. It is no test: figures mean something on
-// a quiet machine only.
+// Measures the time to interactive of some views, starting from an empty cache. "make bench-studio"
+// prints the medians. This is not a test: the numbers are meaningful only on an idle machine.
 
 import { Studio } from "./browser.mjs";
 
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
-const SLOWER = [1, 4]; // times: the processor of the browser's machine
+const SLOWER = [1, 4]; // CPU throttling factors for the browser
 
-// Of each view, what shows that it is there.
+// For each view, its URL hash and an element that shows that it has loaded.
 const VIEWS = {
   "the first page": ["", (page) => page.getByRole("link", { name: "Northwind" })],
   documents: ["#/db/Northwind/documents?collection=Orders", (page) => page.getByRole("link", { name: "orders/830-A" })],
   query: ["#/db/Northwind/query?q=from+Orders", (page) => page.getByRole("textbox", { name: "Query" })],
 };
 
-// open returns after how many milliseconds a view is painted, and its page free for the next click.
+// open returns the milliseconds until a view is painted and the page can handle the next click.
 async function open(studio, [place, sign], slower) {
   const page = await studio.page(place, {
     prepare: async (page) => {

@@ -13,13 +13,13 @@ const TRACKS = [
   ["Sync", "HeaderWrite"],
 ]; // from top to bottom
 
-// told are the events that the server remembers of the documents' environment.
+// told returns the events that the server has kept for the documents environment.
 async function told(studio) {
   const { Environments } = await studio.call("GET", "/databases/Northwind/debug/io-metrics");
   return Environments[0].Files.flatMap((f) => f.Recent);
 }
 
-// painted returns for each track the columns of the picture that are not empty, and how many there are in all.
+// painted returns the non-empty pixel columns of each track, and the total number of columns.
 const painted = (page) =>
   page.locator('canvas[data-name="documents"]').evaluate((canvas) => {
     const lane = 20;
@@ -63,7 +63,7 @@ suite("the I/O timeline", () => {
     await page.getByRole("button", { name: "Show all" }).click();
     await page.getByRole("button", { name: "Resume" }).waitFor();
     await page.waitForURL(/at=/);
-    await page.reload(); // the link to this moment: the page asks for all that happened until then
+    await page.reload(); // the URL now names this time, so the page loads the history up to it
     await page.getByRole("row", { name: /^Documents [1-9]/ }).waitFor();
 
     const query = new URLSearchParams(page.url().split("?")[1]);
@@ -77,7 +77,8 @@ suite("the I/O timeline", () => {
       for (const e of events.filter((e) => types.includes(e.Type))) {
         for (let x = column(e.at); x <= column(e.at + e.Duration); x++) wanted.add(x);
       }
-      const near = (x, set) => [x - 1, x, x + 1].some((x) => set.has(x)); // times in the page have microseconds, here they have not
+      // the page's times have microseconds, but the test's don't
+      const near = (x, set) => [x - 1, x, x + 1].some((x) => set.has(x));
       assert.ok(wanted.size > 0, `nothing was to be drawn for ${types}`);
       assert.deepEqual(
         [...wanted].filter((x) => !near(x, new Set(lanes[i]))),
@@ -93,7 +94,7 @@ suite("the I/O timeline", () => {
     const journal = events.filter((e) => e.Type === "JournalWrite");
     await page.getByRole("row", { name: new RegExp(`^Documents ${journal.length} `) }).waitFor();
 
-    // What is exported is what the command line reads, and what comes back.
+    // The command line can read the exported file, and the view can import it again.
     const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Export" }).click()]);
     const file = path.join(tempDir(t), "io.ndjson");
     await download.saveAs(file);
@@ -123,7 +124,7 @@ suite("the I/O timeline", () => {
     const whole = (await figures.innerText()).replace(/\s+/g, " ");
     const there = page.url();
     await accessible(page);
-    // A long name breaks, and the page is no wider than the window.
+    // A long name wraps, so the page is no wider than the window.
     const room = () => page.locator(".body").evaluate((body) => body.clientWidth - body.scrollWidth);
     assert.equal(await room(), 0);
 

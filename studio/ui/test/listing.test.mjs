@@ -1,4 +1,4 @@
-// Finding one's way in unknown documents: filters, links, columns and the schema.
+// Tests for exploring unfamiliar documents: filters, links, columns and the schema.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,7 +8,7 @@ import { write } from "./browser.mjs";
 import { looksRight } from "./looks.mjs";
 import { at, button, DB, link, NAMES, ODD, oddData, TEXT } from "./odd.mjs";
 
-// shows waits until the table has these rows, by their IDs.
+// shows waits until the table has the rows with these IDs.
 async function shows(page, ids) {
   let got;
   const read = () => page.locator(".row").evaluateAll((rows) => rows.map((row) => row.querySelector("a")?.textContent));

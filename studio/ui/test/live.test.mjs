@@ -13,7 +13,7 @@ const bothThemes = async (page) => {
   await accessible(page);
 };
 
-// askOrders asks for that many documents on one connection, without waiting for answers in between: nothing is faster.
+// askOrders requests that many documents, pipelined on one connection, which is the fastest way.
 async function askOrders(url, times) {
   const { hostname, port } = new URL(url);
   const socket = connect(port, hostname);
@@ -31,10 +31,12 @@ suite("traffic", () => {
     const page = await studio.page("#/traffic?kind=all");
     const grid = page.getByRole("grid", { name: "Requests" });
     const seen = (text) => grid.getByRole("row").filter({ hasText: text });
-    await seen("/databases").first().waitFor(); // what this page asks for: so the feed is open
+    // the page's own request appears, so the feed is open
+    await seen("/databases").first().waitFor();
     await page.getByLabel("Kind").selectOption("Data requests");
     await page.getByText(/^Waiting for data requests/).waitFor();
-    await page.getByRole("img", { name: /^2 requests in 1 min/ }).waitFor(); // those that made the database
+    // the requests that created the database
+    await page.getByRole("img", { name: /^2 requests in 1 min/ }).waitFor();
 
     const ask = (Query) => fetch(`${studio.url}/databases/Northwind/queries`, { method: "POST", body: JSON.stringify({ Query }) });
     for (const id of ["orders/1-A", "companies/3-A", "none"]) await fetch(`${studio.url}/databases/Northwind/docs?id=${id}`);
@@ -61,14 +63,14 @@ suite("traffic", () => {
     await page.getByLabel("Kind").selectOption("Failed");
     await seen("id=notes").waitFor({ state: "detached" });
     await seen("from Products where").waitFor();
-    assert.equal(await grid.getByRole("row").count(), 2); // with the head
+    assert.equal(await grid.getByRole("row").count(), 2); // including the header row
     await page.getByLabel("Kind").selectOption("Data requests");
     await page.getByLabel("Filter").fill("LIMIT 3");
     const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Export" }).click()]);
     const lines = readFileSync(await download.path(), "utf8").trim();
     assert.equal(JSON.parse(lines).CustomInfo, "from Orders limit 3"); // one line
 
-    // What was exported comes back, and can be filtered like what happens now.
+    // An export can be imported again, and filtered like live traffic.
     await page.getByLabel("Filter").fill("");
     const [all] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Export" }).click()]);
     const buffer = readFileSync(await all.path());
@@ -88,8 +90,8 @@ suite("traffic", () => {
     await recorded.getByText("Waiting for data requests").waitFor();
     await page.getByLabel("Filter").fill("LIMIT 3");
 
-    // The link shows the same to another one; what is asked while it is paused stays away.
-    await page.waitForURL(/LIMIT/); // the address follows a moment later
+    // The link shows the same view in another page. Requests made while paused are not shown.
+    await page.waitForURL(/LIMIT/); // the URL is updated a moment later
     const again = await studio.page(page.url().split("/studio/")[1]);
     assert.equal(await again.getByLabel("Filter").inputValue(), "LIMIT 3");
     await page.getByRole("button", { name: "Pause" }).click();
@@ -107,7 +109,7 @@ suite("traffic", () => {
     };
     while (!(await grid.isVisible())) await ask("first"); // until the feed is open
     await ask("early", 50);
-    await ask("newest"); // requests are told in their order
+    await ask("newest"); // requests are reported in order
     await grid.getByText("id=newest").waitFor();
     await grid.press("End");
     await grid.getByText("id=first").first().waitFor();
@@ -129,10 +131,12 @@ suite("traffic", () => {
 suite("the log", () => {
   test("is followed and filtered, and what is written of it changed", async (t) => {
     const studio = await Studio.open(t, { sample: true, args: [`--DataDir=${tempDir(t)}`] });
-    const page = await studio.page("#/db/Northwind/logs", { expected: (text) => text.includes("503") }); // a database is away while it is compacted
+    // a database is unavailable during compaction
+    const page = await studio.page("#/db/Northwind/logs", { expected: (text) => text.includes("503") });
     const grid = page.getByRole("grid", { name: "Log" });
     const compacted = grid.getByRole("row", { name: /Info database compacted db Northwind/ });
-    await grid.getByRole("row", { name: /memory limit/ }).waitFor(); // from before the page was there
+    // logged before the page was opened
+    await grid.getByRole("row", { name: /memory limit/ }).waitFor();
     await studio.call("POST", "/admin/compact", { DatabaseName: "Northwind", Documents: true });
     await compacted.waitFor();
     await bothThemes(page);
@@ -157,7 +161,8 @@ suite("the log", () => {
 
     const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("link", { name: "Download" }).click()]);
     const archive = readFileSync(await download.path());
-    const text = inflateRawSync(archive.subarray(30 + archive.readUInt16LE(26) + archive.readUInt16LE(28))).toString(); // behind the head of its first file
+    // skip the header of the first file
+    const text = inflateRawSync(archive.subarray(30 + archive.readUInt16LE(26) + archive.readUInt16LE(28))).toString();
     assert.match(text, /msg="database compacted"/);
   });
 });

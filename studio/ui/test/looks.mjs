@@ -4,7 +4,8 @@ import { accessible } from "./browser.mjs";
 
 const PHONE = { width: 390, height: 800 };
 
-// looksRight checks what page shows now in a wide window and on a phone: it is accessible, and no control is out of reach beside the window.
+// assertLayout checks the current page in a wide window and at phone size: it must be accessible,
+// and no control may overflow the window.
 export async function looksRight(page) {
   const wide = page.viewportSize();
   await accessible(page);

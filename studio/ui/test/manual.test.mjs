@@ -35,7 +35,7 @@ test("the manual", async (t) => {
       [],
     );
 
-    // Unsaved work stays where it is.
+    // Opening the help keeps unsaved changes.
     await page.getByRole("button", { name: "Add names" }).click();
     const [tab] = await Promise.all([page.context().waitForEvent("page"), page.getByRole("link", { name: "Help" }).click()]);
     await tab.getByRole("article").getByRole("heading", { name: "Time series" }).waitFor();

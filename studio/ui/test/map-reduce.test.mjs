@@ -21,7 +21,7 @@ suite("map-reduce", () => {
     const page = await studio.page("#/db/Northwind/map-reduce?name=Shippers", { theme: "dark" });
     await page.getByRole("button", { name: asked.Results[0].ShipVia }).click();
 
-    // What is opened is as many rows as it says, and they add up to the result.
+    // An expanded item has as many map results as its label says, and they add up to the result.
     const numbers = async (table) => (await table.getByRole("row").locator("button").allInnerTexts()).map((text) => parseInt(text));
     const top = page.getByRole("table").first();
     await top.getByRole("button").nth(1).click();

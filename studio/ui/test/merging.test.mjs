@@ -1,4 +1,4 @@
-// Conflicts as they really arise: two replicas take writes while the other one is down.
+// Real conflicts: each of two replicas accepts writes while the other one is down.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -39,7 +39,7 @@ test("every way through the Conflicts page ends in a saved document", async (t) 
     await page.locator("b", { hasText: id }).waitFor();
     await page.getByRole("textbox", { name: "Resolved version" }).waitFor();
   };
-  // saved wants the document on the other replica, too.
+  // saved waits until the other replica has the document too.
   const saved = async (id, pattern) => {
     await page.getByText(`Conflict in ${id} resolved.`).waitFor();
     await send(b, "GET", `/docs?id=${id}`);
@@ -51,7 +51,8 @@ test("every way through the Conflicts page ends in a saved document", async (t) 
   await click("Resolve and save");
   await saved("carts/proposal", /"Item":"milk","City":"Graz","Price":3\.50,.*note\.txt/);
 
-  // Wrong JSON is refused and stays. A text without metadata stays in its collection.
+  // Invalid JSON is rejected and stays in the editor. A document without metadata stays in its
+  // collection.
   await open("carts/typed");
   await write(page, "Resolved version", '{"Item": both}');
   await click("Resolve and save");
@@ -87,7 +88,8 @@ test("every way through the Conflicts page ends in a saved document", async (t) 
   await click("Delete", page.getByRole("dialog"));
   await page.getByText("carts/edited deleted.").waitFor();
 
-  // Somebody else is quicker: nothing is overwritten, and the draft can still be copied.
+  // Another user resolves the conflict first. Nothing is overwritten, and the draft can still be
+  // copied.
   await open("carts/raced");
   await write(page, "Resolved version", '{"Item": "mine"}');
   await put(a, "carts/raced", '"Item":"theirs"');

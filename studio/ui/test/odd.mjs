@@ -1,4 +1,5 @@
-// The sample data, and beside it documents whose names and values are hard to write in a query.
+// A fixture with the sample data, plus documents whose names and values are hard to quote in a
+// query.
 
 import { Studio } from "./browser.mjs";
 

@@ -5,7 +5,8 @@ import { test } from "node:test";
 
 import { Studio } from "./browser.mjs";
 
-// Another port of the same host is the hard case: it is the same site, so the browser sends the cookie as well as the certificate.
+// Another port on the same host is the hard case: it is the same site, so the browser sends the
+// cookie as well as the certificate.
 test("a page of another origin can't use the visitor's session or certificate", async (t) => {
   const studio = await Studio.open(t, { secured: true, args: [] });
   await studio.call("PUT", "/admin/databases?name=Shop", { DatabaseName: "Shop" });
@@ -22,7 +23,8 @@ test("a page of another origin can't use the visitor's session or certificate", 
   const ids = async () => (await studio.call("GET", "/databases/Shop/docs")).Results.map((d) => d["@metadata"]["@id"]);
 
   for (const credential of [{ key: Key }, { certificate: { pfx: studio.file("admin.pfx") } }]) {
-    const page = await studio.page("", { ...credential, expected: () => true }); // the browser reports each refusal
+    // the browser logs each rejected request
+    const page = await studio.page("", { ...credential, expected: () => true });
     const posted = async (to, body) => {
       const [answer] = await Promise.all([
         page.waitForResponse((r) => r.url() === to && r.request().method() === "POST"),
@@ -38,7 +40,7 @@ test("a page of another origin can't use the visitor's session or certificate", 
     for (const host of ["127.0.0.1", "localhost"]) {
       await page.goto(`https://${host}:${other.address().port}/`);
 
-      // A form, whose one field is put together to JSON by the browser.
+      // A form whose single field the browser serializes into valid JSON.
       const [name, value] = batch("form").split("=");
       const [answer] = await Promise.all([
         page.waitForResponse(target),
@@ -77,7 +79,7 @@ test("a page of another origin can't use the visitor's session or certificate", 
       assert.deepEqual(outcome, { read: false, listened: false });
       assert.ok(!page.frames().some((frame) => frame.url().startsWith(studio.url)), "the Studio is shown in a frame");
 
-      // A window that it opens is cut off from it.
+      // A window that the other page opens is isolated from it.
       const [opened] = await Promise.all([
         page.context().waitForEvent("page"),
         page.evaluate((url) => void open(`${url}/studio/`), studio.url),

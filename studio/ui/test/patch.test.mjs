@@ -7,7 +7,7 @@ test("patches are tried on one document, run on all that are found, and stopped"
   const studio = await Studio.open(t, { sample: true });
   const q = "from Orders as o where o.Freight > $least load o.Company as c";
   const page = await studio.page(`#/db/Northwind/patch?q=${encodeURIComponent(q)}&p=${encodeURIComponent('{"least":100}')}`, {
-    expected: (text) => text.includes("500"), // of the script that fails
+    expected: (text) => text.includes("500"), // caused by the failing script
   });
   const order = (id) => studio.call("GET", `/databases/Northwind/docs?id=${id}`).then(({ Results }) => Results[0]);
   const run = async () => {
@@ -24,12 +24,12 @@ test("patches are tried on one document, run on all that are found, and stopped"
   await page.getByRole("button", { name: "Test" }).click();
   await page.getByText("The query matches 290 documents.").waitFor();
   await page.getByRole("textbox", { name: "After" }).getByText('"Country"').last().waitFor();
-  await page.locator("pre", { hasText: /^for \w/ }).waitFor(); // printed
+  await page.locator("pre", { hasText: /^for \w/ }).waitFor(); // the script's output
   await page.getByRole("listitem").getByText("Stores").waitFor();
   await accessibleInBoth(page);
   assert.equal((await order("orders/100-A")).Country, undefined, "the test was saved");
 
-  // A script that fails is marked where it does, and never begins.
+  // A failing script is marked at the error, and the patch never starts.
   await write(page, "Patch", `from Orders\nupdate {\n  this.Nothing.More = 1;\n}`);
   await run();
   await page.getByRole("alert").getByText("line 3").waitFor();
@@ -45,7 +45,7 @@ test("patches are tried on one document, run on all that are found, and stopped"
   await dialog.getByLabel("Max documents per second").fill("1");
   await dialog.getByRole("button", { name: "Patch 290 documents" }).click();
   await page.getByRole("progressbar", { name: "Progress of Patch by query" }).waitFor();
-  await page.reload(); // the address has the operation
+  await page.reload(); // the URL identifies the operation
   await page.getByRole("button", { name: "Cancel" }).click();
   await page
     .getByRole("article")

@@ -6,7 +6,7 @@ import { VIEWS, visit } from "./views.mjs";
 
 const PHONE = { width: 390, height: 780 };
 
-// What a view shows in addition to its plain address, and must fit as well.
+// Additional URL states of some views, which must also fit.
 const QUERIES = {
   documents: ["collection=Orders"],
   document: ["id=orders/1-A", "id=orders/1-A&tab=revisions"],
@@ -26,7 +26,8 @@ const SHIPPERS = {
   Fields: { ShipVia: { Indexing: "Exact" } },
 };
 
-// tooWide lists the parts of the page that are wider inside than outside. A box that holds only a table may be: the table scrolls in it.
+// tooWide lists the elements whose content overflows horizontally. A container with only a table
+// may overflow, because the table scrolls in it.
 const tooWide = (page) =>
   page.evaluate(() =>
     [...document.querySelectorAll("html, .frame > header, .frame > footer, main, .shown, .view, .bar, .body")]
@@ -69,7 +70,7 @@ test("on a phone", async (t) => {
       () => page.keyboard.press("Escape"),
       () => page.mouse.click(PHONE.width - 10, 300),
       () => page.getByRole("button", { name: "Close" }).click(),
-      () => menu.getByRole("link", { name: "Identities" }).click(), // where the user already is
+      () => menu.getByRole("link", { name: "Identities" }).click(), // the current view
     ];
     for (const fold of ways) {
       await button.click();

@@ -1,4 +1,4 @@
-// What helps to write a query: samples, hints, completion and code.
+// Tests for the aids to writing a query: samples, hints, completion and generated code.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

@@ -23,7 +23,8 @@ suite("the grammar of RQL", () => {
       for (const entry of readFileSync(CORPUS + name, "utf8").split("\n====\n")) {
         const [noted, result = ""] = entry.split("\n----\n");
         const text = noted.replace(/^#.*\n/gm, "");
-        // Templates within templates, and braces in regular expressions, would need JavaScript's own grammar to find the end of a script.
+        // With nested template literals, or braces in regular expressions, finding the end of a
+        // script would require JavaScript's own grammar.
         if (result.startsWith("error") || text.includes("`nested")) continue;
         queries++;
         rqlLanguage.parser.parse(text).iterate({
@@ -41,7 +42,7 @@ suite("queries", () => {
     const page = await studio.page(
       "#/db/Northwind/query?q=" + encodeURIComponent("from Orders where Freight > 100 include Company, timings(), explanations()"),
       {
-        expected: (text) => text.includes("400"), // of the query that is wrong
+        expected: (text) => text.includes("400"), // caused by the invalid query
       },
     );
     const ask = async (text) => {
@@ -84,18 +85,19 @@ suite("queries", () => {
     await page.getByText(/^Auto\/\S+ answers this query\.$/).waitFor();
     let go;
     await page.route(/\/queries(\?|$)/, (route) => (go = () => route.continue()));
-    await page.keyboard.press("Control+Enter"); // wherever the focus is
+    await page.keyboard.press("Control+Enter"); // works wherever the focus is
     await page.getByText("Running the query…").waitFor();
     await go();
     await page.unroute(/\/queries(\?|$)/);
     await page.getByRole("tab", { name: "Highlights" }).waitFor();
 
-    // What is at the cursor is completed, with no blank too many.
+    // The word at the cursor is completed, without an extra space.
     const completed = async (typed, name) => {
       await page.keyboard.type(typed);
       await page.getByRole("option", { name }).first().click();
     };
-    await page.getByRole("textbox", { name: "Query" }).press("Control+a"); // what is typed replaces it
+    // typing replaces the selection
+    await page.getByRole("textbox", { name: "Query" }).press("Control+a");
     await completed("fr", "from");
     await completed(" Ord", "Orders");
     await completed(" wh", "where");
@@ -106,7 +108,7 @@ suite("queries", () => {
     await completed("'Orders/By", "Orders/ByCompanyName");
     assert.equal(await page.getByRole("textbox", { name: "Query" }).innerText(), "from index 'Orders/ByCompanyName'");
 
-    // Rows come as they are scrolled to.
+    // Rows load as they scroll into view.
     await ask("from Orders select Company, Freight");
     await page.getByText("830 results").waitFor();
     await page.getByRole("grid", { name: "Results" }).press("End");
@@ -122,19 +124,20 @@ suite("queries", () => {
     await page.reload();
     await page.getByRole("tab", { name: "Map", selected: true }).waitFor();
 
-    // A file has the rows of the parameters that were given.
+    // A download uses the given parameters.
     await page.goto(
       `${studio.url}/studio/#/db/Northwind/query?${new URLSearchParams({ q: "from Orders where id() = $id", p: '{"id":"orders/7-A"}' })}`,
     );
-    await page.getByText("1 result in").waitFor(); // asked at once, in the view that is open
+    await page.getByText("1 result in").waitFor(); // the query runs at once, in the open view
     const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("link", { name: "CSV" }).click()]);
     assert.match(readFileSync(await download.path(), "utf8"), /^\ufeff'@id.*\r\norders\/7-A,.*\r\n$/);
 
-    // Parameters are asked for, and sent as they are written.
+    // The view prompts for parameters, and sends them exactly as written.
     await studio.call("PUT", "/databases/Northwind/docs?id=parcels/1", { "@metadata": { "@collection": "Parcels" } });
     await fetch(`${studio.url}/databases/Northwind/docs?id=parcels/2`, {
       method: "PUT",
-      body: '{"Number":9007199254740993,"@metadata":{"@collection":"Parcels"}}', // more than a number of JavaScript holds
+      // too large for a JavaScript number
+      body: '{"Number":9007199254740993,"@metadata":{"@collection":"Parcels"}}',
     });
     await write(page, "Parameters as JSON", ""); // a link with parameters shows them
     await page.getByRole("button", { name: "Parameters" }).click();

@@ -82,7 +82,8 @@ test("what documents leave behind, and what the cluster holds", async (t) => {
   await t.test("versions of a document in conflict are merged", async (t) => {
     const page = await open("conflicts");
     await page.getByText("No conflicts.").waitFor();
-    // One node alone makes no conflicts: the answers are those of the description.
+    // A single node cannot produce conflicts, so the responses are mocked as the API describes
+    // them.
     const version = (node, second, doc) =>
       `{"Id":"notes/9","LastModified":"2026-01-02T03:04:0${second}.0000000Z","ChangeVector":"${node}:7-AAAAAAAAAAAAAAAAAAAAAA","Doc":${doc}}`;
     const versions = [

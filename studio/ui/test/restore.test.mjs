@@ -113,7 +113,8 @@ test("a first schedule is proven, and brings back a moment, a document and a col
   await heading(page, "Main Disabled").waitFor();
 });
 
-// A history of weeks with a gap and two timelines takes too long to make, so here the list of points is made up.
+// A history of weeks with a gap and two timelines would take too long to create, so the list of
+// restore points is mocked.
 test("the timeline chooses points by mouse, keys and text, and never one in a gap", notMain, async (t) => {
   const day = (n, clock = "02:00:00") => `2026-03-${String(n).padStart(2, "0")}T${clock}Z`;
   const point = (n, Transaction) => ({ Time: day(n), Transaction });
@@ -146,7 +147,7 @@ test("the timeline chooses points by mouse, keys and text, and never one in a ga
   const lane = page.getByRole("slider");
   const field = page.getByLabel("Time or transaction");
 
-  // asks returns the point that a restore would ask the server for.
+  // asks returns the point that a restore would request from the server.
   async function asks() {
     await button(page, "Restore to this point…").click();
     const [request] = await Promise.all([page.waitForRequest("**/admin/restore/database"), button(page, "Restore database").click()]);
@@ -193,7 +194,7 @@ test("the timeline chooses points by mouse, keys and text, and never one in a ga
   }
 });
 
-// A real restore of a small database is over before a page could show it.
+// A real restore of a small database finishes before a page could show it.
 test("a database that is being restored says so, and is asked for nothing", notMain, async (t) => {
   const studio = await Studio.open(t, { sample: true });
   let state = "RestoreInProgress";

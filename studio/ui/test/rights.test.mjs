@@ -27,14 +27,16 @@ const WRITER = [...READER, "Patch"];
 const ADMIN = [...WRITER, "Import", "Backups", "Settings", "Debug package"];
 const OPERATOR = [...ADMIN, "Memory", "Traffic watch", "Logs", "Replicas", "Cluster", "Server backups", "Access", "Server settings"];
 const CALLERS = [
-  ["reader", { northwind: "Read", Other: "Admin" }, READER], // what it may do elsewhere doesn't count, nor does case
+  // access to other databases is irrelevant, and names are case-insensitive
+  ["reader", { northwind: "Read", Other: "Admin" }, READER],
   ["writer", { Northwind: "ReadWrite" }, WRITER],
   ["database admin", { Northwind: "Admin" }, ADMIN],
   ["operator", "Operator", OPERATOR],
   ["cluster admin", "ClusterAdmin", OPERATOR],
 ];
 
-// Places, with what shows that they are loaded, and their controls with the first of CALLERS who gets each.
+// Each entry has a URL, a sign that the view has loaded, and its controls, each with the first of
+// CALLERS that may use it.
 const DOCUMENT = "db/Northwind/document?id=notes/1";
 const CONTROLS = [
   ["db/Northwind/documents?collection=Orders", "orders/830-A", { "New document in Orders": 1, "Delete all": 1, Columns: 0 }],
@@ -113,7 +115,7 @@ test("everybody gets the views and buttons that they may use, and nothing is ref
 
   for (const [rank, [name, rights, menu]] of CALLERS.entries()) {
     await t.test(name, async () => {
-      // Refused requests and sockets reach the console, which fails the test.
+      // Rejected requests and sockets log console errors, which fail the test.
       const page = await studio.page("#/db/Northwind/documents", { key: (await studio.key(name, rights)).Key });
       const main = page.getByRole("main");
       const entries = page.getByRole("navigation", { name: "Views" }).getByRole("listitem").getByRole("link");
@@ -121,7 +123,7 @@ test("everybody gets the views and buttons that they may use, and nothing is ref
       const offered = await entries.evaluateAll((all) => all.map((a) => [a.textContent.trim(), a.hash]));
       assert.deepEqual(offered.map(([title]) => title).sort(), [...menu].sort());
 
-      // Each view is opened, and has had an answer to all that it asks for.
+      // Open each view, and wait until all of its requests have been answered.
       const pending = new Set();
       page.on("request", (request) => pending.add(request));
       for (const end of ["requestfinished", "requestfailed"]) page.on(end, (request) => pending.delete(request));

@@ -14,7 +14,8 @@ suite("sessions", () => {
       await signIn(page, "not a key");
       await page.getByRole("alert").waitFor();
       await accessible(page);
-      for (const _ of [1, 2, 3]) await page.keyboard.press("Escape"); // a browser lets a dialog refuse only the first
+      // a browser lets a dialog ignore only the first Escape
+      for (const _ of [1, 2, 3]) await page.keyboard.press("Escape");
       await signIn(page, ` ${Key} `);
       await page.getByRole("heading", { name: "No databases for you yet" }).waitFor();
       assert.ok(
@@ -38,7 +39,8 @@ suite("sessions", () => {
     const stored = async () => (await studio.call("GET", "/databases/Northwind/docs?id=shippers/1-A")).Results[0].Name;
     await write(page, "Document shippers/1-A", text);
 
-    // The cookie runs out just when the document is saved. That write must not happen later by itself.
+    // The cookie expires just as the document is saved. That write must not be retried
+    // automatically later.
     await page.route(
       (url) => url.pathname.endsWith("/docs"),
       async (route) => {
@@ -67,7 +69,7 @@ suite("sessions", () => {
     await page.getByText("shippers/1-A saved.").waitFor();
     assert.equal(await stored(), "Unsaved");
 
-    // The feed of changes is back, too.
+    // The change feed has reconnected too.
     await studio.call("PUT", "/databases/Northwind/docs?id=shippers/1-A", { Name: "Theirs", "@metadata": { "@collection": "Shippers" } });
     await page.getByText("This document was changed elsewhere.").waitFor();
   });
@@ -101,7 +103,8 @@ suite("a node without authentication", () => {
 
   test("gets a banner when it is reached by another name", async (t) => {
     const studio = await Studio.open(t, { args: ["--RunInMemory=true", "--Security.AllowedHosts=db.rookery.test"] });
-    const page = await studio.page("", { expected: (text) => text.includes("Cross-Origin-Opener-Policy") }); // it needs TLS or loopback
+    // that header requires TLS or loopback
+    const page = await studio.page("", { expected: (text) => text.includes("Cross-Origin-Opener-Policy") });
     const url = studio.url.replace("127.0.0.1", "db.rookery.test");
     await page.goto(`${url}/studio/`);
     await page.getByRole("alert").getByText(`Anyone who reaches ${url} can read and delete all data.`).waitFor();
@@ -110,7 +113,7 @@ suite("a node without authentication", () => {
     await page.getByRole("heading", { name: "This server is open to everyone who can reach it" }).waitFor();
   });
 
-  // The node is made to claim these addresses: the test itself opens no port to the network.
+  // The node only pretends to listen on these addresses. The test opens no port to the network.
   test("gets a banner when it listens beyond loopback", async (t) => {
     const studio = await Studio.open(t);
     const me = await studio.call("GET", "/certificates/whoami");
@@ -132,7 +135,8 @@ suite("a node without authentication", () => {
     for (const url of [studio.url, plain]) {
       await page.goto(`${url}/studio/#/access`);
       await page.getByRole("alert").getByText(`also listens on ${plain} without authentication`).waitFor();
-      await page.getByRole("button", { name: "Replace admin" }).waitFor(); // the way back in after it was lost
+      // the way to regain access after losing the certificate
+      await page.getByRole("button", { name: "Replace admin" }).waitFor();
     }
   });
 });

@@ -5,10 +5,12 @@ import { Studio } from "./browser.mjs";
 
 // ROOKERY_SOAK_SECONDS is how long the load lasts between two measurements.
 const SECONDS = Number(process.env.ROOKERY_SOAK_SECONDS ?? 1);
-const MOST = { JSHeapUsedSize: 1 << 20, Nodes: 300, JSEventListeners: 30 }; // growth: bytes, and counts
-const FULL = 50_000; // events of one environment, of the six of Northwind: more than the timeline keeps of it
+// the allowed growth, in bytes and counts
+const MOST = { JSHeapUsedSize: 1 << 20, Nodes: 300, JSEventListeners: 30 };
+// events for one of Northwind's six environments; more than the timeline keeps per environment
+const FULL = 50_000;
 
-// Each view, and how often it is told each message of its feeds.
+// Each view, and how many times each message of its feeds is repeated.
 const VIEWS = {
   "#/db/Northwind/io?span=5": 1000,
   "#/db/Load/index-performance": 20,
@@ -16,9 +18,10 @@ const VIEWS = {
   "#/running-queries": 20,
 };
 
-// repeatFeeds makes a page hear each message of a feed many times, its events as new ones: a few seconds are hours.
+// repeatFeeds delivers each feed message to the page many times, with its events as new ones, so
+// that a few seconds simulate hours.
 function repeatFeeds(times) {
-  globalThis.told = 0; // events
+  globalThis.told = 0; // counts events
   globalThis.WebSocket = class extends WebSocket {
     set onmessage(take) {
       super.onmessage = ({ data }) => {
@@ -28,11 +31,12 @@ function repeatFeeds(times) {
   };
 }
 
-// held measures what a page keeps when all that nobody needs has been collected.
+// held measures the memory that a page retains after garbage collection.
 async function held(page) {
   const devtools = await page.context().newCDPSession(page);
   await devtools.send("Performance.enable");
-  for (let i = 0; i < 3; i++) await devtools.send("HeapProfiler.collectGarbage"); // what a first one finds may free more
+  // one collection may make more memory collectable
+  for (let i = 0; i < 3; i++) await devtools.send("HeapProfiler.collectGarbage");
   const { metrics } = await devtools.send("Performance.getMetrics");
   await devtools.detach();
   return Object.fromEntries(metrics.filter((m) => m.name in MOST).map((m) => [m.name, m.value]));
@@ -41,15 +45,17 @@ async function held(page) {
 test("views that are left open under load do not grow", async (t) => {
   const studio = await Studio.open(t, { sample: true });
   await studio.call("PUT", "/admin/databases?name=Load", { DatabaseName: "Load" });
-  await studio.call("POST", "/databases/Load/queries", { Query: "from Notes where Round > 0" }); // makes an index
-  await studio.call("POST", "/databases/Northwind/admin/indexes/stop"); // so queries wait, for long enough to be seen
+  // creates an index
+  await studio.call("POST", "/databases/Load/queries", { Query: "from Notes where Round > 0" });
+  // so that queries wait long enough to be shown
+  await studio.call("POST", "/databases/Northwind/admin/indexes/stop");
   const pages = {};
   for (const view in VIEWS) {
     pages[view] = await studio.page(view, { prepare: (page) => page.addInitScript(repeatFeeds, VIEWS[view]) });
   }
   const [io, , , queries] = Object.values(pages);
 
-  // load writes and asks for some time. Then the views show the same as before.
+  // load writes and queries for some time. Afterward the views show the same as before.
   async function load() {
     const slow = { Query: "from Orders where Freight > 1", WaitForNonStaleResults: true, WaitForNonStaleResultsTimeout: "00:00:01.3" };
     const end = Date.now() + SECONDS * 1000;

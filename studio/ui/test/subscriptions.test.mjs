@@ -29,7 +29,7 @@ async function fail(studio, name, maxDocs, Error) {
   return Failed.map((f) => f.Id);
 }
 
-// connect starts a worker that acknowledges all it gets. ended has its last line.
+// connect starts a worker that acknowledges everything it receives. ended gives its last line.
 async function connect(studio, name, workerId) {
   const answer = await fetch(`${studio.url}${DB}/subscriptions/stream?${named(name, { workerId, strategy: "Concurrent" })}`, {
     method: "POST",
@@ -102,7 +102,7 @@ suite("subscriptions", () => {
     assert.equal(await page.locator(".hostile").count(), 0);
     await accessibleInBoth(page);
 
-    // Saving changes what was edited, and keeps what somebody else has changed meanwhile.
+    // Saving changes only the edited properties, and keeps concurrent changes by others.
     await page.getByRole("link", { name: "Edit", exact: true }).click();
     await page.getByRole("textbox", { name: "Query" }).waitFor();
     assert.ok(await button(page, "Save").isDisabled(), "there is something to save before any change");
@@ -150,7 +150,7 @@ suite("subscriptions", () => {
     await failed.getByLabel("Select all on this page").check();
     await button(failed, "Discard 3 selected").click();
     await confirm(page, "Discard 3 dead letters");
-    await failed.getByRole("row").nth(20).waitFor(); // the page before
+    await failed.getByRole("row").nth(20).waitFor(); // the previous page
     const id = await failed.getByRole("link").first().innerText();
     await button(failed, `Retry ${id}`).press("Enter");
     await failed.getByRole("tab", { name: "Waiting for a retry (1)" }).click();
@@ -247,7 +247,7 @@ suite("subscriptions", () => {
           if (batch) await pause(300).then(() => studio.call("POST", `${DB}/subscriptions/ack?${named(name, { batch })}`));
         }
       };
-      work().catch(() => {}); // it ends with the server
+      work().catch(() => {}); // it fails when the server stops
     }
     await page
       .getByRole("definition")

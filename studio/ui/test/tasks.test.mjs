@@ -36,7 +36,7 @@ const holds = (studio, database, collection, n) =>
     return (await studio.call("GET", `/databases/${database}/collections/stats`)).Collections[collection] === n;
   });
 
-// brokenPort is that of a server which hangs up on everybody.
+// brokenPort returns the port of a server that closes every connection.
 async function brokenPort(t) {
   const server = net.createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
   t.after(() => server.close());
@@ -71,7 +71,7 @@ async function more(page, name, action) {
   await button(page, action).click();
 }
 
-// unzipped reads an archive without compression.
+// unzipped reads an uncompressed archive.
 function unzipped(data) {
   const files = {};
   for (let at = 0; data.readUInt32LE(at) === 0x04034b50;) {
@@ -196,7 +196,7 @@ suite("tasks", () => {
     for (const [type, connection] of Object.entries(connections)) {
       await connect(studio, connection);
       await visit(page, "etl", { type });
-      if (type === "SqlEtl") await page.reload(); // so that no notice covers the picture
+      if (type === "SqlEtl") await page.reload(); // so that no notification covers the screenshot
       await page.getByText("New task", { exact: true }).and(page.locator("b")).waitFor();
       await page.getByRole("combobox", { name: "Connection string" }).selectOption(connection.Name);
       await field(page, "Name").fill(`Orders to ${connection.Name}`);

@@ -15,7 +15,7 @@ test("databases go into files, and files into databases", async (t) => {
     await page.getByRole("button", { name: "Export", exact: true }).click();
     return (await download).path();
   };
-  // imported sends files, and returns the table of what was written.
+  // imported uploads files, and returns the table of written items.
   const imported = async (page, file) => {
     await page.getByLabel("File").setInputFiles(file);
     await page.getByRole("button", { name: "Import into Copy" }).click();

@@ -1,4 +1,5 @@
-// The rows of src/views.ts, for tests that visit them all. Node can't import that file: it imports components.
+// The entries of src/views.ts, for tests that visit every view. They are parsed from the source,
+// because Node cannot import a file that imports components.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -7,15 +8,16 @@ const source = readFileSync(new URL("../src/views.ts", import.meta.url), "utf8")
 const rows = source.slice(source.indexOf("export const views")).match(/^ {2}\{$.*?^ {2}\},$/gms);
 assert.equal(rows.length, source.match(/^ +load: \(\) => (?!Promise)/gm).length, "a row of views.ts was not recognized");
 
-// VIEWS has the properties of each row that are strings.
+// VIEWS holds the string properties of each entry.
 export const VIEWS = rows.map((row) =>
   Object.fromEntries([...row.matchAll(/^ {4}(\w+): "(.*)",$/gm)].map(([, name, value]) => [name, value])),
 );
 
-// placeOf is the address of a view: in Northwind, unless it is one of the server.
+// viewHash returns the URL hash of a view, in the database Northwind unless it is a server-level
+// view.
 export const placeOf = (view, query = "") => `#/${view.of === "server" ? "" : "db/Northwind/"}${view.path}${query && "?" + query}`;
 
-// visit goes to a view, and waits until it has had a response to all that it asks for.
+// visit navigates to a view, and waits until all of its requests have been answered.
 export async function visit(page, view, query) {
   const pending = new Set();
   const [begun, ended] = [(request) => pending.add(request), (request) => pending.delete(request)];

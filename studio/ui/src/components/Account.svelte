@@ -1,4 +1,4 @@
-<!-- Who is signed in and what they may do, with the way out. -->
+<!-- Shows the signed-in user and their permissions, with a button to sign out. -->
 <script lang="ts">
   import { messageOf, sendOnce } from "../lib/api";
   import { CLEARANCES } from "../lib/grants";
@@ -15,7 +15,8 @@
     try {
       await sendOnce("DELETE", "studio-session");
       guard(undefined);
-      location.replace(location.pathname); // a new page: nothing that this user saw stays in memory
+      // load a new page, so that none of this user's data stays in memory
+      location.replace(location.pathname);
     } catch (e) {
       failure = messageOf(e);
     }

@@ -1,4 +1,4 @@
-<!-- Asks for the name of a collection, which may have no documents yet. -->
+<!-- An input for the name of a collection. The collection does not need to have documents yet. -->
 <script lang="ts">
   import { current } from "../lib/state.svelte";
 

@@ -1,4 +1,6 @@
-<!-- RQL, with what is wrong with it marked, and its parameters beside it. -->
+<!--
+  An RQL editor with error markers, and an optional editor for the query parameters next to it.
+-->
 <script lang="ts">
   import { completeQuery } from "../editor/rql-complete";
   import type { ApiError } from "../lib/api";
@@ -14,12 +16,13 @@
     submit,
   }: {
     text: string;
-    parameters: string; // JSON
-    asking: boolean; // for parameters
+    parameters: string; // JSON text
+    asking: boolean; // whether the editor for parameters is visible
     label: string;
     hint: string;
-    failed?: { text: string; error: ApiError | null }; // what the server last said, and of which text
-    submit: () => void; // Ctrl Enter
+    // the server's last error, and the text that caused it
+    failed?: { text: string; error: ApiError | null };
+    submit: () => void; // called on Ctrl+Enter
   } = $props();
 
   const marks = $derived.by((): Mark[] => {

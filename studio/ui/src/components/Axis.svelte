@@ -1,12 +1,13 @@
-<!-- The time above the pictures. -->
+<!-- The time axis above the rows of a timeline. -->
 <script lang="ts">
   import { clock } from "../lib/format";
   import type { Span } from "../lib/timeline.svelte";
 
   let { span }: { span: Span } = $props();
 
-  const ROOM = 110; // pixels between two marks, at least
-  const STEPS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1e3, 2e3, 5e3, 10e3, 30e3, 60e3, 120e3, 300e3, 600e3, 1800e3, 3600e3]; // milliseconds
+  const ROOM = 110; // in pixels
+  // in milliseconds
+  const STEPS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1e3, 2e3, 5e3, 10e3, 30e3, 60e3, 120e3, 300e3, 600e3, 1800e3, 3600e3];
 
   let width = $state(0);
   const marks = $derived.by(() => {
@@ -33,7 +34,7 @@
   span {
     position: absolute;
     left: 0;
-    height: 10000px; /* through all pictures */
+    height: 10000px; /* the grid line runs through all rows */
     padding: 3px 0 0 4px;
     border-left: 1px solid var(--line);
     pointer-events: none;

@@ -1,14 +1,19 @@
-<!-- Lines over time, drawn by uPlot: zoom by dragging, a double click shows everything again. The owner gives new data as often as it likes. -->
+<!--
+  A line chart over time, drawn by uPlot. Dragging zooms in, and a double click resets the zoom. The
+  parent can pass new data as often as it likes.
+-->
 <script lang="ts" module>
   export interface Line {
     name: string;
-    colour: string; // a variable of app.css: "--good"
-    value?: (v: number) => string; // for the legend
+    colour: string; // a CSS variable from app.css, such as "--good"
+    value?: (v: number) => string; // formats a value for the legend
   }
 
   const POWERS = Array.from({ length: 50 }, (_, i) => 2 ** i);
 
-  // MARKS are texts below the times, for steps from so many seconds on; a new day has its date below. The form is that of uPlot.
+  // TICK_FORMATS holds the label formats of the time axis, in uPlot's notation. Each one applies to
+  // tick steps of at least the given number of seconds. The first tick of a new day also shows the
+  // date.
   const day = "\n{YYYY}-{MM}-{DD}";
   const marks = (from: number, text: string, year: string | null, date: string | null) => [
     from,
@@ -51,25 +56,25 @@
   }: {
     label: string;
     lines: Line[];
-    data: (number | null)[][]; // seconds since 1970, then the values of each line
-    height?: number; // pixels
-    axis?: (v: number) => string; // the figures at the left
-    binary?: boolean; // they are bytes: marks at powers of two
-    zero?: boolean; // the axis begins at 0, for what is never less
-    zoomed?: (from: number, to: number) => void; // seconds
+    data: (number | null)[][]; // the times in Unix seconds, then the values of each line
+    height?: number; // in pixels
+    axis?: (v: number) => string; // formats the labels of the y-axis
+    binary?: boolean; // the values are bytes, so ticks are at powers of two
+    zero?: boolean; // the y-axis starts at 0, for values that are never negative
+    zoomed?: (from: number, to: number) => void; // in Unix seconds
   } = $props();
 
   let box: HTMLDivElement;
   let width = $state(600);
   let plot: uPlot | undefined;
 
-  let chosen = false; // a part of the time: new data does not take it away
+  let chosen = false; // the user has zoomed in, and new data must not reset the zoom
 
   const colour = (name: string) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
 
   const isWithinDay = () => (data[0]!.at(-1) ?? 0) - (data[0]![0] ?? 0) < 86_400;
 
-  // newest makes the legend tell the last value as long as the pointer is elsewhere.
+  // legendValue makes the legend show the latest value while the pointer is outside the chart.
   const newest = (text: (v: number) => string) => (u: uPlot, _: number | null, line: number, i: number | null) => {
     const v = u.data[line]?.at(i ?? -1);
     return v == null ? "–" : text(v);
@@ -80,7 +85,7 @@
     return {
       width,
       height,
-      padding: [null, 28, null, null], // half of the last time
+      padding: [null, 28, null, null], // room for half of the last time label
       series: [
         { label: "Time", value: newest((v) => time(new Date(v * 1000).toISOString()).slice(isWithinDay() ? 11 : 0)) },
         ...lines.map((l) => ({ label: l.name, stroke: colour(l.colour), width: 1.5, value: newest(l.value ?? axis) })),
@@ -90,7 +95,8 @@
         { ...side, size: 72, values: (_, marks) => marks.map(axis), ...(binary && { incrs: POWERS }) },
       ],
       scales: {
-        x: { range: (u, min, max) => (u.data[0]?.length === 1 ? [u.data[0][0]! - 30, u.data[0][0]! + 30] : [min, max]) }, // uPlot would show years
+        // with a single point, uPlot would show a range of years
+        x: { range: (u, min, max) => (u.data[0]?.length === 1 ? [u.data[0][0]! - 30, u.data[0][0]! + 30] : [min, max]) },
         ...(zero && { y: { range: (_: uPlot, _min: number, max: number): uPlot.Range.MinMax => [0, max * 1.1 || 1] } }),
       },
       cursor: {
@@ -108,8 +114,10 @@
     };
   }
 
-  // Colours are drawn, not styled: a change of the theme or of the lines makes a new plot.
-  const same = $derived(lines); // unlike the property, it doesn't change with the object that it is part of
+  // Colors are painted on a canvas, not applied by CSS, so a change of the theme or the lines
+  // recreates the plot.
+  // unlike the prop, this does not change when the object that contains the array does
+  const same = $derived(lines);
   $effect(() => {
     void [theme.now, same];
     plot = untrack(() => new uPlot(options(), data as uPlot.AlignedData, box));
@@ -118,7 +126,7 @@
   $effect(() => {
     plot?.setData(data as uPlot.AlignedData, !chosen);
     if (chosen) plot?.redraw();
-    plot?.setLegend({}, false); // which tells the last values
+    plot?.setLegend({}, false); // update the latest values in the legend
   });
   $effect(() => plot?.setSize({ width, height }));
 </script>

@@ -1,11 +1,11 @@
-<!-- Several charts of what is never below 0, over the same time, each on a card. -->
+<!-- Several charts of non-negative values over the same times, each in its own card. -->
 <script lang="ts" module>
   import type { Line } from "./Chart.svelte";
 
   export interface Card {
     title: string;
-    link?: string; // to the view that tells more
-    lines: Line[]; // the same array each time: a new one makes a new chart
+    link?: string; // URL of the view with more details
+    lines: Line[]; // pass the same array each time; a new array recreates the chart
     values: (number | null)[][];
     axis: (v: number) => string;
     binary?: boolean;
@@ -15,7 +15,8 @@
 <script lang="ts">
   import Chart from "./Chart.svelte";
 
-  let { times, charts, height = 170 }: { times: number[]; charts: Card[]; height?: number } = $props(); // seconds since 1970; pixels
+  // times are in Unix seconds, and height is in pixels
+  let { times, charts, height = 170 }: { times: number[]; charts: Card[]; height?: number } = $props();
 </script>
 
 <div class="cards">

@@ -1,4 +1,7 @@
-<!-- The view around the fields of a Configuration: Save for admins, and read-only for all others. -->
+<!--
+  The layout around the fields of a Configuration. Admins get a Save button, and the form is
+  read-only for other users.
+-->
 <script lang="ts" generics="Stored, Draft">
   import type { Snippet } from "svelte";
 
@@ -15,7 +18,7 @@
   }: {
     of: Configuration<Stored, Draft>;
     save: () => void;
-    placed?: boolean; // the fields show the failure themselves
+    placed?: boolean; // the fields display the error themselves
     children: Snippet;
   } = $props();
 </script>
@@ -38,7 +41,10 @@
     <Problem error={c.failure} retry={c.draft === undefined ? c.load : undefined} />
   {/if}
   {#if c.draft !== undefined}
-    <!-- svelte-ignore a11y_no_noninteractive_tabindex (read-only, it has nothing else by which keys could scroll it) -->
+    <!--
+      svelte-ignore a11y_no_noninteractive_tabindex (a read-only form has nothing else to focus for
+      keyboard scrolling)
+    -->
     <div class="body" tabindex={may("admin") ? undefined : 0}>
       <fieldset disabled={!may("admin")}>{@render children()}</fieldset>
     </div>

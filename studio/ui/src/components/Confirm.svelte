@@ -1,4 +1,7 @@
-<!-- Asks before something that cannot be undone. With word, the user has to type it first. -->
+<!--
+  A confirmation dialog for an irreversible action. If confirmText is set, the user has to type it
+  first.
+-->
 <script lang="ts">
   import type { Snippet } from "svelte";
   import Dialog from "./Dialog.svelte";
@@ -14,10 +17,11 @@
     children,
   }: {
     title: string;
-    act: string; // what the button says: "Delete 3 documents"
+    act: string; // for example "Delete 3 documents"
     word?: string;
-    no?: string; // what the button says that does nothing
-    yes: () => unknown; // may return a promise; the dialog stays open with the message when it fails
+    no?: string; // label of the button that closes the dialog without acting
+    // may return a promise; on failure the dialog stays open and shows the error
+    yes: () => unknown;
     close: () => void;
     children?: Snippet;
   } = $props();

@@ -1,4 +1,7 @@
-<!-- A question or a form over the page. It closes with Escape, and gives the focus back to where it was. -->
+<!--
+  A modal dialog for a question or a form. Escape closes it, and closing restores the previous
+  focus.
+-->
 <script lang="ts">
   import type { Snippet } from "svelte";
   import X from "@lucide/svelte/icons/x";
@@ -14,9 +17,9 @@
     actions,
   }: {
     title: string;
-    width?: number; // pixels
+    width?: number; // in pixels
     close: () => void;
-    submit?: () => void; // Enter, and buttons of type submit
+    submit?: () => void; // called on Enter, and by buttons of type submit
     children: Snippet;
     actions?: Snippet;
   } = $props();

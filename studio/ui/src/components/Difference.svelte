@@ -1,10 +1,13 @@
-<!-- Two JSON texts beside each other, with what differs marked; the right one may be edited, and take changes over from the left one. -->
+<!--
+  A side-by-side diff of two JSON texts. The right side can be made editable, and can then copy
+  changes from the left side.
+-->
 <script lang="ts" module>
   export interface DifferenceProps {
     before: string;
     value: string;
     labels: [string, string];
-    readonly?: boolean; // true unless given
+    readonly?: boolean; // defaults to true
   }
 
   const load = () => import("../editor/Merge.svelte");

@@ -1,4 +1,6 @@
-<!-- A panel over the left side of the page. It closes with Escape, its button, or a tap beside it. -->
+<!--
+  A panel over the left side of the page. Escape, its close button or a tap outside closes it.
+-->
 <script lang="ts">
   import type { Snippet } from "svelte";
   import X from "@lucide/svelte/icons/x";

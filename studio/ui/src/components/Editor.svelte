@@ -1,10 +1,13 @@
-<!-- Text with colours, marks where something is wrong, and completion. The editor itself is loaded when the first one is shown. -->
+<!--
+  A code editor with syntax highlighting, error markers and completion. CodeMirror is loaded lazily,
+  when the first editor is shown.
+-->
 <script lang="ts" module>
   import type { CompletionSource } from "@codemirror/autocomplete";
   import type { Extension } from "@codemirror/state";
   import type { Language } from "../editor/languages";
 
-  // Mark is something wrong at a place; line and column count from 1.
+  // ErrorMarker is an error at a position in the text. The line and column are 1-based.
   export interface Mark {
     line: number;
     column: number;
@@ -13,14 +16,14 @@
 
   export interface EditorProps {
     value: string;
-    label: string; // for people who do not see it
+    label: string; // the accessible name
     language?: Language;
     readonly?: boolean;
-    hint?: string; // shown while it is empty
+    hint?: string; // placeholder text
     marks?: Mark[];
     complete?: CompletionSource;
-    submit?: () => void; // Ctrl Enter
-    extensions?: Extension; // of CodeMirror, fixed when the editor appears
+    submit?: () => void; // called on Ctrl+Enter
+    extensions?: Extension; // CodeMirror extensions; read once, when the editor mounts
   }
 
   const load = () => import("../editor/CodeMirror.svelte");

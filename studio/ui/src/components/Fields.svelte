@@ -1,4 +1,7 @@
-<!-- A form made from a table of fields. Secrets that the server keeps show as "Stored" until they are replaced. -->
+<!--
+  A form generated from a list of fields. A secret that the server holds appears as "Stored" until
+  the user replaces it.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
 

@@ -1,4 +1,7 @@
-<!-- A dialog that sends something. It stays open with the server's message when that fails. -->
+<!--
+  A dialog that submits a form. If the request fails, the dialog stays open and shows the server's
+  message.
+-->
 <script lang="ts">
   import type { Snippet } from "svelte";
 
@@ -29,7 +32,7 @@
     busy = false;
   }
 
-  // The answer may hold a secret that is never sent again.
+  // Don't close during the request: the response may contain a secret that is sent only once.
   const leave = () => busy || close();
 </script>
 

@@ -1,15 +1,19 @@
 <!--
-  Rows of any number, of which only those in sight exist. The owner gives row i when it has it, and is told by need which rows come into sight; rows that are not there yet
-  are shown as pending. Keys: arrows, Page Up and Down, Home, End move; Space selects; Enter opens; Tab goes to the buttons of the head, and to links that a cell offers while its row is active.
+  A virtualized table for any number of rows: only the visible rows are in the DOM. The parent
+  supplies row i once it has loaded it, and learns the visible rows from onVisibleRange. Rows that
+  are not loaded yet appear as placeholders.
+
+  Keyboard: the arrow keys, Page Up, Page Down, Home and End move. Space selects, and Enter opens.
+  Tab goes to the buttons in the header, and to the links in the cells of the active row.
 -->
 <script lang="ts" module>
   export interface Column {
     key: string;
     title: string;
-    width: number; // pixels
-    number?: boolean; // figures stand to the right
-    fills?: boolean; // takes the room that is left
-    sortable?: boolean; // its head is a button, if the grid has sort
+    width: number; // in pixels
+    number?: boolean; // right-aligns the column
+    fills?: boolean; // the column takes the remaining width
+    sortable?: boolean; // the header is a button, if the grid has a sort prop
   }
 </script>
 
@@ -33,26 +37,29 @@
     order,
     sort,
   }: {
-    label: string; // for people who do not see the table
+    label: string; // the accessible name
     columns: Column[];
     count: number;
     row: (i: number) => Row | undefined;
-    need?: (from: number, to: number) => void; // rows from ≤ i < to are in sight
+    need?: (from: number, to: number) => void; // the rows from ≤ i < to are visible
     cell: Snippet<[row: Row, column: Column, i: number, active: boolean]>;
-    selected?: (i: number) => boolean; // shows a box for each row
-    toggle?: (i: number, through: boolean) => void; // through: from the last one toggled to i, with Shift
+    selected?: (i: number) => boolean; // if set, each row has a checkbox
+    // extendRange is true with Shift, and covers the rows from the last toggled one to i
+    toggle?: (i: number, through: boolean) => void;
     open?: (i: number) => void;
-    click?: boolean; // one opens a row, where others need two
+    click?: boolean; // a single click opens a row, instead of a double click
     resize?: (column: Column, width: number) => void;
-    order?: { key: string; descending: boolean }; // in which the owner gives the rows
+    order?: { key: string; descending: boolean }; // the order in which the parent supplies the rows
     sort?: (column: Column) => void;
   } = $props();
 
-  const ROW = 32; // pixels
-  const SPARE = 6; // rows above and below what is in sight
-  const MOST = 15_000_000; // pixels: browsers stop at 17 to 33 million; beyond this the scroll bar moves faster than the rows
+  const ROW = 32; // in pixels
+  const SPARE = 6; // extra rows rendered above and below the visible range
+  // In pixels. Browsers limit an element's height to between 17 and 33 million. For taller content,
+  // the scroll position is scaled to the full height.
+  const MOST = 15_000_000;
 
-  let box = $state(432); // pixels: of the whole grid, with its head
+  let box = $state(432); // in pixels, including the header
   const height = $derived(Math.max(ROW, box - ROW));
   let scrolled = $state(0);
   let active = $state(0);
@@ -60,7 +67,7 @@
 
   const full = $derived(count * ROW);
   const shown = $derived(Math.min(full, MOST));
-  // rows begin at this pixel of the full height
+  // The offset of the first visible pixel within the full height.
   const top = $derived(shown > height ? (scrolled * Math.max(0, full - height)) / (shown - height) : 0);
   const from = $derived(Math.max(0, Math.floor(top / ROW) - SPARE));
   const to = $derived(Math.min(count, Math.ceil((top + height) / ROW) + SPARE));
@@ -71,7 +78,7 @@
 
   $effect(() => need?.(from, to));
 
-  // rewind shows the first row, for when the rows have become others.
+  // rewind scrolls to the first row. Call it when the rows have been replaced.
   export function rewind() {
     view.scrollTop = scrolled = active = 0;
   }
@@ -90,7 +97,7 @@
     const page = Math.max(1, Math.floor(height / ROW) - 1);
     const steps: Record<string, number> = { ArrowDown: 1, ArrowUp: -1, PageDown: page, PageUp: -page, Home: -count, End: count };
     if (event.key in steps) {
-      view.focus(); // a link that has the focus may leave with its row
+      view.focus(); // a focused link may be removed along with its row
       reveal(active + steps[event.key]!);
     } else if (event.key === " " && toggle && !(event.target instanceof HTMLButtonElement)) toggle(active, event.shiftKey);
     else if (event.key === "Enter" && event.target === view && open) open(active);
@@ -100,7 +107,8 @@
 
   function choose(i: number) {
     active = i;
-    if (click && getSelection()?.isCollapsed !== false) open?.(i); // who has marked text wants to copy it
+    // a user who has selected text wants to copy it, not open the row
+    if (click && getSelection()?.isCollapsed !== false) open?.(i);
   }
 
   function drag(event: PointerEvent, column: Column) {
@@ -146,7 +154,7 @@
     <div class="space" role="presentation" style:height="{shown}px" style:width="{width}px">
       {#each indices as i (i)}
         {@const value = row(i)}
-        <!-- svelte-ignore a11y_click_events_have_key_events (the grid takes the keys) -->
+        <!-- svelte-ignore a11y_click_events_have_key_events (the grid handles the keyboard) -->
         <div
           id="row-{i}"
           role="row"

@@ -1,10 +1,10 @@
-<!-- The figures that people come to a view for, large, each with its name above it. -->
+<!-- The most important numbers of a view in large type, each below its name. -->
 <script lang="ts" module>
   export interface Headline {
     name: string;
     value: string;
-    note?: string; // behind it, small
-    warn?: boolean; // of the note
+    note?: string; // small text after the value
+    warn?: boolean; // shows the note as a warning
   }
 </script>
 

@@ -1,11 +1,13 @@
-<!-- Queries, or patches, that were kept by name, and the last ones that ran; both in this browser. -->
+<!--
+  Lists the saved and the recently run queries or patches. Both lists are stored in this browser.
+-->
 <script lang="ts" module>
   import { recall, remember } from "../lib/settings.svelte";
 
   const RECENT = 30;
 
   export interface Kept {
-    name: string; // empty for recent ones
+    name: string; // empty for recent entries
     text: string;
     parameters: string;
   }

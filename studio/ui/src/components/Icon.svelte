@@ -1,4 +1,7 @@
-<!-- An icon of Lucide, drawn in one step. vite.config.ts puts this in the place of the library's own, which takes ten times as long: a page has dozens of them. -->
+<!--
+  Renders a Lucide icon in a single step. vite.config.ts substitutes this for the library's own
+  component, which is ten times slower. That matters because a page has dozens of icons.
+-->
 <script lang="ts" module>
   type Shape = [tag: string, attributes: Record<string, string | number>];
 

@@ -1,14 +1,14 @@
-<!-- The keys that work where the user is. -->
+<!-- Lists the keyboard shortcuts that are available in the current view. -->
 <script lang="ts">
   import { allShortcuts, readable } from "../lib/keys";
   import Dialog from "./Dialog.svelte";
 
   let { close }: { close: () => void } = $props();
 
-  // What tables and editors do with keys while they have the focus.
+  // The keys that tables handle while they have the focus.
   const TABLES = { "↑ ↓": "Move between rows", "Home End": "Jump to the first or last row", Space: "Select", Enter: "Open" };
 
-  // Several keys may do the same.
+  // Several shortcuts may have the same action.
   const here = new Map<string, string[]>();
   for (const { does, keys } of allShortcuts()) here.set(does, [...(here.get(does) ?? []), readable(keys)]);
 </script>

@@ -1,4 +1,7 @@
-<!-- A list as text: names between commas, or with lines one on each line. What is typed stays as it is until the list changes from outside. -->
+<!--
+  A text input for a list. Items are separated by commas, or by line breaks if lines is set. The
+  typed text is preserved until the list is changed from outside.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
 

@@ -1,4 +1,4 @@
-<!-- The views that the user can go to, below their headings. -->
+<!-- The navigation menu: the views that the user can open, grouped under headings. -->
 <script lang="ts">
   import ChevronDown from "@lucide/svelte/icons/chevron-down";
 
@@ -18,7 +18,8 @@
 
   $effect(() => {
     if (!view) return;
-    const frame = requestAnimationFrame(() => nav.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest" })); // with the layout that the browser makes then
+    // wait for the layout of the next frame
+    const frame = requestAnimationFrame(() => nav.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest" }));
     return () => cancelAnimationFrame(frame);
   });
 </script>
@@ -150,7 +151,7 @@
     background: #353c60;
     color: #fff;
   }
-  /* Closer together, all entries fit where most windows are. */
+  /* Tighter spacing lets all entries fit in most windows. */
   @media (max-height: 1020px) {
     nav {
       padding-bottom: 6px;
@@ -169,7 +170,7 @@
 
   @media (max-width: 760px) {
     li a {
-      height: 36px; /* for fingers */
+      height: 36px; /* a larger touch target */
     }
   }
 </style>

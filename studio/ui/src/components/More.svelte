@@ -1,11 +1,14 @@
-<!-- Rare actions behind "…". They show above the page, so that a box that scrolls doesn't cut them off. -->
+<!--
+  A "…" menu for rarely used actions. It is a popover, so that a scrolling container does not clip
+  it.
+-->
 <script lang="ts">
   import Ellipsis from "@lucide/svelte/icons/ellipsis";
 
   let { label, items }: { label: string; items: { title: string; danger?: boolean; run: () => unknown }[] } = $props();
 
   const id = $props.id();
-  const [WIDTH, ITEM, EDGE] = [170, 30, 8]; // pixels
+  const [WIDTH, ITEM, EDGE] = [170, 30, 8]; // in pixels
 
   let button: HTMLButtonElement;
   let list: HTMLElement;
@@ -19,7 +22,7 @@
 
   function choose(run: () => unknown) {
     list.hidePopover();
-    button.focus(); // a dialog gives the focus back to where it was
+    button.focus(); // so that a dialog restores the focus to the button
     run();
   }
 </script>

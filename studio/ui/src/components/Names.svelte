@@ -1,6 +1,6 @@
-<!-- Boxes for some of many names. None chosen means all. -->
+<!-- Checkboxes for choosing some of many names. An empty selection means all of them. -->
 <script lang="ts" module>
-  // listed and list translate between a member of the address and a set of names.
+  // parseNameList and formatNameList convert between a URL parameter and a list of names.
   export const listed = (text: string | undefined): string[] => (text ? text.split(",").map(decodeURIComponent) : []);
   export const list = (names: string[]): string => names.map(encodeURIComponent).join(",");
 </script>
@@ -14,7 +14,7 @@
     choose,
   }: {
     title: string;
-    all: string; // what it means that none is chosen: "All collections"
+    all: string; // the label for an empty selection, such as "All collections"
     names: { name: string; title: string }[];
     chosen: string[];
     choose: (names: string[]) => void;

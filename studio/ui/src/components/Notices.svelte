@@ -1,4 +1,7 @@
-<!-- Short messages at the corner, and the notification centre with everything that was said and every long operation. -->
+<!--
+  The toasts in the corner, and the notification center with past notifications and long-running
+  operations.
+-->
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
 
@@ -8,7 +11,7 @@
   import { may } from "../lib/session.svelte";
   import Operation from "./Operation.svelte";
 
-  const SHOWN = 10; // operations
+  const SHOWN = 10; // number of operations to list
 
   let open = $state(false);
   let center: HTMLElement;
@@ -32,7 +35,7 @@
   </div>
 {/if}
 
-<!-- The bell of the frame opens it; Escape and a click elsewhere close it. -->
+<!-- The bell button in App opens this popover. Escape or a click outside closes it. -->
 <aside
   id="notifications"
   popover="auto"

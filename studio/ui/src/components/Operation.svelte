@@ -1,4 +1,4 @@
-<!-- One long operation: how far it is, with a way to stop it, or how it ended. -->
+<!-- A long-running operation: its progress with a Cancel button, or its outcome. -->
 <script lang="ts">
   import { ago } from "../lib/format";
   import { cancel, isRunning, type Operation } from "../lib/notices.svelte";

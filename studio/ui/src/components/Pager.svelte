@@ -1,6 +1,7 @@
-<!-- Moves through a list a page at a time. It shows nothing while the list fits on one. -->
+<!-- Pagination controls for a list. They are hidden while the list fits on one page. -->
 <script lang="ts" module>
-  // startWithin is where the page begins that has row start, or the last page if the list has become shorter.
+  // clampPageStart returns the first index of the page that contains row start, or of the last page
+  // if the list has become shorter.
   export const startWithin = (start: number, size: number, total: number) =>
     Math.max(0, Math.floor(Math.min(start || 0, total - 1) / size)) * size;
 </script>
@@ -23,7 +24,10 @@
 {#if total > size}
   <nav aria-label="Pages of {label}">
     <span class="soft">{count(start + 1)}–{count(Math.min(start + size, total))} of {count(total)}</span>
-    <!-- Not disabled: a button that is would lose the focus at the end of the list. -->
+    <!--
+      The buttons use aria-disabled, because a disabled button would lose the focus at the end of
+      the list.
+    -->
     {#each steps as { name, to } (name)}
       <button class="button bare" aria-disabled={to === start} onclick={() => move(to)}>{name}</button>
     {/each}

@@ -1,4 +1,7 @@
-<!-- Go to anything: views, databases, collections, indexes, subscriptions, and documents by the begin of their id. -->
+<!--
+  The command palette. It finds views, databases, collections, indexes and subscriptions by name,
+  and documents by ID prefix.
+-->
 <script lang="ts">
   import { get, isAborted, of } from "../lib/api";
   import { modal } from "../lib/modal";
@@ -7,7 +10,8 @@
   import { current, server } from "../lib/state.svelte";
   import { isOffered, views } from "../views";
 
-  let { databases, close }: { databases: boolean; close: () => void } = $props(); // databases: only those
+  // with databasesOnly, only databases are searched
+  let { databases, close }: { databases: boolean; close: () => void } = $props();
 
   interface Found {
     kind: string;
@@ -16,12 +20,12 @@
   }
 
   const DOCUMENTS = 8;
-  const WAIT_MS = 120; // for the next letter, before the server is asked
+  const WAIT_MS = 120; // delay after a keystroke before the server is queried
 
   let typed = $state("");
   let chosen = $state(0);
   let documents = $state<Found[]>([]);
-  let subscriptions = $state.raw<string[]>([]); // their names
+  let subscriptions = $state.raw<string[]>([]); // subscription names
 
   const all = $derived<Found[]>([
     ...views
@@ -130,7 +134,9 @@
   />
   <ul id="found" role="listbox" aria-label="Results">
     {#each found as one, i (one.kind + one.to)}
-      <!-- svelte-ignore a11y_click_events_have_key_events (the field above takes the keys) -->
+      <!--
+        svelte-ignore a11y_click_events_have_key_events (the input above handles the keyboard)
+      -->
       <li id="found-{i}" role="option" aria-selected={i === chosen} onclick={() => take(one)} onpointermove={() => (chosen = i)}>
         <span>{one.text}</span><span class="soft small">{one.kind}</span>
       </li>

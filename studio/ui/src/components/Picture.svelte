@@ -1,4 +1,4 @@
-<!-- A row of a Timeline: its name, and what is drawn of it. -->
+<!-- One row of a Timeline: a title and a canvas. -->
 <script lang="ts">
   import { theme } from "../lib/settings.svelte";
 
@@ -14,11 +14,13 @@
   }: {
     name: string;
     title?: string;
-    note?: string; // below the title
-    hint?: string; // over it
-    label: string; // for people who do not see the picture
-    height: number; // pixels
-    draw: (canvas: HTMLCanvasElement, colour: (name: string) => string) => void; // again whenever what it reads changes; colours are variables of app.css
+    note?: string; // shown below the title
+    hint?: string; // the tooltip of the title
+    label: string; // the accessible name of the canvas
+    height: number; // in pixels
+    // Called again whenever reactive state that it reads changes. color resolves a CSS variable
+    // from app.css.
+    draw: (canvas: HTMLCanvasElement, colour: (name: string) => string) => void;
     look: (event: PointerEvent) => void;
   } = $props();
 

@@ -1,4 +1,6 @@
-<!-- What went wrong, in the server's own words; lines and carets stay in place. -->
+<!--
+  Shows an error with the server's own message. Line breaks and position carets are preserved.
+-->
 <script lang="ts">
   import { messageOf } from "../lib/api";
 

@@ -1,4 +1,4 @@
-<!-- The databases that a certificate or a key may use. -->
+<!-- Lists the databases that a certificate or an API key can access. -->
 <script lang="ts">
   import { LEVELS } from "../lib/grants";
   import type { Grant } from "../lib/session.svelte";

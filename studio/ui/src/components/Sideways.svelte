@@ -1,11 +1,14 @@
-<!-- The box in which a wide table scrolls, so that the page doesn't. Keys reach it while there is something to scroll. -->
+<!--
+  A container in which a wide table scrolls horizontally, so that the page does not. It can take
+  keyboard focus while it overflows.
+-->
 <script lang="ts">
   import type { Snippet } from "svelte";
 
   let { card = false, children }: { card?: boolean; children: Snippet } = $props();
 
   let scrolls = $state(false);
-  let more = $state(false); // to the right; phones show no scroll bar that would tell
+  let more = $state(false); // there is more content to the right; phones show no scroll bar for it
 
   function look(box: HTMLElement) {
     scrolls = box.scrollWidth > box.clientWidth;
@@ -19,7 +22,7 @@
   }
 </script>
 
-<!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
+<!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
 <div
   class="sideways"
   class:card

@@ -1,4 +1,4 @@
-<!-- Links to the views that belong together, by their paths. -->
+<!-- Tab links to related views. The prop tabs maps view paths to titles. -->
 <script lang="ts">
   import { link, place } from "../lib/router.svelte";
 

@@ -1,6 +1,9 @@
-<!-- Pictures below each other on one line of time, moved by keys, wheel and pointer. Each row is a Picture. -->
+<!--
+  Rows of canvases on a shared time axis, which the user pans and zooms with the keyboard, the wheel
+  and the pointer. Each child is a TimelineRow.
+-->
 <script lang="ts" module>
-  // Over is what the pointer is over: its place in the window, and the time there.
+  // HoverPoint is the position of the pointer in the window, and the time at that position.
   export interface Over {
     x: number;
     y: number;
@@ -23,10 +26,10 @@
     told,
   }: {
     line: Timeline;
-    legend: [colour: string, name: string][]; // variables of app.css
+    legend: [colour: string, name: string][]; // the colors are CSS variables from app.css
     children: Snippet;
-    over: Over | null; // set by place when the pointer is over a picture
-    told: Snippet; // what is there
+    over: Over | null; // set by the parent while the pointer is over a row
+    told: Snippet; // describes what is under the pointer
   } = $props();
 
   let pictures: HTMLDivElement;
@@ -36,7 +39,7 @@
     return (event.clientX - (box.right - line.width)) / line.width;
   };
 
-  // find returns what the pointer is over.
+  // find returns the HoverPoint of a mouse event.
   export const find = (event: MouseEvent): Over => ({
     x: event.clientX,
     y: event.clientY,
@@ -60,7 +63,7 @@
   }
 
   function wheel(event: WheelEvent) {
-    if (shareAt(event) < 0) return; // over the names the page scrolls
+    if (shareAt(event) < 0) return; // over the row titles, the wheel scrolls the page
     event.preventDefault();
     const along = event.shiftKey ? event.deltaY || event.deltaX : Math.abs(event.deltaX) > Math.abs(event.deltaY) ? event.deltaX : 0;
     if (along) line.show(line.span.to + (along * line.length) / line.width);
@@ -82,7 +85,10 @@
   }
 </script>
 
-<!-- svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions (it is moved by keys) -->
+<!--
+  svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions (the
+  timeline has keyboard controls)
+-->
 <div
   class="pictures"
   role="group"

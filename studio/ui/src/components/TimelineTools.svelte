@@ -1,4 +1,4 @@
-<!-- Buttons that move a line of time. -->
+<!-- Buttons that pause and zoom a timeline. -->
 <script lang="ts">
   import Pause from "@lucide/svelte/icons/pause";
   import Play from "@lucide/svelte/icons/play";

@@ -1,4 +1,4 @@
-<!-- The answer to the question of a page, and what it means for the user. -->
+<!-- The overall status at the top of a view, and what it means for the user. -->
 <script lang="ts">
   import Check from "@lucide/svelte/icons/circle-check";
   import Warning from "@lucide/svelte/icons/triangle-alert";

@@ -1,6 +1,9 @@
 <!--
-  The editor itself. Views use components/Editor.svelte, which loads this when it is first needed.
-  It lives in a shadow root: there it may bring its styles as constructed sheets, where in the page the security policy forbids style elements.
+  The CodeMirror editor. Views use components/Editor.svelte, which loads this component on first
+  use.
+
+  The editor is mounted in a shadow root, where CodeMirror adds its styles as constructed style
+  sheets. In the page itself it would add style elements, which the Content Security Policy forbids.
 -->
 <script lang="ts">
   import {
@@ -81,7 +84,7 @@
             ...completionKeymap,
             ...lintKeymap,
             { key: "Tab", run: acceptCompletion },
-            indentWithTab, // Escape and then Tab leaves the editor
+            indentWithTab, // Escape followed by Tab leaves the editor
           ]),
           placeholder(hint),
           EditorView.lineWrapping,
@@ -99,11 +102,13 @@
     return { destroy: () => view.destroy() };
   }
 
-  // position is that of a line and column, both from 1, as the server counts them.
+  // toDiagnostic converts a marker, whose line and column are 1-based as on the server, to a
+  // CodeMirror diagnostic.
   function position(mark: Mark): Diagnostic {
     const line = view.state.doc.line(Math.min(Math.max(1, mark.line), view.state.doc.lines));
     const at = Math.min(line.from + Math.max(0, mark.column - 1), line.to);
-    const from = at === line.to && at > line.from ? at - 1 : at; // what is missing at the end is marked before it
+    // an error at the end of a line marks the last character
+    const from = at === line.to && at > line.from ? at - 1 : at;
     const word = view.state.wordAt(from);
     return { from, to: word && word.from === from ? word.to : Math.min(from + 1, line.to), severity: "error", message: mark.message };
   }

@@ -1,4 +1,7 @@
-<!-- Two texts beside each other, with what differs marked. Views use components/Difference.svelte. -->
+<!--
+  A side-by-side diff of two texts. Views use components/DiffView.svelte, which loads this
+  component.
+-->
 <script lang="ts">
   import { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
   import { MergeView } from "@codemirror/merge";
@@ -12,7 +15,8 @@
 
   let { before, value = $bindable(), labels, readonly = true }: DifferenceProps = $props();
 
-  // Both sides scroll together with what is around them, and mark what differs in the colours of the page.
+  // Both sides scroll together with their container, and highlight differences in the Studio's
+  // colors.
   const look = EditorView.theme({
     "&": { height: "auto" },
     "&.cm-merge-a .cm-changedLine, .cm-deletedChunk": { backgroundColor: "var(--bad-back)" },
@@ -22,10 +26,12 @@
     "&.cm-merge-a .cm-changedLineGutter": { background: "var(--bad)" },
     "&.cm-merge-b .cm-changedLineGutter": { background: "var(--good)" },
     ".cm-collapsedLines": { background: "var(--hover)", color: "var(--soft)", padding: "3px 10px" },
-    ".cm-collapsedLines:before, .cm-collapsedLines:after": { content: "none" }, // signs that few fonts have
+    // few fonts have the default symbols
+    ".cm-collapsedLines:before, .cm-collapsedLines:after": { content: "none" },
   });
 
-  // The merge view listens for the mouse alone. A click that a key has made has no count.
+  // MergeView listens only for mouse events. A click that comes from the keyboard has a detail of
+  // 0, and is forwarded as a mousedown.
   function copyButton() {
     const button = document.createElement("button");
     button.textContent = "→";

@@ -1,4 +1,4 @@
-// The languages of editors: a name for each, and what colours it.
+// The languages that editors support, and the CodeMirror extensions of each.
 
 import { javascript } from "@codemirror/lang-javascript";
 import { json } from "@codemirror/lang-json";
@@ -12,7 +12,8 @@ import { rql } from "./rql";
 
 export type Language = "json" | "javascript" | "csharp" | "rql" | "text";
 
-// jsonProblems marks the first place that is no JSON. Browsers say what is wrong, but many do not say where.
+// lintJson marks the first JSON syntax error. The message comes from the browser and the position
+// from the syntax tree, because many browsers report no position.
 function jsonProblems({ state }: EditorView): Diagnostic[] {
   try {
     JSON.parse(state.doc.toString());
@@ -24,7 +25,8 @@ function jsonProblems({ state }: EditorView): Diagnostic[] {
         if (node.type.isError && node.from < from) [from, to] = [node.from, node.to];
       },
     });
-    if (to === from) from = Math.max(0, from - 1); // something is missing: the character before it is marked
+    // something is missing here, so mark the preceding character
+    if (to === from) from = Math.max(0, from - 1);
     return [{ from, to, severity: "error", message: (e as Error).message.replace(/, \.{0,3}".*/s, "") }];
   }
 }

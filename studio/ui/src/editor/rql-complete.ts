@@ -1,4 +1,4 @@
-// What may stand at the cursor of a query: names that the database has, functions, and the next clause.
+// Autocompletion for RQL: names from the database, functions, and the next clause.
 
 import type { Completion, CompletionContext, CompletionResult } from "@codemirror/autocomplete";
 
@@ -7,7 +7,9 @@ import { quoted } from "../lib/rql";
 import { current } from "../lib/state.svelte";
 import { fieldOf, isQueryable, nameOf, pathOf } from "./rql-names";
 
-const SAMPLE = 20; // documents that fields are taken from: the newest ones, which are like those to come
+// Number of documents from which field names are collected. The newest ones are used, because they
+// best resemble future documents.
+const SAMPLE = 20;
 
 const clause = (label: string, apply = label + " "): Completion => ({ label, apply, type: "keyword" });
 const call = (label: string, detail: string): Completion => ({ label, detail, apply: label + "(", type: "function" });
@@ -74,7 +76,7 @@ const functions: Record<string, Completion[]> = {
 };
 functions.filter = functions.where!;
 
-// paths of all members below value: "Lines[].Product".
+// collectPaths adds the paths of all fields nested in value, such as "Lines[].Product".
 function paths(value: unknown, at: string, into: Set<string>) {
   if (Array.isArray(value)) {
     for (const item of value) if (typeof item === "object") paths(item, at + "[]", into);
@@ -88,9 +90,10 @@ function paths(value: unknown, at: string, into: Set<string>) {
   }
 }
 
-const known = new Map<string, Promise<string[]>>(); // fields, by database and source
+const known = new Map<string, Promise<string[]>>(); // field names, by database and source
 
-// fieldsOf returns what can be asked of a source: the paths in its documents, or the fields of an index.
+// loadFields returns the queryable fields of a source: the paths in the documents of a collection,
+// or the fields of an index.
 function fieldsOf(source: string, isIndex: boolean): Promise<string[]> {
   const key = `${current.name}\n${isIndex}\n${source}`;
   if (!known.has(key)) {
@@ -102,7 +105,7 @@ function fieldsOf(source: string, isIndex: boolean): Promise<string[]> {
       });
       const found = new Set<string>();
       for (const row of Results) paths(row, "", found);
-      // The fields of an index are no paths, although their names may have dots.
+      // Index fields are not paths, even though their names may contain dots.
       const written = (path: string) => (isIndex ? path.replace(/^'([\w.[\]]+)'$/, "$1") : fieldOf(path));
       return [...found].filter(isQueryable).map(written).sort();
     };
@@ -117,10 +120,11 @@ function fieldsOf(source: string, isIndex: boolean): Promise<string[]> {
 const lastClause =
   /\b(from|where|order\s+by|group\s+by|select|include|load|filter|limit|update)\b(?!.*\b(?:from|where|order\s+by|group\s+by|select|include|load|filter|limit|update)\b)/is;
 
-// A text in quotes, closed or not.
+// Matches a string literal, terminated or not.
 const TEXT = /'(?:\\.|[^'\\])*('|$)|"(?:\\.|[^"\\])*("|$)/gs;
 
-// sourcesAt returns the names that may stand behind before, which ends with from; null when it does not.
+// completeSources returns the collection or index names if the text before the cursor ends with
+// "from" or "from index". Otherwise it returns null.
 async function sourcesAt(before: string): Promise<Completion[] | null> {
   const [behind, index] = /\bfrom\s+(index\s+)?$/i.exec(before) ?? [];
   if (behind === undefined) return null;
@@ -129,7 +133,8 @@ async function sourcesAt(before: string): Promise<Completion[] | null> {
   return Results.map((label) => ({ label, type: "class" }));
 }
 
-// completeText returns the names that the text in quotes at the cursor may become, which begins at from.
+// completeString completes a name inside the string literal at the cursor. The literal starts at
+// position from.
 async function completeText({ state, pos }: CompletionContext, from: number): Promise<CompletionResult | null> {
   const quote = state.sliceDoc(from, from + 1);
   const end = state.sliceDoc(pos, pos + 1) === quote ? "" : quote;
@@ -161,7 +166,8 @@ export async function completeQuery(context: CompletionContext): Promise<Complet
   if (!source || at === "") return answer([clause("from"), clause("from index"), clause("declare function")]);
   const alias = source[5] ? source[5] + "." : "";
   const fields = await fieldsOf(source[2] ?? source[3] ?? source[4]!, source[1] !== undefined);
-  // Sections keep their order however well the letters match. Behind a value or a whole field, keywords are what comes next.
+  // Sections keep their order regardless of how well the options match. After a value or a complete
+  // field name, keywords come first.
   const wantsField = /(\b(where|and|or|not|by|select|distinct|include|load|filter)\s|[,(])\s*$/i.test(before);
   const section = (name: string, rank: number, options: Completion[]) => options.map((c) => ({ ...c, section: { name, rank } }));
   const names = fields.map((path) => ({ label: alias && word.text.startsWith(alias) ? alias + path : path, type: "property" }));
@@ -173,7 +179,8 @@ export async function completeQuery(context: CompletionContext): Promise<Complet
   ]);
 }
 
-// What a subscription can't have: it reads a collection in the order of its changes, without an index.
+// Keywords that a subscription does not support: it reads a collection in the order of its changes,
+// without an index.
 const NOT_IN_SUBSCRIPTIONS = new Set([
   ...["order by", "group by", "filter", "limit", "update", "index", "from index"],
   ...["desc", "asc", "as long", "as double", "as alphaNumeric", "distinct"],

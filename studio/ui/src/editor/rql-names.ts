@@ -1,19 +1,21 @@
-// Collections and fields as a query writes them. A name may hold any character, and must stay a name.
+// Writes collection and field names in RQL. A name may contain any character, and must never be
+// parsed as syntax.
 
 import { quoted } from "../lib/rql";
 
-// Words that the parser could take for syntax where a name stands.
+// Words that the parser could mistake for syntax where a name is expected.
 const SYNTAX =
   /^(all|and|as|asc|ascending|between|by|declare|desc|descending|distinct|false|filter|filter_limit|from|group|in|include|index|limit|load|match|not|null|nulls|offset|or|order|select|true|update|where|with)$/i;
 
 const ALIAS = "doc";
 
-// Step is the name of a field, or null for each item of an array.
+// PathSegment is a field name, or null for "each item of an array".
 export type Step = string | null;
 
 export const nameOf = (name: string) => (/^[A-Za-z_]\w*$/.test(name) && !SYNTAX.test(name) ? name : quoted(name));
 
-// stepsOf reads a path as the server's lists of fields have it: Lines[].Product, 'v1.2'.Name.
+// parsePath parses a path in the notation of the server's field lists, such as Lines[].Product or
+// 'v1.2'.Name.
 export function stepsOf(path: string): Step[] {
   const found = path.matchAll(/(?:'((?:[^']|'')*)'|([^.]+?))((?:\[\])*)(?:\.|$)/g);
   return [...found].flatMap(([, inQuotes, bare, items]) => [
@@ -22,14 +24,15 @@ export function stepsOf(path: string): Step[] {
   ]);
 }
 
-// pathOf returns the path of the field of that name in the object at parent.
+// joinPath returns the path of the field name in the object at path parent.
 export const pathOf = (name: string, parent = "") =>
   (parent && parent + ".") + (/^[^.'[\] ]+$/.test(name) ? name : `'${name.replaceAll("'", "''")}'`);
 
-// isQueryable tells whether a query can name the field: an empty name can't be written.
+// isQueryable reports whether a query can refer to the field. RQL cannot express an empty name.
 export const isQueryable = (path: string) => path !== "" && !stepsOf(path).includes("");
 
-// fieldOf writes a path. Arrays at its end and within arrays need no brackets: queries expand them anyway.
+// fieldToRql writes a path in RQL. An array at the end of the path or directly inside another array
+// needs no brackets, because queries expand it anyway.
 export function fieldOf(path: string, alias = ""): string {
   const steps = stepsOf(path);
   const names = steps.flatMap((step, i) => {
@@ -40,12 +43,13 @@ export function fieldOf(path: string, alias = ""): string {
   return (alias ? [alias, ...names] : names).join(".");
 }
 
-// Without an alias, a single name in quotes is read as a path.
+// Without an alias, the server parses a single quoted name as a path.
 const needsAlias = (path: string) => /[.'[\]]/.test(stepsOf(path)[0] ?? "");
 
 export const from = (collection: string) => `from ${collection ? nameOf(collection) : "@all_docs"}`;
 
-// source returns the from clause of a query that uses these fields, and how it writes them. No collection: all documents.
+// querySource returns the from clause for a query that uses these paths, and a function that writes
+// a path for that query. An empty collection means all documents.
 export function source(collection: string, paths: string[]): { from: string; field: (path: string) => string } {
   const alias = paths.some(needsAlias) ? ALIAS : "";
   return { from: from(collection) + (alias && ` as ${alias}`), field: (path) => fieldOf(path, alias) };

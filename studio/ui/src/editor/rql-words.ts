@@ -1,4 +1,4 @@
-// The words of RQL that are neither names nor functions, in any case.
+// The keywords and literals of RQL. They are case-insensitive.
 
 import { Keyword, Literal } from "./rql.grammar.terms";
 
@@ -10,7 +10,8 @@ const keywords = new Set(
 );
 const literals = new Set(["true", "false", "null"]);
 
-// word tells the grammar what a name is: the number of its term, or -1.
+// word is the grammar's specializer. It returns the term ID of a keyword or literal, or -1 for any
+// other name.
 export function word(text: string): number {
   const lower = text.toLowerCase();
   return literals.has(lower) ? Literal : keywords.has(lower) ? Keyword : -1;

@@ -1,4 +1,4 @@
-// RQL for editors: colours, folding, and JavaScript where scripts stand.
+// RQL support for CodeMirror: highlighting, folding and embedded JavaScript.
 
 import { javascriptLanguage } from "@codemirror/lang-javascript";
 import { foldInside, foldNodeProp, LanguageSupport, LRLanguage } from "@codemirror/language";
@@ -27,7 +27,8 @@ export const rqlLanguage: LRLanguage = LRLanguage.define({
       }),
       foldNodeProp.add({ Block: foldInside, Group: foldInside }),
     ],
-    // select { … } is an object, a declared time series is a query again, all other blocks are statements.
+    // Parse select { … } as an object expression, a declared time series as a nested query, and all
+    // other blocks as statements.
     wrap: parseMixed((node, input) => {
       if (node.name !== "Block") return null;
       const before = node.node.prevSibling;

@@ -1,4 +1,4 @@
-// The look of editors, from the colours of app.css.
+// The CodeMirror theme, built from the colors in app.css.
 
 import { HighlightStyle, syntaxHighlighting } from "@codemirror/language";
 import { EditorView } from "@codemirror/view";
@@ -21,7 +21,8 @@ const look = EditorView.theme({
   ".cm-content": { caretColor: "var(--text)" },
   ".cm-cursor": { borderLeftColor: "var(--text)" },
   ".cm-gutters": { backgroundColor: "var(--surface)", color: "var(--soft)", borderRight: "1px solid var(--line)" },
-  "[data-language=javascript] .cm-line:has(.cm-lintRange-error)": { backgroundColor: "var(--bad-back)" }, // the mark alone may be one character
+  // highlight the whole line, because the marker may cover only one character
+  "[data-language=javascript] .cm-line:has(.cm-lintRange-error)": { backgroundColor: "var(--bad-back)" },
   ".cm-activeLine, .cm-activeLineGutter": { backgroundColor: "color-mix(in srgb, var(--hover) 55%, transparent)" },
   "&.cm-focused > .cm-scroller > .cm-selectionLayer .cm-selectionBackground, .cm-selectionBackground": { backgroundColor: "var(--chosen)" },
   ".cm-selectionMatch": { backgroundColor: "var(--hover)" },

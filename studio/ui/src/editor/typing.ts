@@ -1,4 +1,4 @@
-// What editors do with typed text, beyond writing it.
+// CodeMirror extensions that adjust how typed text is inserted.
 
 import { pickedCompletion } from "@codemirror/autocomplete";
 import { StateEffect, StateField, type Extension } from "@codemirror/state";
@@ -6,7 +6,8 @@ import { EditorView } from "@codemirror/view";
 
 const typed = StateEffect.define<null>();
 
-// completed is the position behind the blank that a completion has just written; -1 when there is none.
+// completionSpace is the position after the space that a completion has just inserted, or -1 if
+// there is none.
 const completed = StateField.define<number>({
   create: () => -1,
   update(at, step) {
@@ -16,7 +17,8 @@ const completed = StateField.define<number>({
   },
 });
 
-// oneBlank: a completion may end with a blank. Who types one all the same means that one.
+// A completion may end with a space. If the user then types a space, skipDuplicateSpace swallows
+// it.
 export const oneBlank: Extension = [
   completed,
   EditorView.inputHandler.of((view, from, to, text) => {
@@ -26,7 +28,8 @@ export const oneBlank: Extension = [
   }),
 ];
 
-// overSelection writes what is typed over a selection itself: a browser would give it the style of the old text, which the security policy forbids.
+// typeOverSelection replaces a selection with the typed text itself. The browser would copy the
+// style of the old text inline, which the Content Security Policy forbids.
 export const overSelection: Extension = EditorView.domEventHandlers({
   beforeinput(event, view) {
     const { data: text, inputType } = event;

@@ -1,28 +1,31 @@
-// The one road to the server: the public HTTP API, with the errors it sends as errors here.
+// The client for the server's public HTTP API, through which the Studio talks to the server. Error
+// responses are thrown as ApiError.
 
 import { untrack } from "svelte";
 
 import { identify, session, signedIn } from "./session.svelte";
 
-// The server's root: the Studio lies one folder below it, whatever a proxy puts before.
+// The root URL of the server. The Studio is served one path segment below it, whatever prefix a
+// proxy adds.
 export const root = new URL("..", document.baseURI);
 
 export type Query = Record<string, string | number | boolean | readonly (string | number)[] | null | undefined>;
 
 export interface CallOptions {
   query?: Query;
-  body?: unknown; // a string, Blob or FormData goes as it is, all else as JSON
+  body?: unknown; // a string, Blob or FormData is sent unchanged, anything else as JSON
   headers?: Record<string, string>;
   signal?: AbortSignal;
 }
 
-// ApiError is an answer that says no. Its message is the server's own, for people; a position is that of the text which was sent.
+// ApiError is an error response. Its message comes from the server and is meant for users. The line
+// and column, if any, refer to the text that was sent.
 export class ApiError extends Error {
   status: number;
-  type: string; // the last part of the server's name for it, such as "InvalidQueryException"
+  type: string; // the last segment of the server's error type, such as "InvalidQueryException"
   body: any;
-  line?: number; // from 1
-  column?: number; // from 1
+  line?: number; // 1-based
+  column?: number; // 1-based
 
   constructor(status: number, body: any, text: string) {
     super(body?.Message ?? (text || `The server returned status ${status}`));
@@ -36,7 +39,8 @@ export class ApiError extends Error {
   }
 }
 
-// address returns the URL of path, which begins without "/"; members of query that are null, undefined or "" are left out, lists are repeated.
+// apiUrl returns the URL of path, which has no leading "/". Query parameters that are null,
+// undefined or "" are omitted, and an array repeats its parameter.
 export function address(path: string, query: Query = {}): URL {
   const url = new URL(path, root);
   for (const [name, value] of Object.entries(query)) {
@@ -47,8 +51,11 @@ export function address(path: string, query: Query = {}): URL {
   return url;
 }
 
-// send makes a request and returns its answer, of which only the head has come. It throws ApiError for answers from 400 on.
-// When the session has ended, a GET waits for the next sign-in. Anything else fails: it may no longer be wanted by then.
+// send makes a request and resolves as soon as the response headers arrive. It throws ApiError for
+// a status of 400 or above.
+//
+// If the session has ended, a GET waits for the next sign-in and is then retried. Any other method
+// fails, because the user may no longer want the change by then.
 export async function send(method: string, path: string, options?: CallOptions): Promise<Response> {
   for (;;) {
     if (untrack(() => session.refusal !== null)) await signedIn();
@@ -56,14 +63,14 @@ export async function send(method: string, path: string, options?: CallOptions):
       return await sendOnce(method, path, options);
     } catch (e) {
       if (!(e instanceof ApiError) || e.status !== 403) throw e;
-      await identify(); // the session has ended, or the user's rights have changed
+      await identify(); // the session has ended, or the user's permissions have changed
       if (session.refusal === null) throw e;
       if (method !== "GET") throw new Error("You were signed out, so nothing was changed. Try again.");
     }
   }
 }
 
-// sendOnce is send whether or not anybody is signed in.
+// sendOnce is like send, but it neither waits for a sign-in nor retries.
 export async function sendOnce(method: string, path: string, { query, body, headers, signal }: CallOptions = {}): Promise<Response> {
   const asIs = body === undefined || typeof body === "string" || body instanceof Blob || body instanceof FormData;
   const response = await fetch(address(path, query), {
@@ -78,7 +85,7 @@ export async function sendOnce(method: string, path: string, { query, body, head
   try {
     json = JSON.parse(text);
   } catch {
-    /* the text says it */
+    /* The body is not JSON, so its text becomes the error message. */
   }
   throw new ApiError(response.status, json, text);
 }
@@ -88,17 +95,18 @@ async function json<T>(method: string, path: string, options?: CallOptions): Pro
   return (text === "" ? null : JSON.parse(text)) as T;
 }
 
-// Each returns the answer's JSON, null when there is none.
+// Each of these functions returns the parsed JSON of the response, or null if the body is empty.
 export const get = <T = any>(path: string, options?: CallOptions) => json<T>("GET", path, options);
 export const post = <T = any>(path: string, options?: CallOptions) => json<T>("POST", path, options);
 export const put = <T = any>(path: string, options?: CallOptions) => json<T>("PUT", path, options);
 export const del = <T = any>(path: string, options?: CallOptions) => json<T>("DELETE", path, options);
 export const patch = <T = any>(path: string, options?: CallOptions) => json<T>("PATCH", path, options);
 
-// of returns the path of what belongs to a database: of("Shop", "docs") is "databases/Shop/docs".
+// databasePath returns the API path of a resource in a database: databasePath("Shop", "docs") is
+// "databases/Shop/docs".
 export const of = (database: string, rest: string) => `databases/${encodeURIComponent(database)}/${rest}`;
 
-// isAborted tells whether e is only that this page no longer wanted an answer.
+// isAborted reports whether e only means that the Studio aborted the request.
 export const isAborted = (e: unknown) => e instanceof DOMException && e.name === "AbortError";
 
 export const messageOf = (e: unknown) => (e instanceof Error ? e.message : String(e));

@@ -1,6 +1,7 @@
 import { mention, problem } from "./notices.svelte";
 
-// copy puts text on the clipboard, and says so. Browsers let only pages of this machine, or with TLS, do that.
+// copy writes text to the clipboard and shows a toast. Browsers allow this only on pages served
+// from localhost or over TLS.
 export async function copy(text: string) {
   try {
     await navigator.clipboard.writeText(text);

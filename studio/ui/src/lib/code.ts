@@ -1,11 +1,12 @@
-// What code samples for terminals and programs share. Users' text may hold any character, so each language gets its own quoting.
+// Helpers shared by the generated code samples (shell commands and programs). User text may contain
+// any character, so each language has its own quoting.
 
 import { root } from "./api";
 import { place } from "./router.svelte";
 
-// Target is where a program connects.
+// ConnectionTarget is the server and database that a code sample connects to.
 export interface Target {
-  url: string; // of the server, without a "/" at its end
+  url: string; // the server's URL, without a trailing "/"
   database: string;
 }
 
@@ -13,23 +14,26 @@ export const here = (): Target => ({ url: root.href.replace(/\/$/, ""), database
 
 export const isSecured = ({ url }: Target) => url.startsWith("https:");
 
-// shell quotes a word for a POSIX shell, if it needs that.
+// shellQuote quotes a word for a POSIX shell, if necessary.
 export const shell = (word: string) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);
 
-// literal is a string of JavaScript, Go, C# and Python. Go's source may hold no byte order mark, and C# has three more line ends than JSON.
+// stringLiteral returns a string literal that is valid in JavaScript, Go, C# and Python. It escapes
+// more than JSON does: Go source may not contain a byte order mark, and C# has three more line
+// terminators.
 export const literal = (text: string) =>
   JSON.stringify(text.replace(/\p{Surrogate}/gu, "\ufffd")).replace(
     /[\u0085\u2028\u2029\ufeff]/g,
     (c) => "\\u" + c.charCodeAt(0).toString(16).padStart(4, "0"),
   );
 
-// curlPost begins a request to a route of the database. -L follows the redirect to the node that is in charge.
+// curlPost returns the start of a curl command for a route of the database. The flag -L follows the
+// redirect to the responsible node.
 export function curlPost(to: Target, route: string, flags = "-sSL"): string {
   const url = `${to.url}/databases/${encodeURIComponent(to.database)}/${route}`;
   return `curl ${flags} -X POST ${isSecured(to) ? "--cert client.pem --cacert ca.pem " : ""}\\\n  ${shell(url)}`;
 }
 
-// nodeStore opens a document store in Node.js.
+// nodeStore returns Node.js code that opens a document store.
 export function nodeStore(to: Target): string {
   const [imports, options] = isSecured(to)
     ? [
@@ -43,7 +47,8 @@ const store = new DocumentStore(${literal(to.url)}, ${literal(to.database)}${opt
 store.initialize();`;
 }
 
-// goStore opens a document store in a Go function that has a ctx and returns an error.
+// goStore returns Go code that opens a document store, for use in a function that has a ctx and
+// returns an error.
 export function goStore(to: Target): string {
   const tls = isSecured(to) ? "\n\tTLS:      tlsConfig, // with your client certificate and the cluster's authority" : "";
   return `// import "github.com/rookerydb/rookery/client"

@@ -1,23 +1,23 @@
-// A configuration of the open database that a form edits and saves as a whole.
+// State for a form that edits one configuration of the current database and saves it as a whole.
 
 import { get, of, post } from "./api";
 import { guard, place } from "./router.svelte";
 
 interface Options<Stored, Draft> {
-  path: string; // it is read at PATH/config, and written at admin/PATH/config
+  path: string; // the configuration is read from PATH/config and written to admin/PATH/config
   draftOf: (stored: Stored | null) => Draft;
   storedOf: (draft: Draft) => Stored;
 }
 
 export class Configuration<Stored, Draft> {
-  draft = $state<Draft>(); // undefined until it is loaded
-  stored = $state.raw<Stored | null>(null); // as the server had it then
+  draft = $state<Draft>(); // undefined until the configuration is loaded
+  stored = $state.raw<Stored | null>(null); // the server's version at the time of loading
   failure = $state.raw<unknown>(null);
-  outdated = $state(false); // the server has another one by now
+  outdated = $state(false); // the server's version has changed since it was loaded
   busy = $state(false);
 
   #saved = $state("");
-  #database = place.database; // another database is another view
+  #database = place.database; // constant, because switching databases recreates the view
   #options: Options<Stored, Draft>;
 
   constructor(options: Options<Stored, Draft>) {
@@ -42,7 +42,8 @@ export class Configuration<Stored, Draft> {
     }
   };
 
-  // save tells whether it did. It doesn't overwrite what was saved elsewhere while the form was open.
+  // save reports whether it saved the draft. It does not overwrite changes that were saved
+  // elsewhere while the form was open.
   async save(): Promise<boolean> {
     [this.busy, this.failure] = [true, null];
     try {

@@ -1,11 +1,12 @@
-// How far a node is open without authentication.
+// Detects whether a node can be reached from the network without authentication.
 
 import type { Caller } from "./session.svelte";
 
 const isLoopback = (url: string) =>
   /^https?:\/\/(([^/:]+\.)?localhost\.?|127(\.\d+){3}|\[::1\]|\[::ffff:(127\.|7f..:)[^\]]+\])(:\d+)?(\/|$)/i.test(url);
 
-// exposure returns what the user has to be warned of; nothing when only this machine reaches an unsecured node, or nobody gets in without credentials.
+// exposureWarning returns the warning to show to the user. It returns "" if an unsecured node is
+// reachable only from its own machine, or if all access requires credentials.
 export function exposure(me: Caller, here = location.origin): string {
   const open = me.UnsecuredUrls ?? [];
   if (me.Secured && open.length > 0)

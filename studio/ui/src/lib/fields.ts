@@ -1,15 +1,16 @@
-// What components/Fields.svelte makes a form of.
+// Field describes one input of the form that components/FieldsForm.svelte renders.
 
 export interface Field {
   name: string;
   label: string;
-  hint?: string; // shown while it is empty
+  hint?: string; // placeholder text
   type?: "secret" | "lines" | "number" | "check" | "list";
   max?: number;
-  wide?: boolean; // it has a row of its own
+  wide?: boolean; // the field takes a full row
   required?: boolean;
-  rare?: boolean; // behind "More settings"
+  rare?: boolean; // the field is hidden under "More settings"
 }
 
-// STORED is what the server shows for a secret. Sent back, it keeps that secret.
+// SECRET_MASK is the value that the server returns in place of a secret. Sending it back keeps the
+// stored secret.
 export const STORED = "***";

@@ -1,11 +1,11 @@
-// Figures as people read them. The same figure looks the same everywhere.
+// Formats numbers and times for display, so that a value looks the same in every view.
 
 const whole = new Intl.NumberFormat("en-US");
 const UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 
 export const count = (n: number) => whole.format(n);
 
-// many says "1 document", "2 documents".
+// pluralize returns a count with its noun: "1 document", "2 documents".
 export const many = (n: number, one: string, more = one + "s") => `${count(n)} ${n === 1 ? one : more}`;
 
 export function bytes(n: number): string {
@@ -14,7 +14,7 @@ export function bytes(n: number): string {
   return `${i === 0 || n >= 100 ? Math.round(n) : n.toFixed(1)} ${UNITS[i]}`;
 }
 
-// duration of milliseconds, to three digits.
+// formatDuration formats milliseconds with about three significant digits.
 export function duration(ms: number): string {
   if (ms < 1) return `${Math.round(ms * 1000)} µs`;
   if (ms < 1000) return `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`;
@@ -25,24 +25,25 @@ export function duration(ms: number): string {
   return small.startsWith("0 ") ? large : `${large} ${small}`;
 }
 
-// time of the server, UTC with up to seven digits behind the second, as local time.
+// formatTime formats a server timestamp (UTC, with up to seven fractional digits) as local time.
 export function time(text: string): string {
   const at = new Date(text.replace(/(\.\d{3})\d*/, "$1"));
   if (isNaN(at.getTime())) return text;
-  // Tables have hundreds: toLocaleString would take longer than all else in them.
+  // Tables show hundreds of times, and toLocaleString would take longer than the rest of the table.
   return new Date(at.getTime() - at.getTimezoneOffset() * 60_000).toISOString().slice(0, 19).replace("T", " ");
 }
 
-// instant is a time of the server in milliseconds since 1970: it reads one with up to nine digits behind the second, of which Date knows three.
+// parseTimestamp converts a server timestamp to Unix milliseconds. It keeps up to nine fractional
+// digits, whereas Date keeps only three.
 export function instant(text: string): number {
   const [whole, fraction = "0"] = text.replace("Z", "").split(".");
   return Date.parse(whole + "Z") + Number("0." + fraction) * 1000;
 }
 
-// clock is the local time of a number of milliseconds since 1970, to the millisecond.
+// formatClock formats Unix milliseconds as the local time of day, including the milliseconds.
 export const clock = (ms: number) => `${new Date(ms).toLocaleTimeString("sv-SE")}.${String(Math.floor(ms) % 1000).padStart(3, "0")}`;
 
-// ago is how long an instant is past, in its largest unit.
+// formatAgo returns the time elapsed since a timestamp, in the largest unit that fits.
 export function ago(text: string, now = Date.now()): string {
   const s = Math.round((now - new Date(text.replace(/(\.\d{3})\d*/, "$1")).getTime()) / 1000);
   if (isNaN(s)) return "";

@@ -1,4 +1,4 @@
-// Clearances and permissions in words.
+// Display names of security clearances and permissions.
 
 import type { Clearance, Level, Permission } from "./session.svelte";
 
@@ -11,7 +11,8 @@ export const CLEARANCES: Record<Clearance, string> = {
 
 export const LEVELS: Record<Level, string> = { Read: "Read", ReadWrite: "Read-write", Admin: "Admin" };
 
-// needed names what a permission takes: "read-write access to Shop".
+// describePermission returns the access that a permission requires, such as "read-write access to
+// Shop".
 export function needed(permission: Permission, database: string): string {
   if (permission === "cluster admin") return "the clearance Cluster administrator";
   if (permission === "operator" || !database) return "the clearance Operator";

@@ -1,7 +1,8 @@
-// JSON as it is written. JSON.parse makes 3.5 of 3.50 and rounds long integers; these functions take texts apart and leave the parts as they are.
-// They want valid JSON: what the server has sent, or JSON.parse has accepted.
+// Functions for raw JSON text. JSON.parse turns 3.50 into 3.5 and rounds long integers, so these
+// functions split the text and leave each value exactly as it was written. The input must be valid
+// JSON: a server response, or text that JSON.parse has accepted.
 
-const LINE = 80; // characters: shorter lists of plain values stay on one line
+const LINE = 80; // in characters; shorter arrays of scalars stay on one line
 
 function behindBlanks(text: string, at: number): number {
   while (text[at] === " " || text[at] === "\n" || text[at] === "\r" || text[at] === "\t") at++;
@@ -35,7 +36,8 @@ function behindValue(text: string, at: number): number {
   return text.length;
 }
 
-// parts yields what an object or array has: the name as it is written, with its quotes ("" in arrays), and the value as it is written.
+// rawEntries yields the entries of an object or array: the raw name including its quotes ("" in an
+// array), and the raw value.
 function* parts(text: string): Generator<[string, string]> {
   const start = behindBlanks(text, 0);
   let at = behindBlanks(text, start + 1);
@@ -44,7 +46,7 @@ function* parts(text: string): Generator<[string, string]> {
     if (text[start] === "{") {
       const end = behindString(text, at);
       name = text.slice(at, end);
-      at = behindBlanks(text, behindBlanks(text, end) + 1); // behind the colon
+      at = behindBlanks(text, behindBlanks(text, end) + 1); // skip the colon
     }
     const end = behindValue(text, at);
     yield [name, text.slice(at, end)];
@@ -53,19 +55,20 @@ function* parts(text: string): Generator<[string, string]> {
   }
 }
 
-// members returns the values of an object, as they are written, by their names.
+// rawProperties returns the raw JSON values of an object, keyed by property name.
 export const members = (text: string): Map<string, string> =>
   new Map(Array.from(parts(text), ([name, value]) => [JSON.parse(name) as string, value]));
 
 export const elements = (text: string): string[] => Array.from(parts(text), ([, value]) => value);
 
-// object puts an object together from values that are written already.
+// rawObject builds a JSON object from values that are already JSON text.
 export const object = (list: Iterable<[string, string]>): string =>
   `{${Array.from(list, ([name, value]) => `${JSON.stringify(name)}:${value}`).join(",")}}`;
 
 export const isNested = (value: string | undefined) => value?.[0] === "{" || value?.[0] === "[";
 
-// format lays text out for people, with two blanks for each level. Lists of plain values that fit in width stay on one line.
+// formatJson pretty-prints text with two spaces per level. Arrays of scalars that fit in width stay
+// on one line.
 export function format(text: string, indent = "", width = LINE): string {
   text = text.trim();
   if (!isNested(text)) return text;
@@ -81,13 +84,15 @@ export function format(text: string, indent = "", width = LINE): string {
   return `${open}\n${lines.join(",\n")}\n${indent}${close}`;
 }
 
-// plain is how a value looks in a cell: texts without their quotes, all else as it is written.
+// displayValue returns a raw JSON value as a table cell shows it: a string is unquoted, and
+// anything else is unchanged.
 export const plain = (value: string | undefined): string =>
   value === undefined ? "" : value[0] === '"' ? (JSON.parse(value) as string) : value;
 
 export const isNumber = (value: string | undefined): boolean => value !== undefined && /^-?\d/.test(value);
 
-// brief is what fits in a cell. It leaves out what dates have for machines: 1998-05-06T00:00:00.0000000 is 1998-05-06 in a table.
+// abbreviate shortens a raw JSON value to fit a table cell. It also drops the redundant parts of
+// dates: 1998-05-06T00:00:00.0000000 becomes 1998-05-06.
 export function brief(value: string | undefined, length = 200): string {
   const text = plain(value).replace(/^(\d{4}-\d\d-\d\d)T(\d\d:\d\d:\d\d)(?:\.0+)?(Z?)$/, (_, date, time, zone) =>
     time === "00:00:00" ? date : `${date} ${time}${zone}`,

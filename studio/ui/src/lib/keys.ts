@@ -1,16 +1,17 @@
-// Keys that work wherever the user is.
+// Keyboard shortcuts that work regardless of which element has the focus.
 
 export interface Shortcut {
-  keys: string; // "mod+k": Ctrl, or Cmd on a Mac; "g d": one after the other; "?"
-  does: string; // for the list of shortcuts
+  keys: string; // for example "?", "mod+k" (Ctrl, or Cmd on a Mac) or "g d" (a sequence)
+  does: string; // shown in the list of shortcuts
   run: () => void;
 }
 
 const active = new Set<Shortcut>();
-let before = ""; // the first of two keys
+let before = ""; // the first key of a two-key sequence
 let timer: ReturnType<typeof setTimeout>;
 
-// shortcuts adds keys until the returned function is called; an $effect may return it.
+// registerShortcuts enables the shortcuts until the returned function is called. An $effect can
+// return that function as its cleanup.
 export function shortcuts(...list: Shortcut[]): () => void {
   list.forEach((s) => active.add(s));
   return () => list.forEach((s) => active.delete(s));
@@ -18,14 +19,15 @@ export function shortcuts(...list: Shortcut[]): () => void {
 
 export const allShortcuts = () => [...active];
 
-// focused returns the element that has the focus, in shadow roots, too.
+// focusedElement returns the element that has the focus, even inside a shadow root.
 export function focused(): HTMLElement | null {
   let at = document.activeElement;
   while (at?.shadowRoot?.activeElement) at = at.shadowRoot.activeElement;
   return at as HTMLElement | null;
 }
 
-// isTyping looks into shadow roots, which editors live in.
+// isTyping reports whether the event comes from a form control or an editor. It uses the composed
+// path, because editors are in shadow roots.
 function isTyping(event: Event) {
   const [target] = event.composedPath();
   return target instanceof HTMLElement && (target.isContentEditable || /^(INPUT|TEXTAREA|SELECT)$/.test(target.tagName));
@@ -36,7 +38,7 @@ addEventListener("keydown", (event) => {
   if (event.defaultPrevented || event.altKey || event.isComposing || (!mod && isTyping(event)) || document.querySelector("dialog[open]"))
     return;
   const key = (mod ? "mod+" : "") + (event.key.length === 1 ? event.key.toLowerCase() : event.key);
-  const list = [...active].reverse(); // what came last is nearest to the user
+  const list = [...active].reverse(); // the most recently registered shortcut wins
   const found = list.find((s) => s.keys === `${before} ${key}`) ?? list.find((s) => s.keys === key);
   clearTimeout(timer);
   before = found || mod ? "" : key;

@@ -1,22 +1,24 @@
-// Feeds of the server over WebSockets: JSON messages for as long as someone listens, through broken connections.
+// Live feeds from the server: WebSockets that deliver JSON messages and reconnect until they are
+// closed.
 
 import { address, type Query } from "./api";
 import { identify, isAuthenticated, signedIn } from "./session.svelte";
 
-const PAUSE_MS = [250, 500, 1000, 2000, 5000]; // before each new try; the last one repeats
+const PAUSE_MS = [250, 500, 1000, 2000, 5000]; // the last delay repeats
 
 export interface Feed {
-  send(message: unknown): void; // lost while there is no connection: say it in opened
+  send(message: unknown): void; // dropped while disconnected, so send setup messages from opened
   close(): void;
 }
 
 export interface Listener<T> {
-  message(value: T, text: string): void; // text has it as the server wrote it
-  opened?(feed: Feed): void; // at each connection, for what the server wants to hear first
-  closed?(): void; // at each loss; another try follows by itself
+  message(value: T, text: string): void; // text is the raw JSON of the message
+  opened?(feed: Feed): void; // called on every connect, to send the initial messages
+  closed?(): void; // called on every disconnect; the feed reconnects automatically
 }
 
-// listen opens the feed at path, with or without query, and keeps it open until close.
+// openFeed connects to the feed at path, with optional query parameters, and keeps it connected
+// until close is called.
 export function listen<T = any>(path: string, listener: Listener<T>, query?: Query): Feed {
   const url = address(path, query);
   url.protocol = url.protocol === "https:" ? "wss:" : "ws:";
@@ -43,7 +45,7 @@ export function listen<T = any>(path: string, listener: Listener<T>, query?: Que
       listener.opened?.(feed);
     };
     socket.onmessage = (event) => {
-      if (typeof event.data !== "string" || event.data.trim() === "") return; // a sign of life
+      if (typeof event.data !== "string" || event.data.trim() === "") return; // a heartbeat
       const value = JSON.parse(event.data);
       for (const one of Array.isArray(value) ? value : [value]) listener.message(one, event.data);
     };
@@ -54,7 +56,8 @@ export function listen<T = any>(path: string, listener: Listener<T>, query?: Que
     };
   }
 
-  // A socket doesn't say why it was refused, and trying again doesn't help when the session has ended.
+  // A WebSocket does not report why it was rejected, and retrying is pointless once the session has
+  // ended. So check the session first, and wait for a sign-in if necessary.
   async function reconnect() {
     if (isAuthenticated()) await identify().then(signedIn);
     if (!over) connect();

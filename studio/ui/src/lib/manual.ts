@@ -1,10 +1,11 @@
-// Addresses in the manual, whose pages link to each other as files do.
+// Links into the manual, whose pages refer to each other by relative file paths.
 
 import { link } from "./router.svelte";
 
 export const FIRST_PAGE = "studio.md";
 
-// manualLink returns the address of "backup.md#retention", as the page from would write it. It is "" for what is not a page of the manual.
+// manualLink returns the Studio URL of a target such as "backup.md#retention", resolved relative to
+// the page named by from. It returns "" if the target is not a page of the manual.
 export function manualLink(target: string, from = ""): string {
   const base = new URL("manual/", document.baseURI);
   let path: string, anchor: string;
@@ -18,7 +19,7 @@ export function manualLink(target: string, from = ""): string {
   return path.endsWith(".md") ? link("manual", { page: path, at: anchor }) : "";
 }
 
-// anchorsOf returns the anchor of each heading of a page, as GitHub makes them.
+// headingAnchors returns the anchor of each heading of a page, using GitHub's rules.
 export function anchorsOf(headings: string[]): string[] {
   const seen = new Map<string, number>();
   return headings.map((heading) => {

@@ -1,4 +1,6 @@
-// modal shows a dialog over the page: use:modal. The focus goes to its first field, or the button that does nothing; then back to where it was.
+// modal is a Svelte action (use:modal) that opens a dialog as a modal. It focuses the first input,
+// or else the first footer button, which is the harmless one. Closing the dialog restores the
+// previous focus.
 
 import { focused } from "./keys";
 

@@ -1,11 +1,12 @@
-// What the user is told outside the view they are in: short messages, and long operations with their progress.
+// Notifications that are shown outside the current view: short messages, and long-running
+// operations with their progress.
 
 import { get, messageOf, of, post } from "./api";
 import { may } from "./session.svelte";
 import { databaseNamed, isRestoring } from "./state.svelte";
 
 const SHOWN_MS = 6000;
-const BUSY_MS = 1000; // between two looks at operations while one runs
+const BUSY_MS = 1000; // polling interval while an operation is running
 const IDLE_MS = 10_000;
 
 export interface Notice {
@@ -16,7 +17,8 @@ export interface Notice {
   link?: { text: string; to: string };
 }
 
-// notices.fresh are shown over the view; notices.past are kept for the notification centre until they are dismissed. Newest first.
+// notices.toasts are displayed over the view. notices.history stays in the notification center
+// until the user dismisses it. Both lists are newest first.
 export const notices = $state({ fresh: [] as Notice[], past: [] as Notice[], unread: 0 });
 let last = 0;
 
@@ -25,7 +27,7 @@ type Told = Omit<Notice, "key" | "at">;
 function show(notice: Told): Notice {
   const one = { ...notice, key: ++last, at: new Date().toISOString() };
   notices.fresh = [one, ...notices.fresh].slice(0, 3);
-  // Problems stay until someone has read them.
+  // Error toasts stay until the user dismisses them.
   if (one.kind === "done") setTimeout(() => hide(one), SHOWN_MS);
   return one;
 }
@@ -35,14 +37,15 @@ function tell(notice: Told) {
   notices.unread++;
 }
 
-// mention shows what nobody wants to look up later.
+// showToast shows a message without keeping it in the notification center.
 export const mention = (text: string) => void show({ kind: "done", text });
 
 export const done = (text: string, link?: Notice["link"]) => tell({ kind: "done", text, link });
 export const problem = (e: unknown, doing = "") =>
   tell({ kind: e instanceof Cancelled ? "done" : "problem", text: (doing && doing + ": ") + messageOf(e) });
 
-// Cancelled is how work ends that somebody has asked to end: no problem.
+// CanceledError means that an operation ended because a user canceled it. It is not shown as a
+// failure.
 class Cancelled extends Error {}
 
 export function hide(notice: Notice) {
@@ -59,19 +62,20 @@ export function dismissAll() {
   notices.past = [];
 }
 
-// Operation is one long work of the server, as its routes describe it.
+// Operation is a long-running server operation, as the API describes it.
 export interface Operation {
   Id: number;
-  database: string; // empty for those of the server
-  Kind: string; // "DatabaseCompact"
+  database: string; // empty for server-level operations
+  Kind: string; // for example "DatabaseCompact"
   Description: string;
   StartTime: string;
   EndTime?: string;
-  Killed: boolean; // somebody has asked it to end
+  Killed: boolean; // cancellation has been requested
   State: { Status: "InProgress" | "Completed" | "Faulted" | "Canceled"; Progress?: any; Result?: any };
 }
 
-// operations.list are those that the server remembers, of the server and of the database the user is in; the newest first. They survive a reload of the page.
+// operations.list holds the server-level operations and the operations of the current database,
+// newest first. The server remembers them, so they survive a page reload.
 export const operations = $state({ list: [] as Operation[] });
 const waiting = new Map<string, (o: Operation) => void>();
 let database = "";
@@ -87,7 +91,8 @@ async function look() {
       const { Results } = await get(db ? of(db, "operations") : "admin/operations");
       return Results.map((o: any) => ({ ...o, database: db }));
     } catch {
-      return operations.list.filter((o) => o.database === db); // the next look may do better
+      // keep the old list; the next poll may succeed
+      return operations.list.filter((o) => o.database === db);
     }
   };
   const names = new Set(["", database, ...[...waiting.keys()].map((key) => key.slice(0, key.lastIndexOf("/")))]);
@@ -102,13 +107,15 @@ async function look() {
   timer = setTimeout(look, waiting.size > 0 || operations.list.some(isRunning) ? BUSY_MS : IDLE_MS);
 }
 
-// follow shows the operations of db beside those of the server. It returns when they are known.
+// watchOperations tracks the operations of db in addition to the server-level ones. It resolves
+// once they are loaded.
 export function follow(db: string): Promise<void> {
   database = db;
   return look();
 }
 
-// finished waits for the end of operation id of db, which the caller has started. It throws what the operation failed with.
+// waitForOperation waits until operation id of db, which the caller has started, ends. It returns
+// the result, or throws the operation's error.
 export async function finished(db: string, id: number): Promise<any> {
   const end = new Promise<Operation>((resolve) => waiting.set(`${db}/${id}`, resolve));
   void look();

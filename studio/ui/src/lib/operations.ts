@@ -1,9 +1,9 @@
-// What operations say of themselves, in words. All kinds of them are told of in the same way.
+// Turns the progress and results of operations into text, in the same way for all operation types.
 
 import { bytes, count, duration, many } from "./format";
 import type { Operation } from "./notices.svelte";
 
-// words makes "Database compact" of "DatabaseCompact".
+// splitCamelCase turns "DatabaseCompact" into "Database compact".
 export const words = (name: string) => name.replace(/([a-z])([A-Z])/g, (_, a, b) => `${a} ${b.toLowerCase()}`);
 
 const titles: Record<string, string> = {
@@ -21,7 +21,8 @@ const titles: Record<string, string> = {
 };
 export const titleOf = (o: Operation) => titles[o.Kind] ?? words(o.Kind);
 
-// shareOf returns how much of the work is done, 0 to 1; undefined when the operation does not say.
+// operationProgress returns the completed fraction, from 0 to 1, or undefined if the operation does
+// not report it.
 export function shareOf(o: Operation): number | undefined {
   const p = o.State.Progress ?? {};
   const [done, total] = [
@@ -36,7 +37,8 @@ export function took(o: Operation): string {
   return ms < 1 ? "less than 1 ms" : duration(ms);
 }
 
-// kinds are those of items in files of export and import, in the order in which one asks for them: one of them, and many.
+// ITEM_TYPES maps the item types of export and import files to their singular and plural names, in
+// the order in which forms offer them.
 export const kinds: Record<string, [one: string, more: string]> = {
   Documents: ["document", "documents"],
   Attachments: ["attachment", "attachments"],
@@ -51,14 +53,14 @@ export const kinds: Record<string, [one: string, more: string]> = {
   DatabaseRecord: ["configuration", "configuration, analyzers, sorters"],
 };
 
-// itemsOf says "1,059 documents, 3 indexes" of what an import or export has written.
+// describeItems summarizes what an import or export has written: "1,059 documents, 3 indexes".
 const itemsOf = (items: Record<string, { WrittenCount: number }>) =>
   Object.entries(items)
     .filter(([, c]) => c.WrittenCount > 0)
     .map(([kind, c]) => many(c.WrittenCount, kinds[kind]?.[0] ?? words(kind).toLowerCase(), kinds[kind]?.[1]))
     .join(", ");
 
-// figuresOf tells what an operation of a kind has done, by its progress or its result.
+// describeReport summarizes the progress or the result of an operation of the given kind.
 export function figuresOf(kind: string, told: any): string {
   if (!told) return "";
   if (told.Items) {
@@ -71,7 +73,7 @@ export function figuresOf(kind: string, told: any): string {
     return (told.Stage || told.Phase) + size;
   }
   if (told.Targets) return `${told.Kind} backup to ${told.Targets.map((t: any) => t.Location).join(", ")}`;
-  if (told.Summary) return told.Summary; // of a restore drill
+  if (told.Summary) return told.Summary; // the result of a restore drill
   if (told.Damaged) return `${many(told.Files, "file")} verified, ${bytes(told.Bytes)}`;
   if (told.Processed !== undefined) return `${count(told.Processed)} of ${many(told.Total, "document")}`;
   if (told.Total !== undefined) return `${many(told.Total, "document")} ${kind === "DeleteByQuery" ? "deleted" : "processed"}`;
@@ -82,7 +84,7 @@ export function figuresOf(kind: string, told: any): string {
     .join(", ");
 }
 
-// tells returns one line about where an operation stands, or how it ended.
+// statusText returns one line with the progress of an operation, or with its outcome.
 export function tells(o: Operation): string {
   switch (o.State.Status) {
     case "Completed":

@@ -1,23 +1,24 @@
-// Rows of a long list, read a page at a time when they come into sight. Give need and row to a Grid.
+// The rows of a long list, loaded a page at a time as they scroll into view. Pass setVisibleRange
+// and row to a Grid.
 
 import { untrack } from "svelte";
 
 import { isAborted } from "./api";
 
-const SIZE = 64; // rows of a page
-const KEPT = 32; // pages; those farthest from what is in sight are forgotten first
+const SIZE = 64; // rows per page
+const KEPT = 32; // pages farthest from the visible range are evicted first
 
-// Read returns size rows behind start, and how many there are in all.
+// PageLoader returns size rows from index start on, and the total number of rows.
 export type Read<Row> = (start: number, size: number, signal: AbortSignal) => Promise<{ rows: Row[]; total: number }>;
 
 export class Pages<Row> {
   count = $state(0);
-  known = $state(false); // count has been read
+  known = $state(false); // true once count is known
   failure = $state<unknown>(null);
 
   #pages = $state.raw(new Map<number, Row[]>());
   #reading = new Map<number, AbortController>();
-  #sight = { first: 0, last: 0 }; // pages
+  #sight = { first: 0, last: 0 }; // page numbers
   #read: Read<Row>;
 
   constructor(read: Read<Row>) {
@@ -26,7 +27,8 @@ export class Pages<Row> {
 
   row = (i: number): Row | undefined => this.#pages.get(Math.floor(i / SIZE))?.[i % SIZE];
 
-  // need has rows from ≤ i < to read unless they are there, and gives up reading others.
+  // setVisibleRange loads the rows from ≤ i < to unless they are cached, and aborts the requests
+  // for other pages.
   need = (from: number, to: number) =>
     untrack(() => {
       this.#sight = { first: Math.floor(from / SIZE), last: Math.floor(Math.max(from, to - 1) / SIZE) };
@@ -36,7 +38,7 @@ export class Pages<Row> {
       this.#readSight((page) => !this.#pages.has(page) && !this.#reading.has(page));
     });
 
-  // refresh reads what is in sight again; until it is there the old rows stay.
+  // refresh reloads the visible pages. The old rows stay until the new ones arrive.
   refresh = () =>
     untrack(() => {
       this.close();
@@ -44,7 +46,7 @@ export class Pages<Row> {
       this.#readSight(() => true);
     });
 
-  // close ends all reading.
+  // close aborts all pending requests.
   close() {
     for (const [page, stop] of this.#reading) this.#giveUp(page, stop);
   }

@@ -1,13 +1,14 @@
 import { get, isAborted, type Query } from "./api";
 
 const PAUSE_MS = 3000;
-export const LIVE_MS = 500; // the pause for what people watch while it happens
+export const LIVE_MS = 500; // polling interval for views that users watch in real time
 
-// Polled is an answer of the server that stays current while the component that created it is shown. After a failure the last answer stays.
+// Polled keeps a server response up to date by polling, as long as the component that created it is
+// mounted. After a failure, value keeps the last response.
 export class Polled<T> {
   value = $state.raw<T | null>(null);
   failure = $state.raw<unknown>(null);
-  seenAt = $state(0); // when value came, in milliseconds since 1970
+  seenAt = $state(0); // when value arrived, in Unix milliseconds
 
   #path: string;
   #pause: number | ((last: T | null) => number);
@@ -16,7 +17,8 @@ export class Polled<T> {
   #looking: AbortController | undefined;
   #over = false;
 
-  // It asks again at once when query returns something else. The pause may depend on the last answer.
+  // A change in the result of query triggers a request at once. The interval can be a function of
+  // the last response.
   constructor(path: string, query: () => Query = () => ({}), pause: number | ((last: T | null) => number) = PAUSE_MS) {
     [this.#path, this.#query, this.#pause] = [path, query, pause];
     $effect(() => {

@@ -1,11 +1,12 @@
-// Where the user is: the part of the address behind "#". It holds the whole state of a view, so that a link to it shows the same again.
+// The hash router. The part of the URL after "#" holds the entire state of a view, so that a link
+// reproduces the view.
 //
-//   #/databases                             a view of the server
-//   #/db/Shop/documents?collection=Orders   a view of a database, with its state
+// "#/databases" is a server-level view. "#/db/Shop/documents?collection=Orders" is a view of a
+// database, with its state.
 
 export interface Place {
-  database: string; // empty in views of the server
-  view: string; // "documents"
+  database: string; // empty in server-level views
+  view: string; // for example "documents"
   query: Record<string, string>;
 }
 
@@ -17,13 +18,15 @@ function read(hash = location.hash): Place {
   return { database: "", view: parts.join("/") || "databases", query };
 }
 
-// place is where the user is now. Views read it, and change it by go and setQuery.
+// currentRoute is the reactive current location. Views read it, and change it through navigate and
+// setQuery.
 export const place: Place = $state(read());
 
 let unsaved: (() => boolean) | undefined;
 let known = location.hash;
 
-// departure.to is where the user wanted to go when a view with unsaved work held them; App asks then.
+// blockedNavigation.to is the destination of a navigation that was blocked by unsaved changes.
+// While it is set, App asks the user to confirm.
 export const departure = $state({ to: "" });
 
 addEventListener("hashchange", () => {
@@ -39,7 +42,8 @@ addEventListener("hashchange", () => {
   Object.assign(place, read());
 });
 
-// guard makes the user confirm before they leave the view while dirty() is true. It holds until the view is left, or guard(undefined).
+// guardUnsaved makes the user confirm before leaving the view while dirty() is true. It applies
+// until the view is left or guardUnsaved(undefined) is called.
 export function guard(dirty: (() => boolean) | undefined) {
   unsaved = dirty;
 }
@@ -50,7 +54,9 @@ addEventListener("beforeunload", (event) => {
   if (unsaved?.()) event.preventDefault();
 });
 
-// link returns the address of a view: link("documents", { collection: "Orders" }) of the database the user is in, or of another one; link("databases", {}, "") of the server.
+// link returns the URL hash of a view. link("documents", { collection: "Orders" }) points into the
+// current database, and a third argument selects another database. An empty database, as in
+// link("databases", {}, ""), selects a server-level view.
 export function link(
   view: string,
   query: Record<string, string | number | boolean | null | undefined> = {},
@@ -64,12 +70,13 @@ export function link(
   return `#/${database ? `db/${encodeURIComponent(database)}/` : ""}${view}${text && "?" + text}`;
 }
 
-// go moves to an address made by link.
+// navigate goes to a URL hash returned by link.
 export function go(to: string) {
   location.hash = to;
 }
 
-// setQuery changes members of the view's state without a step in the browser's history; null and "" remove one.
+// setQuery changes query parameters of the current view without adding a browser history entry. A
+// value of null or "" removes the parameter.
 export function setQuery(change: Record<string, string | number | boolean | null | undefined>) {
   const query: Record<string, string | number | boolean | null | undefined> = { ...place.query, ...change };
   const to = link(place.view, query);
@@ -77,7 +84,8 @@ export function setQuery(change: Record<string, string | number | boolean | null
   write(to);
 }
 
-const WRITE_MS = 100; // between two changes of the address: browsers refuse more than twenty a second
+// minimum time between URL updates; browsers reject more than twenty per second
+const WRITE_MS = 100;
 let writing: ReturnType<typeof setTimeout> | undefined;
 let written = 0;
 

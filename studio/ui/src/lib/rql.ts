@@ -1,11 +1,12 @@
-// Queries as the server takes them.
+// Helpers for building requests in RQL, the server's query language.
 
 import { members, object } from "./json";
 
-// quoted returns s as a text of RQL.
+// quoteRql returns s as an RQL string literal.
 export const quoted = (s: string) => `'${s.replaceAll("\\", "\\\\").replaceAll("'", "\\'")}'`;
 
-// asked returns the JSON of a query. Its parameters go as they are written, too: JSON.parse would round long integers.
+// queryRequestBody returns the JSON body of a query request. The parameters are embedded as raw
+// text, because JSON.parse would round long integers.
 export function asked(text: string, parameters: string, more: object = {}): string {
   try {
     if (parameters.trim()) JSON.parse(parameters);

@@ -1,25 +1,26 @@
-// Who uses the Studio, and what they may do. The server decides; the Studio only avoids offering what would be refused.
+// The current user and their permissions. The server enforces permissions; the Studio only avoids
+// offering actions that would be rejected.
 
 import { place } from "./router.svelte";
 
 export type Clearance = "ValidUser" | "Operator" | "ClusterAdmin" | "ClusterNode";
 export type Level = "Read" | "ReadWrite" | "Admin";
 
-// Grant is what a certificate or a key allows.
+// Grant is the access that a certificate or an API key allows.
 export interface Grant {
   SecurityClearance: Clearance;
-  Permissions: Record<string, Level>; // of a ValidUser, by database
+  Permissions: Record<string, Level>; // by database name; applies to the clearance ValidUser
 }
 
 export interface Caller extends Grant {
   Name: string;
-  Thumbprint: string; // or the ID of a key
+  Thumbprint: string; // the certificate's thumbprint, or the ID of an API key
   Via: "unsecured" | "certificate" | "key" | "session";
-  Secured: boolean; // the node has TLS, though this page may have come by another listener
-  UnsecuredUrls?: string[] | null; // only operators get them
+  Secured: boolean; // the node has TLS, although this page may be served by another listener
+  UnsecuredUrls?: string[] | null; // sent only to operators
 }
 
-// The permissions of the server's routes; each includes those before it.
+// The permissions that the server's routes require. Each one includes all earlier ones.
 const PERMISSIONS = ["user", "read", "write", "admin", "operator", "cluster admin"] as const;
 export type Permission = (typeof PERMISSIONS)[number];
 
@@ -34,14 +35,17 @@ const GIVES: Record<Clearance | Level, Permission> = {
 };
 
 class Session {
-  me = $state.raw<Caller | null>(null); // stays when the session ends, so that the open view keeps its unsaved text
-  refusal = $state<string | null>(null); // why the server doesn't know this browser; null while it does
-  failure = $state(""); // why the server couldn't be asked
+  // kept when the session ends, so that the open view keeps its unsaved text
+  me = $state.raw<Caller | null>(null);
+  // why the server rejects this browser; null while it accepts it
+  refusal = $state<string | null>(null);
+  failure = $state(""); // why the identity request failed
 }
 
 export const session = new Session();
 
-// may tells whether the user has a permission; those of databases for the one the user is in, or for another one.
+// may reports whether the user has a permission. Database permissions are checked for the current
+// database, unless another one is given.
 export function may(permission: Permission, database = place.database): boolean {
   const { me } = session;
   if (!me) return false;
@@ -49,21 +53,24 @@ export function may(permission: Permission, database = place.database): boolean 
   return [me.SecurityClearance, level].some((has) => has && PERMISSIONS.indexOf(GIVES[has]) >= PERMISSIONS.indexOf(permission));
 }
 
-// mayManage tells whether the user may create, change or revoke a credential: nobody reaches above their own clearance.
+// mayManage reports whether the user may create, change or revoke a credential with this clearance.
+// Users cannot manage a clearance above their own.
 export const mayManage = (clearance: Clearance) => may("operator") && may(GIVES[clearance]);
 
-// isAuthenticated is false on a listener that lets everybody in.
+// isAuthenticated is false on a listener that requires no authentication.
 export const isAuthenticated = () => session.me !== null && session.me.Via !== "unsecured";
 
 let asking: Promise<void> | undefined;
 let waiting: (() => void)[] = [];
 
-// identify asks the server who the user is. Calls that overlap share one request: the server slows down sources that it has to refuse often.
+// identify asks the server for the identity of the current user. Concurrent calls share one
+// request, because the server throttles clients that it rejects often.
 export const identify = () => (asking ??= ask().finally(() => (asking = undefined)));
 
 async function ask() {
   try {
-    const answer = await fetch(new URL("../certificates/whoami", document.baseURI), { cache: "no-store" }); // not by api.ts, which waits for this
+    // This request bypasses api.ts, which waits for its result.
+    const answer = await fetch(new URL("../certificates/whoami", document.baseURI), { cache: "no-store" });
     const body = await answer.json().catch(() => null);
     if (answer.status === 403 && /Auth(entication|orization)Exception$/.test(body?.Type)) session.refusal = body.Message;
     else if (!answer.ok || !body) throw new Error(body?.Message ?? `The server returned status ${answer.status}.`);
@@ -75,11 +82,12 @@ async function ask() {
 }
 
 function admit(me: Caller) {
-  if (JSON.stringify(me) !== JSON.stringify(session.me)) session.me = me; // or all that depends on it would start over
+  // Assign only on a change, or everything that depends on session.me would run again.
+  if (JSON.stringify(me) !== JSON.stringify(session.me)) session.me = me;
   session.refusal = null;
   for (const resume of waiting) resume();
   waiting = [];
 }
 
-// signedIn waits while the sign-in page is shown.
+// waitForSignIn resolves as soon as the sign-in page is not shown.
 export const signedIn = () => new Promise<void>((resume) => (session.refusal === null ? resume() : waiting.push(resume)));

@@ -1,14 +1,14 @@
-// What this browser remembers for its user.
+// User preferences, stored in localStorage.
 
 const PREFIX = "rookery.";
 
-// recall returns what was remembered under name, or otherwise.
+// loadPreference returns the value stored under name, or fallback if there is none.
 export function recall<T>(name: string, otherwise: T): T {
   try {
     const text = localStorage.getItem(PREFIX + name);
     return text === null ? otherwise : (JSON.parse(text) as T);
   } catch {
-    return otherwise; // storage may be off, or written by hand
+    return otherwise; // storage may be disabled, or edited by hand
   }
 }
 
@@ -16,7 +16,7 @@ export function remember(name: string, value: unknown) {
   try {
     localStorage.setItem(PREFIX + name, JSON.stringify(value));
   } catch {
-    /* full or off: it is only not remembered */
+    /* Storage is full or disabled. The preference is simply not saved. */
   }
 }
 
@@ -24,7 +24,7 @@ export type Theme = "light" | "dark";
 
 const system = matchMedia("(prefers-color-scheme: dark)");
 
-// theme.now is what is shown: what the user chose, else what the system prefers.
+// theme.current is the active theme: the user's choice, or else the system preference.
 export const theme = $state({ now: recall<Theme | null>("theme", null) ?? (system.matches ? "dark" : "light") });
 
 system.addEventListener("change", () => {

@@ -1,7 +1,8 @@
-// CSV for the spreadsheet of whoever sits at this browser.
+// CSV options that suit the spreadsheet program of this browser's user.
 
-// Spreadsheets take the decimal separator from the system's region, and expect semicolons where it is a comma.
+// Spreadsheets take the decimal separator from the system locale. Where it is a comma, they expect
+// semicolons between columns.
 const decimal = new Intl.NumberFormat(navigator.language).format(1.5).includes(",") ? "," : ".";
 
-// forSpreadsheet are the parameters of such a file.
+// spreadsheetParams are the query parameters that request such a CSV file.
 export const forSpreadsheet = { format: "csv", spreadsheet: "true", decimal };

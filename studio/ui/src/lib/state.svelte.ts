@@ -1,4 +1,5 @@
-// What the frame shows of the server whatever the view: its databases, and the figures of the one the user is in.
+// Server state that the app shell shows in every view: the list of databases, and the statistics of
+// the current database.
 
 import { untrack } from "svelte";
 
@@ -13,7 +14,8 @@ export interface Database {
   IsEncrypted: boolean;
   LockMode: string;
   SurvivesNodeLoss: boolean;
-  NodesTopology: { Members: string[]; Promotables: string[] }; // tags of the nodes that have a replica
+  // tags of the nodes that hold a replica
+  NodesTopology: { Members: string[]; Promotables: string[] };
   Backup: { HasSchedule: boolean; LastProven: string | null; Warning: string | null };
   DatabaseState?: string;
   RestoredFrom?: { Database: string; Time: string; TasksOff: boolean } | null;
@@ -21,10 +23,11 @@ export interface Database {
 
 export const isRestoring = (d: Database | undefined) => d?.DatabaseState === "RestoreInProgress";
 
-// isOpen tells whether a database answers requests.
+// isOpen reports whether a database is serving requests.
 export const isOpen = (d: Database | undefined) => !!d && !d.Disabled && !isRestoring(d);
 
-// backupLack is a few words for the server's warning about the backups of a database; empty without one.
+// backupWarningLabel returns a short label for the server's warning about the backups of a
+// database, or "" if there is no warning.
 export function backupLack(d: Database | undefined): string {
   if (!d?.Backup.Warning || isRestoring(d)) return "";
   return !d.Backup.HasSchedule ? "No backup schedule" : d.Backup.LastProven ? "Backups need attention" : "No proven backup";
@@ -40,7 +43,7 @@ export interface Stats {
 }
 
 export const server = $state({
-  databases: null as Database[] | null, // null until they are known
+  databases: null as Database[] | null, // null until the list is loaded
   reachable: true,
   node: "",
   version: "",
@@ -63,13 +66,14 @@ async function refreshServer() {
   [server.node, server.version] = [NodeTag, Version];
 }
 
-// refresh looks at the server now, and again and again from then on while the page is visible.
+// refreshState reloads the server state now, and keeps polling while the page is visible.
 export async function refresh() {
   clearTimeout(timer);
   looking?.abort();
   const { signal } = (looking = new AbortController());
   try {
-    // Rights change while the page is open. An effect that calls this must not depend on what it changes.
+    // Permissions can change while the page is open. The state is read untracked, because an effect
+    // that calls this function must not depend on the state that it changes.
     if (untrack(() => server.databases && isAuthenticated() && session.refusal === null)) await identify();
     await Promise.all([refreshDatabases(), server.version ? null : refreshServer()]);
     const { name } = current;
@@ -83,7 +87,8 @@ export async function refresh() {
     server.reachable = true;
   } catch (e) {
     if (isAborted(e)) return;
-    server.reachable = !(e instanceof TypeError); // what fetch throws when nobody answers
+    // fetch throws TypeError if the server is unreachable
+    server.reachable = !(e instanceof TypeError);
   }
   if (signal.aborted) return;
   clearTimeout(timer);
@@ -95,7 +100,7 @@ document.addEventListener("visibilitychange", () => {
   else if (session.me) void refresh();
 });
 
-// enter makes name the database whose figures are shown; empty for none.
+// selectDatabase sets the database whose statistics are shown. An empty name selects none.
 export function enter(name: string) {
   if (current.name === name) return;
   Object.assign(current, { name, stats: null, collections: {} });

@@ -1,16 +1,19 @@
-// The newest of what a feed tells, the last first. Give need and row to a Grid: while its user reads further down, nothing moves under their eyes.
+// Tail keeps the most recent rows of a live feed, newest first. Pass setVisibleRange and row to a
+// Grid. While the user is scrolled down, new rows are held back so that the visible rows don't
+// move.
 
 export class Tail<Row> {
-  rows = $state.raw<Row[]>([]); // that fit, as they are shown
-  waiting = $state(0); // came since, fit, and are not shown yet
-  total = $state(0); // that are remembered, whether they fit or not
+  rows = $state.raw<Row[]>([]); // the displayed rows, which match the filter
+  waiting = $state(0); // number of new matching rows that are not displayed yet
+  total = $state(0); // number of retained rows, matching or not
 
-  #all: Row[] = []; // the last one last
+  #all: Row[] = []; // oldest first
   #atTop = true;
   #most: number;
   #fits: (row: Row) => boolean;
 
-  // Of most rows the oldest go. fits tells which are shown; call refresh when it changes its mind.
+  // Beyond capacity, the oldest rows are dropped. matches selects the rows to display; call refresh
+  // when its criteria change.
   constructor(most: number, fits: (row: Row) => boolean) {
     this.#most = most;
     this.#fits = fits;

@@ -1,24 +1,27 @@
-// A line of time that the user moves along: it goes on with the clock, or stands still at a moment. Where it is stands in the address: span, the seconds in sight, and at, the last
-// moment of them, in milliseconds since 1970.
+// The state of a timeline that the user can pan and zoom. It either follows the clock or is paused
+// at a point in time. The visible range is stored in the URL: "span" is its length in seconds, and
+// "at" is its end in Unix milliseconds.
 
 import { send } from "./api";
 import { place, setQuery } from "./router.svelte";
 
 export interface Span {
-  from: number; // milliseconds since 1970
+  from: number; // Unix milliseconds
   to: number;
 }
 
-const LATE_MS = 700; // what happens is told together, twice a second: so far behind now all of it is there
-const SHORTEST = 5; // milliseconds in sight
+// The server sends events in batches, twice per second. This far behind the present, all events
+// have arrived.
+const LATE_MS = 700;
+const SHORTEST = 5; // the shortest visible range
 const LONGEST = 24 * 3600e3;
 
 export class Timeline {
-  width = $state(800); // of the pictures, in pixels
-  recorded = $state(false); // what is shown is from a file: there is no present
+  width = $state(800); // width of the canvases, in pixels
+  recorded = $state(false); // the data comes from a file, so there is no live mode
   dragging = false;
-  #now = $state(Date.now()); // of the server
-  #ahead = 0; // milliseconds that its clock is before ours
+  #now = $state(Date.now()); // the current time on the server
+  #ahead = 0; // milliseconds by which the server's clock is ahead of the browser's
   #whole: () => readonly [number, number] | undefined;
 
   length = $derived(Math.min(LONGEST, Math.max(SHORTEST, Number(place.query.span) * 1000 || 60_000)));
@@ -26,10 +29,12 @@ export class Timeline {
   still = $derived(this.#held > 0);
   span = $derived<Span>({ from: (this.#held || this.#now - LATE_MS) - this.length, to: this.#held || this.#now - LATE_MS });
 
-  // whole says from when to when there is anything. A view makes its line while it begins.
+  // dataRange returns the first and last time that have data. A view must create its Timeline
+  // during component initialization.
   constructor(whole: () => readonly [number, number] | undefined) {
     this.#whole = whole;
-    // The server's clock may be another one; its answers say what it is, to the second.
+    // The server's clock may differ from the browser's. The Date header of a response gives the
+    // server's time to the second.
     send("GET", "build/version").then(
       (answer) => {
         const difference = new Date(answer.headers.get("Date") ?? "").getTime() - Date.now();
@@ -37,7 +42,7 @@ export class Timeline {
       },
       () => {},
     );
-    // It moves by whole pixels.
+    // Advance the timeline only by whole pixels.
     $effect(() => {
       if (this.still) return;
       const step = () => {
@@ -52,13 +57,15 @@ export class Timeline {
 
   #end = () => (this.recorded ? Infinity : Date.now() + this.#ahead - LATE_MS);
 
-  // show puts what is in sight into the address. What would reach into the future moves with the time again.
+  // show stores the visible range in the URL. A range that would extend into the future resumes
+  // following the clock.
   show(to: number, length = this.length) {
     length = Math.max(SHORTEST, length);
     setQuery({ span: Number((length / 1000).toPrecision(6)), at: to >= this.#end() ? null : Math.round(to * 1000) / 1000 });
   }
 
-  // zoom makes what is in sight shorter or longer; the time at a share of the width stays where it is.
+  // zoom scales the visible range by factor. The time at anchor, a fraction of the width, stays in
+  // place.
   zoom(factor: number, share = 0.5) {
     const wanted = Math.min(LONGEST, Math.max(SHORTEST, this.length * factor));
     if (this.still) this.show(this.span.from + this.length * share + wanted * (1 - share), wanted);

@@ -1,8 +1,10 @@
-// The requests of the last minutes, as the server has added them up. Only operators get them.
+// The server's aggregated request statistics for the last few minutes. Only operators can read
+// them.
 
 import { get, type Query } from "./api";
 
-// Requests are those that ended in one second, with the same database, route and status.
+// RequestGroup sums the requests that ended in the same second, with the same database, route and
+// status.
 export interface Requests {
   Time: string;
   HttpMethod: string;

@@ -1,7 +1,7 @@
-// A ZIP file of a few small texts, without compression (PKWARE's APPNOTE, 4.3).
+// Builds an uncompressed ZIP archive from a few small text files (PKWARE's APPNOTE, section 4.3).
 
 const UTF8 = 1 << 11;
-const FIRST_DAY = (1 << 5) | 1; // 1980-01-01: equal files make an equal archive
+const FIRST_DAY = (1 << 5) | 1; // 1980-01-01; a fixed date makes archives reproducible
 
 function crc32(data: Uint8Array): number {
   let crc = ~0;
@@ -15,7 +15,7 @@ function crc32(data: Uint8Array): number {
 const two = (...numbers: number[]) => numbers.flatMap((n) => [n & 0xff, (n >>> 8) & 0xff]);
 const four = (...numbers: number[]) => numbers.flatMap((n) => two(n, n >>> 16));
 
-// zip takes up to 65,535 files, as path and text.
+// zip takes up to 65,535 files, each as a path and its text.
 export function zip(files: [string, string][]): BlobPart[] {
   const encoder = new TextEncoder();
   const [entries, directory]: Uint8Array<ArrayBuffer>[][] = [[], []];

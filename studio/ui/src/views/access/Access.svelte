@@ -1,4 +1,4 @@
-<!-- The pages about access. An unsecured node isn't asked for what it doesn't have. -->
+<!-- The access views. An unsecured node is not queried for features that it lacks. -->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -11,7 +11,7 @@
   import Page from "./Page.svelte";
   import People from "./People.svelte";
 
-  // An unsecured node has an audit log if it was given a folder for it.
+  // An unsecured node has an audit log only if a folder is configured for it.
   async function isAudited() {
     if (session.me?.Secured) return true;
     const { Settings } = await get<{ Settings: Setting[] }>("admin/configuration/settings");

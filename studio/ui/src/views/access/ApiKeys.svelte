@@ -1,4 +1,7 @@
-<!-- The API keys by account. An account has several while its programs move from one to the next. -->
+<!--
+  The API keys, grouped by account. An account has several keys while its programs switch from one
+  to the next.
+-->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import Rights from "../../components/Rights.svelte";

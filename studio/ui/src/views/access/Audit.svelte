@@ -1,4 +1,4 @@
-<!-- This node's audit log, newest first, and the check of its hash chain. -->
+<!-- This node's audit log, newest first, with a button that verifies its hash chain. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import Sideways from "../../components/Sideways.svelte";
@@ -21,15 +21,17 @@
     Status: number;
     Credential?: string;
     Reason?: string;
-    Count?: number; // of refusals that share this entry
+    Count?: number; // number of rejected requests that this entry represents
   }
 
   const PAGE = 50;
 
-  // The server only pages backward, so the address keeps where each page began: the last one is shown, and Newer returns to the one before it.
+  // The server can only page backward, so the URL keeps the cursor of each visited page. The last
+  // cursor is the current page, and Newer returns to the previous one.
   const trail = $derived(place.query.before?.match(/\d+/g) ?? []);
   const before = $derived(trail.at(-1));
-  const log = new Polled<{ Results: Entry[] }>("admin/audit", () => ({ pageSize: PAGE + 1, before })); // one more tells that older ones exist
+  // the extra entry shows whether older ones exist
+  const log = new Polled<{ Results: Entry[] }>("admin/audit", () => ({ pageSize: PAGE + 1, before }));
   const entries = $derived(log.value?.Results.slice(0, PAGE));
 
   let verifying = $state(false);
@@ -65,7 +67,7 @@
 </div>
 {#if failure ?? log.failure}<Problem error={failure ?? log.failure} />{/if}
 {#key before}
-  <!-- svelte-ignore a11y_no_noninteractive_tabindex (keys scroll it) -->
+  <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
   <div class="body" role="region" aria-label="Audit log" tabindex="0">
     {#if verified?.Valid}
       <Verdict good title="The audit log is intact" text="The hash chain of {many(verified.Entries, 'entry', 'entries')} was verified." />

@@ -1,4 +1,7 @@
-<!-- The cluster's certificate authority, the certificate of each node, and the rotation of both. -->
+<!--
+  The cluster's certificate authority and the certificate of each node, with a button that rotates
+  both.
+-->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import Problem from "../../components/Problem.svelte";
@@ -13,11 +16,14 @@
   import Verdict from "../../components/Verdict.svelte";
 
   interface Status {
-    Authorities: { Id: string; State: "Signing" | "Trusted" | "Retired"; NotAfter: string; Certificate: string }[]; // DER in Base64
+    // Certificate is DER in Base64
+    Authorities: { Id: string; State: "Signing" | "Trusted" | "Retired"; NotAfter: string; Certificate: string }[];
     Nodes: { NodeTag: string; Authority: string; NotAfter: string | null; Current: boolean }[];
   }
 
-  const OVERDUE_MS = 14 * DAY_MS; // before the end of a node's certificate, which is renewed about 30 days before it
+  // Renewal is overdue this long before a node's certificate expires. Nodes normally renew about 30
+  // days before.
+  const OVERDUE_MS = 14 * DAY_MS;
   const STATES = { Signing: "Signs new certificates", Trusted: "Trusted", Retired: "Retired" };
 
   const status = new Polled<Status>("admin/certificates/authority");

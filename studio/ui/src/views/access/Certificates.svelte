@@ -1,4 +1,4 @@
-<!-- The client certificates; those that need attention first. -->
+<!-- The client certificates. Certificates that need attention come first. -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import Rights from "../../components/Rights.svelte";

@@ -1,4 +1,4 @@
-<!-- A line that is meant for another place: a command, a key. -->
+<!-- A line of text with a Copy button, such as a command or a key. -->
 <script lang="ts">
   import Copy from "@lucide/svelte/icons/copy";
 
@@ -25,7 +25,7 @@
   code {
     flex: 1;
     min-width: 0;
-    word-break: break-all; /* a break after a hyphen would look like the end of a word */
+    word-break: break-all; /* a line break after a hyphen would look like the end of a word */
     user-select: all;
   }
 </style>

@@ -1,4 +1,4 @@
-<!-- Changes the name and the rights of a certificate or a key. -->
+<!-- A dialog that edits the name and the permissions of a certificate or an API key. -->
 <script lang="ts">
   import { post } from "../../lib/api";
   import { done } from "../../lib/notices.svelte";
@@ -9,7 +9,7 @@
 
   let { of, close }: { of: Certificate | ApiKey; close: () => void } = $props();
 
-  // svelte-ignore state_referenced_locally (the dialog begins with what is there)
+  // svelte-ignore state_referenced_locally (only the initial value is needed)
   let [name, grant] = $state([of.Name, grantOf(of)]);
 
   const own = $derived(("Id" in of ? of.Id : of.Thumbprint) === session.me?.Thumbprint);

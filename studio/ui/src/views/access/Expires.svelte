@@ -1,9 +1,10 @@
-<!-- When something expires; in color when that needs attention. -->
+<!-- Shows when a credential expires, in color if it needs attention. -->
 <script lang="ts">
   import { time } from "../../lib/format";
   import { isSoon, left, within } from "./access";
 
-  // calm: a short life is no reason for a warning. It takes the whole item, so that each answer of the server brings the text up to date.
+  // With noWarning, an upcoming expiration is not highlighted. The component takes the whole item,
+  // not just the date, so that every server response updates the relative time.
   let { of, calm = false }: { of: { NotAfter: string | null }; calm?: boolean } = $props();
 </script>
 

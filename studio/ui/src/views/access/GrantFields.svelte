@@ -1,4 +1,7 @@
-<!-- The clearance of a certificate or a key, and a user's access to each database. -->
+<!--
+  Form fields for the clearance of a certificate or an API key, and for a user's access to each
+  database.
+-->
 <script lang="ts">
   import { CLEARANCES, LEVELS } from "../../lib/grants";
   import { mayManage, type Clearance, type Grant, type Level } from "../../lib/session.svelte";
@@ -18,7 +21,7 @@
     (c) => mayManage(c) && (c !== "ClusterNode" || c === before.SecurityClearance),
   );
 
-  // A grant may name databases that don't exist, and in another case.
+  // A grant may name databases that don't exist, or spell their names in a different case.
   const names = $derived.by(() => {
     const all = [...(server.databases ?? []).map((d) => d.Name), ...Object.keys(before.Permissions)];
     return [...new Map(all.map((name) => [name.toLowerCase(), name])).values()];

@@ -1,4 +1,4 @@
-<!-- The tokens that let new nodes in. Only cluster administrators see them. -->
+<!-- The tokens with which new nodes join the cluster. Only cluster administrators see them. -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import Problem from "../../components/Problem.svelte";

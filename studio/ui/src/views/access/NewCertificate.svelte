@@ -1,4 +1,7 @@
-<!-- Has the cluster issue a certificate: a new one, or the successor of one that exists. -->
+<!--
+  A dialog in which the cluster issues a certificate: a new one, or a replacement for an existing
+  one.
+-->
 <script lang="ts">
   import { del, send } from "../../lib/api";
   import { save } from "../../lib/files";
@@ -10,7 +13,7 @@
 
   let { old, close }: { old?: Certificate; close: () => void } = $props();
 
-  // svelte-ignore state_referenced_locally (the dialog begins with what is there)
+  // svelte-ignore state_referenced_locally (only the initial value is needed)
   let [name, grant] = $state([old?.Name ?? "", grantOf(old)]);
   let days = $state(365);
   let password = $state("");
@@ -25,7 +28,8 @@
     save(file, [await answer.blob()], "application/zip");
     done(`Certificate ${Name} created and downloaded as ${file}.`);
     if (old && revoke) {
-      // The dialog closes either way: trying it again would issue yet another certificate.
+      // The dialog closes even if revoking fails, because a retry would issue yet another
+      // certificate.
       await del("admin/certificates", { query: { thumbprint: old.Thumbprint } }).catch((e) =>
         problem(e, "Couldn't revoke the old certificate"),
       );

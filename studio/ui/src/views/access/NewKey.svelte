@@ -1,4 +1,7 @@
-<!-- A new API key, or the successor of one. It is shown here, once. -->
+<!--
+  A dialog that creates an API key, either new or as a replacement. The key is shown only here,
+  once.
+-->
 <script lang="ts">
   import { post } from "../../lib/api";
   import { grantOf, inDays, type ApiKey } from "./access";
@@ -8,7 +11,7 @@
 
   let { old, accounts, close }: { old?: ApiKey; accounts: string[]; close: () => void } = $props();
 
-  // svelte-ignore state_referenced_locally (the dialog begins with what is there)
+  // svelte-ignore state_referenced_locally (only the initial value is needed)
   let [account, grant, days] = $state([old?.Account ?? "", grantOf(old), old?.NotAfter === null ? 0 : 365]);
   let name = $state(new Date().toLocaleDateString("sv-SE"));
   let key = $state("");

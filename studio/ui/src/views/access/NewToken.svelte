@@ -1,4 +1,7 @@
-<!-- A join token, with the command that adds a node by it. It is shown here, once. -->
+<!--
+  A dialog that creates a join token and shows the command that adds a node with it. The token is
+  shown only here, once.
+-->
 <script lang="ts">
   import { post } from "../../lib/api";
   import { left, within, type JoinToken } from "./access";

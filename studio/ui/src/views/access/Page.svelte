@@ -1,4 +1,7 @@
-<!-- What the pages about access share: their tabs, and on an unsecured node the way to secure it. -->
+<!--
+  The layout shared by the access views: their tabs and, on an unsecured node, instructions for
+  securing it.
+-->
 <script lang="ts">
   import type { Snippet } from "svelte";
   import LockOpen from "@lucide/svelte/icons/lock-open";
@@ -8,7 +11,8 @@
   import { session } from "../../lib/session.svelte";
   import Copyable from "./Copyable.svelte";
 
-  // missing is what an unsecured node doesn't have; empty if it has what the page shows.
+  // missing names the feature that an unsecured node lacks. It is empty if the node has what the
+  // view shows.
   let { missing, children }: { missing: string; children: Snippet } = $props();
 
   const TABS = { access: "People and programs", audit: "Audit log", authority: "Certificate authority" };
@@ -57,7 +61,7 @@
     font-size: 20px;
   }
 
-  /* The lists of all these pages. */
+  /* Styles for the lists in all access views. */
   .view :global(.list) {
     margin-bottom: 12px;
     padding: 0;

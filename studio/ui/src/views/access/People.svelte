@@ -1,4 +1,4 @@
-<!-- Who can do what, and whose access ends soon. -->
+<!-- Lists all credentials with their permissions, and points out which ones expire soon. -->
 <script lang="ts">
   import Plus from "@lucide/svelte/icons/plus";
 

@@ -1,4 +1,4 @@
-<!-- A secret that the server sends only once. -->
+<!-- A dialog that shows a secret which the server sends only once. -->
 <script lang="ts">
   import type { Snippet } from "svelte";
 

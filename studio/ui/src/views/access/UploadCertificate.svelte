@@ -1,4 +1,4 @@
-<!-- Registers a certificate that another authority has issued. -->
+<!-- A dialog that registers a certificate issued by another authority. -->
 <script lang="ts">
   import { put } from "../../lib/api";
   import { done } from "../../lib/notices.svelte";
@@ -8,7 +8,7 @@
 
   let { close }: { close: () => void } = $props();
 
-  const BYTES_MAX = 256 << 10; // a long chain has a tenth of that
+  const BYTES_MAX = 256 << 10; // ten times the size of a long certificate chain
 
   let file = $state.raw<File>();
   let name = $state("");
@@ -20,7 +20,8 @@
     name ||= chosen?.name.replace(/\.[^.]*$/, "").slice(0, 64) ?? "";
   }
 
-  // contentOf returns a file in Base64. The private key in a PEM file stays in this browser.
+  // readBase64 returns the content of a file in Base64. The private key in a PEM file is stripped,
+  // so it never leaves the browser.
   async function contentOf(file: File) {
     if (file.size > BYTES_MAX) throw new Error(`${file.name} is too large for a certificate. Choose a PEM, DER or PFX file.`);
     const raw = Array.from(new Uint8Array(await file.arrayBuffer()), (byte) => String.fromCharCode(byte)).join("");

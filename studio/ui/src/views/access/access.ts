@@ -1,4 +1,4 @@
-// Credentials as the server lists them, and what the pages say about their expiration.
+// The credential types of the API, and helpers that describe their expiration.
 
 import { instant, many } from "../../lib/format";
 import type { Grant } from "../../lib/session.svelte";
@@ -25,43 +25,48 @@ export interface JoinToken {
   Role: "Member" | "Watcher";
   CreatedBy: string;
   NotAfter: string;
-  MaxUses: number; // 0: any number
+  MaxUses: number; // 0 means unlimited
   Uses: number;
 }
 
 export const DAY_MS = 86_400_000;
-export const SOON_DAYS = 30; // enough to hand out a replacement, and to deploy it
-export const SHOWN = 100; // rows of a list; a cluster may have thousands
+export const SOON_DAYS = 30; // enough time to issue and deploy a replacement
+export const SHOWN = 100; // rows per list; a cluster may have thousands
 
-// left returns the milliseconds until a time of the server; null is never.
+// msUntil returns the milliseconds until a server timestamp. A timestamp of null means never, and
+// gives Infinity.
 export const left = (notAfter: string | null) => (notAfter === null ? Infinity : instant(notAfter) - Date.now());
 
 export const isSoon = (notAfter: string | null) => left(notAfter) < SOON_DAYS * DAY_MS;
 
-// within says "in 59 min", "in 9 days".
+// formatTimeLeft returns text such as "in 59 min" or "in 9 days".
 export function within(ms: number): string {
   const minutes = Math.max(1, Math.round(ms / 60_000));
   if (minutes < 120) return `in ${minutes} min`;
   return ms < 2 * DAY_MS ? `in ${Math.round(minutes / 60)} h` : `in ${Math.round(ms / DAY_MS)} days`;
 }
 
-// inDays is the NotAfter of a new credential; 0 is never.
+// expiryAfterDays returns the NotAfter value of a new credential. Zero days means that it never
+// expires.
 export const inDays = (days: number) => (days ? new Date(Date.now() + days * DAY_MS).toISOString() : undefined);
 
-// grantOf returns what a request says about rights. Only users have databases.
+// grantOf returns the permission properties for a request. Only the clearance ValidUser has
+// per-database permissions.
 export const grantOf = (g?: Grant): Grant => ({
   SecurityClearance: g?.SecurityClearance ?? "ValidUser",
   Permissions: g?.SecurityClearance === "ValidUser" ? { ...g.Permissions } : {},
 });
 
-// replacedIn returns the certificates that have a valid successor of the same name.
+// findReplaced returns the certificates for which a newer, valid certificate with the same name
+// exists.
 export function replacedIn(list: Certificate[]): Set<Certificate> {
   const newest = new Map<string, string>();
   for (const c of list) if (left(c.NotAfter) > 0 && c.NotBefore > (newest.get(c.Name) ?? "")) newest.set(c.Name, c.NotBefore);
   return new Set(list.filter((c) => c.NotBefore < (newest.get(c.Name) ?? "")));
 }
 
-// judge answers whose access has ended, or ends soon.
+// summarizeExpirations returns the status summary: which credentials have expired or will expire
+// soon.
 export function judge(certificates: Certificate[], keys: ApiKey[]): { good: boolean; title: string; text: string } {
   const replaced = replacedIn(certificates);
   const lasting = new Set(keys.filter((k) => !isSoon(k.NotAfter)).map((k) => k.Account));

@@ -1,4 +1,4 @@
-<!-- The analyzer that the address names, or a new one. -->
+<!-- Opens the editor for the analyzer named in the URL, or for a new one. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import { link, place } from "../../lib/router.svelte";

@@ -1,4 +1,4 @@
-<!-- The custom analyzers of a database: its own, and those of the server. -->
+<!-- Lists the custom analyzers available to a database: its own and the server-wide ones. -->
 <script lang="ts">
   import Plus from "@lucide/svelte/icons/plus";
 

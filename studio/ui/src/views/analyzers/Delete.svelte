@@ -1,4 +1,4 @@
-<!-- Asks before an analyzer is deleted, and says what depends on it. -->
+<!-- Confirms the deletion of an analyzer, and lists the indexes that use it. -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import { done } from "../../lib/notices.svelte";

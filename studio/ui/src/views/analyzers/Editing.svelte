@@ -1,4 +1,7 @@
-<!-- The code of one analyzer, and the terms that it makes of a text while you type. -->
+<!--
+  The editor for an analyzer's code, with a live preview of the terms that it produces from a sample
+  text.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -13,9 +16,10 @@
 
   let props: { analyzer: Analyzer | undefined; all: Analyzer[] } = $props();
 
-  const { analyzer, all } = untrack(() => ({ ...props })); // another analyzer is another component
+  // the parent recreates this component for another analyzer
+  const { analyzer, all } = untrack(() => ({ ...props }));
   const database = place.database;
-  const WAIT_MS = 250; // for the next letter, before the server is asked
+  const WAIT_MS = 250; // delay after a keystroke before the server is queried
   const BEGINNING = `{\n  "Tokenizer": "Standard",\n  "Filters": ["LowerCase", "Stop", "AsciiFolding", "PorterStem"]\n}`;
 
   let name = $state(analyzer?.Name ?? "");
@@ -24,14 +28,15 @@
   let serverWide = $state(analyzer?.ServerWide ?? false);
   let text = $state("The waiters were serving Crème Brûlée at 2 cafés");
   let result = $state.raw<{ Terms: string[]; Truncated: boolean } | null>(null);
-  let mistake = $state.raw<unknown>(null); // in the code or the text
-  let refusal = $state(""); // of the last save
+  let mistake = $state.raw<unknown>(null); // an error in the code or the sample text
+  let refusal = $state(""); // the error of the last save
   let busy = $state(false);
   let deleting = $state(false);
 
   const editable = $derived(analyzer ? mayChange(analyzer) : may("admin"));
   const changed = $derived(code !== saved || (!analyzer && name !== ""));
-  // A database's own analyzer may take the place of one of the server, but none is overwritten by accident.
+  // A database's own analyzer may shadow a server-wide one, but no analyzer must be overwritten by
+  // accident.
   const taken = $derived(analyzer ? undefined : all.find((a) => sameName(a.Name, name.trim()) && (serverWide || !a.ServerWide)));
   const marks = $derived(
     mistake instanceof ApiError && mistake.line ? [{ line: mistake.line, column: mistake.column!, message: mistake.message }] : [],
@@ -54,7 +59,7 @@
     return () => (clearTimeout(timer), stop.abort());
   });
 
-  // The page shows which analyzer is meant.
+  // Strip the analyzer's name from the message, because the view already shows it.
   const reasonOf = (e: unknown) => messageOf(e).replace(/^analyzer ".*?" cannot be made: (.)/, (_, first) => first.toUpperCase());
 
   async function save() {

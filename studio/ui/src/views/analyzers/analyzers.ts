@@ -1,4 +1,4 @@
-// Custom analyzers as the server tells them, and where they are used.
+// Loads the custom analyzers, and finds the indexes that use them.
 
 import { del, get, of } from "../../lib/api";
 import { may } from "../../lib/session.svelte";
@@ -6,9 +6,9 @@ import type { Definition } from "../indexes/indexes";
 
 export interface Analyzer {
   Name: string;
-  Code: string; // a recipe in JSON, or a C# class
+  Code: string; // a JSON definition or a C# class
   ServerWide: boolean;
-  indexes: string[]; // of this database that name it
+  indexes: string[]; // the indexes of this database that use the analyzer
 }
 
 export const sameName = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();
@@ -22,7 +22,7 @@ export async function analyzersOf(database: string): Promise<Analyzer[]> {
   return Analyzers.map((a) => ({ ...a, indexes: Results.filter((d) => uses(d, a.Name)).map((d) => d.Name) }));
 }
 
-// pathOf is where an analyzer is saved and deleted.
+// analyzersPath returns the API path for saving and deleting an analyzer.
 export const pathOf = (database: string, serverWide: boolean) => (serverWide ? "admin/analyzers" : of(database, "admin/analyzers"));
 
 export const mayChange = (a: Analyzer) => may(a.ServerWide ? "operator" : "admin");
@@ -31,7 +31,7 @@ export const remove = (database: string, a: Analyzer) => del(pathOf(database, a.
 
 export const isRecipe = (code: string) => /^\s*(\{|$)/.test(code);
 
-// stepsOf names the parts of an analyzer in their order.
+// describeSteps lists the tokenizer and the filters of an analyzer, in order.
 export function stepsOf(code: string): string {
   try {
     const { Tokenizer, Filters } = JSON.parse(code);

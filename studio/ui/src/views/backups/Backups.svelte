@@ -1,4 +1,7 @@
-<!-- Can I get the data of this database back, from when, and what proves it? -->
+<!--
+  The backups of a database: whether its data can be restored, to which points in time, and which
+  restore drills prove it.
+-->
 <script lang="ts">
   import Archive from "@lucide/svelte/icons/archive";
   import Plus from "@lucide/svelte/icons/plus";
@@ -27,7 +30,8 @@
   const database = place.database;
   const polled = new Polled<Status>(of(database, "admin/backups"), undefined, 1000);
 
-  let asking = $state<{ id: number; work: Work } | null>(null); // which backup to make now
+  // the choices in the "Back up now" dialog
+  let asking = $state<{ id: number; work: Work } | null>(null);
 
   const status = $derived(polled.value);
   const now = $derived(status ? msOf(status.Now) : 0);
@@ -53,7 +57,8 @@
     ];
   });
 
-  // begin returns when the server has accepted the work. A notification tells how it ends, wherever the user is by then.
+  // startWork resolves once the server has accepted the action. A notification reports the outcome,
+  // even if the user has left the view by then.
   async function begin(s: Schedule, work: Work) {
     const id = await start(database, s, work);
     const what = `${WORK[work]} of ${database}`;
@@ -70,7 +75,7 @@
   const run = (s: Schedule) => (work: Work) => begin(s, work).catch((e) => problem(e, `Couldn't start the ${WORK[work].toLowerCase()}`));
 
   async function changed() {
-    void refresh(); // the warning in the status bar
+    void refresh(); // update the warning in the status bar
     await polled.refresh();
   }
 

@@ -1,4 +1,4 @@
-<!-- When a kind of backup runs, with its next times as the server computes them. -->
+<!-- An input for a cron schedule, with the next run times as computed by the server. -->
 <script lang="ts" module>
   export interface Times {
     Next: string[] | null;

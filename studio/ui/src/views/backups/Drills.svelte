@@ -1,4 +1,4 @@
-<!-- The latest restore drills of a schedule. -->
+<!-- The latest restore drills of a schedule. A drill is a test restore into a temporary folder. -->
 <script lang="ts">
   import Sideways from "../../components/Sideways.svelte";
   import { duration } from "../../lib/format";

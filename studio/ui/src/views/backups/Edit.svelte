@@ -1,4 +1,7 @@
-<!-- Loads the schedule that the address names into the editor: of the database, or a server-wide one. Without an ID, a new one. -->
+<!--
+  Loads the schedule named in the URL into the editor, either a database's schedule or a server-wide
+  one. Without an ID, it starts a new schedule.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -33,7 +36,7 @@
 </script>
 
 {#key id}
-  <!-- Not tracked: loading again would discard what was typed. -->
+  <!-- The load is untracked, because loading again would discard the user's input. -->
   {#await untrack(load) then before}
     {#if before}<Editing {database} {before} {taken} />
     {:else}<p>This schedule doesn't exist. <a href={link("backups")}>Go to backups</a></p>{/if}

@@ -1,4 +1,4 @@
-<!-- One target in the editor of a schedule, with a test of its connection. -->
+<!-- One backup target in the schedule editor, with a connection test. -->
 <script lang="ts">
   import { messageOf, post } from "../../lib/api";
   import TargetFields from "./TargetFields.svelte";
@@ -12,8 +12,8 @@
   }: {
     kind: Kind;
     settings: Settings;
-    route: string; // that tests
-    taskId: number; // whose secrets are the stored ones
+    route: string; // the API path of the connection test
+    taskId: number; // the task whose stored secrets the test uses
   } = $props();
 
   let tested = $state.raw({ of: "", location: "", error: "" });
@@ -43,7 +43,10 @@
     </p>{/if}
   <div class="test">
     <button type="button" class="button" onclick={test}>{busy ? "Testing…" : "Test connection"}</button>
-    <!-- An error stays while the user corrects the settings: it may hold the fingerprint that they need. -->
+    <!--
+      An error stays visible while the user corrects the settings, because it may contain the
+      fingerprint that they need.
+    -->
     <p role="status" class={tested.error ? "bad" : "good"}>
       {#if !busy}{tested.error || (tested.of === body ? `${tested.location} works.` : "")}{/if}
     </p>

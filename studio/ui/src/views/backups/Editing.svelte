@@ -1,4 +1,7 @@
-<!-- A schedule of a database, or a server-wide one: what is backed up, when, where to, and for how long. -->
+<!--
+  The editor for a database's or a server-wide backup schedule: what is backed up, when, where to,
+  and how long it is kept.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -33,7 +36,7 @@
   const isEncrypted = $derived(databaseNamed(database)?.IsEncrypted ?? false);
   const names = $derived([...new Set([...(server.databases ?? []).map((d) => d.Name), ...first.excluded])]);
   const missing = $derived.by(() => {
-    // Saving would replace a server-wide schedule of that name.
+    // Saving would overwrite a server-wide schedule with that name.
     if (taken.some((name) => name.toLowerCase() === draft.name.trim().toLowerCase())) return "Another schedule has this name.";
     if (draft.targets.length === 0) return "Choose a target.";
     if (draft.kind !== "continuous" && !draft.full.trim() && !draft.incremental.trim()) return "Choose when backups run.";
@@ -51,7 +54,8 @@
     };
     let isWanted = true;
     const timer = setTimeout(async () => {
-      const answer = await post(testRoute, { body }).catch(() => undefined); // saving tells what is wrong
+      // saving reports the error
+      const answer = await post(testRoute, { body }).catch(() => undefined);
       if (isWanted) times = answer;
     }, TYPING_MS);
     return () => {
@@ -74,7 +78,7 @@
       else await put(`${SERVER_WIDE}/backup`, { body: { ...body, ExcludedDatabases: draft.excluded } });
       done(`${body.Name} saved.`);
       guard(undefined);
-      void refresh(); // the warning in the status bar
+      void refresh(); // update the warning in the status bar
       go(link("backups"));
     } catch (e) {
       failure = e;

@@ -1,4 +1,6 @@
-<!-- A restore when only the target is left: no database and no schedule knows of it. -->
+<!--
+  Restores directly from a backup target, for when no database or schedule refers to it anymore.
+-->
 <script lang="ts">
   import Card from "../subscriptions/Card.svelte";
   import { messageOf } from "../../lib/api";
@@ -24,7 +26,7 @@
       ...(key.trim() && { BackupEncryptionSettings: { EncryptionMode: "UseProvidedKey", Key: key.trim() } }),
     };
   });
-  // What was found is of no use once the fields name another target.
+  // The listing is discarded once the form describes a different target.
   const listing = $derived(found?.of === source ? found.listing : undefined);
   const lanes = $derived(
     (listing?.lanes ?? []).map((lane) => ({ ...lane, note: `Until ${local(newest(lane))}` })).sort((a, b) => newest(b) - newest(a)),

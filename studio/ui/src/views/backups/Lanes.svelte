@@ -1,4 +1,4 @@
-<!-- The restore points of each target along one time axis. Each lane is a slider. -->
+<!-- The restore points of each target on a shared time axis. Each lane is a slider. -->
 <script lang="ts">
   import { atBackup, atTime, neighbor, newest, type Lane, type Point } from "./points";
   import { local, SECOND, stepOf, ticks } from "./times";
@@ -13,14 +13,14 @@
   }: {
     lanes: Lane[];
     chosen: Lane;
-    from: number; // what is shown
+    from: number; // from and to are the visible range
     to: number;
     cursor: number | undefined;
     choose: (lane: Lane, point: Point) => void;
   } = $props();
 
-  const SNAP = 8; // pixels around a backup in which the pointer chooses it
-  const LABEL = 110; // pixels for each label of the axis
+  const SNAP = 8; // the pointer snaps to a backup within this many pixels
+  const LABEL = 110; // pixels per axis label
 
   let width = $state(0);
 
@@ -29,7 +29,7 @@
   const wide = (range: { from: number; to: number }) => `${(share(range.to) - share(range.from)) * 100}%`;
   const inSight = <T extends { from: number; to: number }>(all: T[]) => all.filter((r) => r.to >= from && r.from <= to);
 
-  // A lane may have thousands of increments: one is drawn for each three pixels.
+  // A lane may have thousands of incremental backups, so at most one is drawn per three pixels.
   function marks(lane: Lane) {
     const seen = lane.backups.filter((b) => b.at >= from && b.at <= to);
     const plain = new Map(seen.filter((b) => !b.full && !b.problem).map((b) => [Math.round((share(b.at) * width) / 3), b]));
@@ -53,7 +53,7 @@
       const next = neighbor(lane, at, direction);
       return next ? atBackup(next) : direction > 0 ? {} : undefined;
     };
-    // Without a continuous log there is nothing between two backups.
+    // Without a continuous log, there are no restore points between two backups.
     const move = (direction: 1 | -1) =>
       lane.quiet || lane.spans.some((s) => s.last > s.first)
         ? atTime(lane, (direction > 0 ? Math.floor : Math.ceil)(at / SECOND) * SECOND + direction * step)
@@ -199,7 +199,7 @@
   }
   .full.damaged {
     border-color: var(--bad);
-    border-radius: 2px; /* not by color alone */
+    border-radius: 2px; /* color must not be the only cue */
     background: var(--bad-back);
   }
   .cursor {

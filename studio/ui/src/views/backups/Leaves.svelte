@@ -1,4 +1,4 @@
-<!-- What is left when a schedule is deleted. -->
+<!-- Explains what remains after a schedule is deleted. -->
 <script lang="ts">
   import type { Definition } from "./definition";
 

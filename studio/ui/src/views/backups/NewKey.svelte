@@ -1,4 +1,7 @@
-<!-- A key that the browser has generated. It is shown only here, so the user confirms that they have saved it. -->
+<!--
+  Shows an encryption key that the browser has generated. The key is shown only here, so the user
+  has to confirm that they saved it.
+-->
 <script lang="ts" module>
   export const newKey = () => btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(32))));
   export const KEY_PATTERN = "\\s*[A-Za-z0-9+\\/]{43}=\\s*";

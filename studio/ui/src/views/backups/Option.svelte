@@ -1,4 +1,4 @@
-<!-- A radio button with a line that explains it. -->
+<!-- A radio button with a line of explanation. -->
 <script lang="ts" generics="T extends string">
   import type { Snippet } from "svelte";
 

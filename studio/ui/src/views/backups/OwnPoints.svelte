@@ -1,4 +1,4 @@
-<!-- The restore points that the schedules of a database have made. -->
+<!-- The restore points created by the backup schedules of a database. -->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -11,11 +11,13 @@
 
   let { database, schedules, now }: { database: string; schedules: Schedule[]; now: number } = $props();
 
-  // Listing a target takes requests that may cost money, so a log that only grows is followed at this pace. A slow target is asked less often.
+  // Listing a target takes requests that may cost money. If only the log has grown, the target is
+  // listed at most once per POLL_MS, and a slow target less often.
   const PAUSE_MS = 5000;
   const IDLE_SHARE = 50;
 
-  let listings = $state.raw<Record<string, Listing & { until?: string | null }>>({}); // until: where the log ended before it was listed
+  // until is where the log ended before the listing
+  let listings = $state.raw<Record<string, Listing & { until?: string | null }>>({});
   let quiet = $state<Record<string, number>>({});
   let looking = false;
   let listed = { backups: "", log: "", at: 0, took: 0, failed: false };
@@ -29,7 +31,8 @@
     if (backups !== listed.backups || (isDue && (log !== listed.log || listed.failed))) void untrack(look);
   });
 
-  // The files can't tell that nothing was written after them, but the owner can.
+  // The backup files cannot show that nothing was written after them, but the node that owns the
+  // schedule knows it.
   $effect(() => {
     for (const { s, t, key } of targets) {
       if (t.UnprotectedSec === 0 && s.Live && !s.Disabled && listings[key]?.until === t.RestorableUntil) quiet[key] = now;
@@ -57,7 +60,8 @@
     looking = false;
   }
 
-  // A drill restores the chain that is the newest when it begins. The files of a backup begin with its time.
+  // Marks backups as proven or damaged. A drill restores the chain that is the newest when the
+  // drill starts. The file names of a backup start with its timestamp.
   function marked(all: Backup[], s: Schedule, t: Target): Backup[] {
     const proven = s.Drills.filter((d) => d.Ok && d.Target === t.Target).map((d) =>
       all.findLast((b) => b.full && b.task === s.TaskId && b.at <= msOf(d.At)),
@@ -69,7 +73,7 @@
     }));
   }
 
-  // A folder may hold other databases, and earlier ones of the same name.
+  // A folder may also contain other databases, and earlier databases with the same name.
   const lanes = $derived(
     targets.flatMap(({ s, t, key }) =>
       (listings[key]?.lanes ?? [])

@@ -1,4 +1,6 @@
-<!-- Choosing a restore point: on the timeline, or by its time or transaction. -->
+<!--
+  Lets the user choose a restore point on the timeline, or by typing a time or a transaction number.
+-->
 <script lang="ts">
   import ArchiveRestore from "@lucide/svelte/icons/archive-restore";
   import type { Snippet } from "svelte";
@@ -17,10 +19,10 @@
     children,
   }: {
     lanes: Lane[];
-    now?: number; // the timeline goes on to it
-    empty: string; // shown without lanes
-    main?: boolean; // restoring is what the page is for
-    children?: Snippet; // problems
+    now?: number; // the timeline extends to this time
+    empty: string; // the text shown when there are no lanes
+    main?: boolean; // restoring is the primary action of the view
+    children?: Snippet; // error messages
   } = $props();
 
   const ZOOMS = { All: Infinity, Day: DAY, Hour: HOUR, Minute: MINUTE };
@@ -29,8 +31,9 @@
   let point = $state.raw<Point>({});
   let typed = $state("");
   let zoom = $state(Infinity);
-  let end = $state(Infinity); // of what is shown
-  let restoring = $state.raw<{ lane: Lane; choice: Choice } | null>(null); // as it was when the dialog opened
+  let end = $state(Infinity); // the end of the visible range
+  // the selection at the time the dialog opened
+  let restoring = $state.raw<{ lane: Lane; choice: Choice } | null>(null);
 
   const lane = $derived(lanes.find((l) => l.key === key) ?? lanes[0]);
   const choice = $derived(lane ? resolve(lane, point) : "");
@@ -40,7 +43,8 @@
   const last = $derived(Math.max(now, ...lanes.map(newest)));
   const first = $derived(Math.min(last - MINUTE / 6, ...lanes.map((l) => l.backups[0]!.at)));
   const to = $derived(Math.min(last, Math.max(end, first + zoom)));
-  const from = $derived(Math.max(first - (last - first) / 50, to - zoom)); // some room before the first backup
+  // leave a margin before the first backup
+  const from = $derived(Math.max(first - (last - first) / 50, to - zoom));
 
   function choose(chosen: Lane, at: Point, text = textOf(at)) {
     [key, point, typed] = [chosen.key, at, text];

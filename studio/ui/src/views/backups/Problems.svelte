@@ -1,4 +1,4 @@
-<!-- What is wrong with the files in some targets. -->
+<!-- Lists the problems found with the files in backup targets. -->
 <script lang="ts">
   import { many } from "../../lib/format";
 

@@ -1,4 +1,7 @@
-<!-- In a list: when a backup of a database was last proven, or that it lacks one. -->
+<!--
+  The backup status of a database in a list: when a restore drill last proved a backup, or what is
+  missing.
+-->
 <script lang="ts">
   import { ago } from "../../lib/format";
   import { link } from "../../lib/router.svelte";

@@ -1,4 +1,7 @@
-<!-- What to restore from a point: the whole database as a new one, or some documents into one that exists. -->
+<!--
+  The dialog that restores from a chosen point: either the whole database as a new one, or some
+  documents into an existing database.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -43,7 +46,7 @@
 </script>
 
 <Dialog title="Restore {lane.database} to {choice.title}" width={what === "document" && !started ? 920 : 600} {close} {submit}>
-  <!-- Hidden and not removed: after a failure the user goes on with what they have entered. -->
+  <!-- The form is hidden, not removed, so that the user's input survives a failure. -->
   <div class="form" hidden={!!started}>
     <p class={choice.warn ? "warn" : "soft"}>{choice.text}</p>
     {#if hasDatabases}

@@ -1,4 +1,4 @@
-<!-- The part of the restore dialog for a whole database. -->
+<!-- The part of the restore dialog that restores a whole database. -->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -42,7 +42,7 @@
     const { OperationId } = await post("admin/restore/database", { body: { ...from, ...how, DatabaseName, ReplicationFactor: replicas } });
     const open = { text: "Open database", to: link("documents", {}, DatabaseName) };
     const end = finished("", OperationId)
-      .finally(() => refreshDatabases().catch(() => {})) // the next look may do better
+      .finally(() => refreshDatabases().catch(() => {})) // the next poll may succeed
       .then((r) => {
         const point = time(r.Time) + (r.Transaction ? `, transaction ${count(r.Transaction)}` : "");
         const off = r.TasksOff?.length ? [`These tasks are off until you resume them: ${r.TasksOff.join(", ")}.`] : [];

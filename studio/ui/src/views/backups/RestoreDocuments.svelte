@@ -1,4 +1,7 @@
-<!-- The part of the restore dialog for one document or one collection. Nothing is written before the user has seen a preview. -->
+<!--
+  The part of the restore dialog that restores one document or one collection. Nothing is written
+  until the user has seen a preview.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -21,10 +24,10 @@
   }: { from: Source; original: string; what: "document" | "collection"; plan?: Plan } = $props();
 
   const ROUTE = "admin/restore/documents";
-  const NAMED = 5; // documents of a collection
+  const NAMED = 5; // how many IDs the preview of a collection lists
 
   interface Preview {
-    of: string; // what was asked
+    of: string; // the request that produced this preview, as JSON
     total: number;
     documents: { id: string; backup: Stored | null; current: Stored | null; isConflict: boolean; wasConflict: boolean }[];
   }
@@ -57,7 +60,7 @@
         : { act: what === "document" ? "Compare versions" : "Find documents", ready: name !== "", start: look };
   });
 
-  // Not by JSON.parse, which would round the numbers in documents.
+  // The response is not read with JSON.parse, which would round the numbers in documents.
   async function look(): Promise<undefined> {
     const of = JSON.stringify(asked);
     const all = members(await (await send("POST", ROUTE, { body: { ...from, ...asked, Preview: true } })).text());

@@ -1,4 +1,4 @@
-<!-- What a schedule is doing now, with a way to stop it. -->
+<!-- The running action of a backup schedule, with a Cancel button. -->
 <script lang="ts">
   import { of, post } from "../../lib/api";
   import { bytes } from "../../lib/format";
@@ -9,7 +9,7 @@
 
   let { database, name, running, now }: { database: string; name: string; running: Running; now: number } = $props();
 
-  let canceled = $state(0); // the operation
+  let canceled = $state(0); // the ID of the operation that is being canceled
 
   const title = $derived(`${WORK[running.Kind]} of “${name}”`);
   const { Phase = "", DoneBytes = 0, TotalBytes = 0 } = $derived(running.Progress ?? ({} as Partial<NonNullable<Running["Progress"]>>));

@@ -1,4 +1,4 @@
-<!-- Which databases have a proven backup, and the schedules that apply to all of them. -->
+<!-- Shows which databases have a proven backup, and lists the server-wide backup schedules. -->
 <script lang="ts">
   import Plus from "@lucide/svelte/icons/plus";
 

@@ -1,4 +1,4 @@
-<!-- The definition of a schedule in words, with the buttons that change it. -->
+<!-- A readable summary of a backup schedule, with the buttons that change it. -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import { del, of, post } from "../../lib/api";

@@ -1,11 +1,12 @@
-<!-- Where a target is, and how to sign in to it. -->
+<!-- Form fields for the location and the credentials of a backup target. -->
 <script lang="ts">
   import Fields from "../../components/Fields.svelte";
   import { TARGETS, type Kind, type Settings } from "./targets";
 
   let { kind, settings = $bindable() }: { kind: Kind; settings: Settings } = $props();
 
-  // A program may print the settings that are missing here.
+  // No field is required if a configuration script is set, because the script can supply the
+  // missing settings.
   const fields = $derived(TARGETS[kind].fields.map((f) => (settings.GetBackupConfigurationScript ? { ...f, required: false } : f)));
 </script>
 

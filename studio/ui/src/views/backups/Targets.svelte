@@ -1,4 +1,4 @@
-<!-- The state of each target of a schedule, and what the last verification found. -->
+<!-- The state of each target of a schedule, and the result of the last verification. -->
 <script lang="ts">
   import { bytes, many } from "../../lib/format";
   import Card from "../subscriptions/Card.svelte";
@@ -7,8 +7,8 @@
 
   let { schedule: s, now, run }: { schedule: Schedule; now: number; run: (work: Work) => void } = $props();
 
-  const BEHIND_SEC = 10; // what the continuous log promises
-  const NAMED = 10; // damaged files
+  const BEHIND_SEC = 10; // the maximum lag that the continuous log promises
+  const NAMED = 10; // how many damaged files are listed
 
   function stateOf(t: Target): [label: string, tone: string] {
     if (s.Disabled) return ["Disabled", ""];

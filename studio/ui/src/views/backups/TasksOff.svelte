@@ -1,4 +1,7 @@
-<!-- Says that the tasks of a restored database are off, and turns them on. Nothing for other databases. -->
+<!--
+  Warns that the tasks of a restored database are off, and offers to resume them. It renders nothing
+  for other databases.
+-->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import { of, post } from "../../lib/api";

@@ -1,4 +1,5 @@
-// What the server tells about the backups of a database, and what it means for the people who rely on them.
+// The backup status of a database as the API reports it, and its summary for users. A backup is
+// "proven" once a restore drill (a test restore) has restored and checked it.
 
 import { get, of, post, type Query } from "../../lib/api";
 import type { Verdict } from "../cluster/cluster";
@@ -10,7 +11,7 @@ import { local, msOf, since } from "./times";
 export interface Status {
   Now: string;
   LastProven: string | null;
-  Warnings: { Kind: string; TaskId?: number; Text: string }[]; // the worst first
+  Warnings: { Kind: string; TaskId?: number; Text: string }[]; // most severe first
   Tasks: Schedule[];
 }
 
@@ -22,7 +23,7 @@ export interface Schedule {
   State: Task["State"];
   Owner: string | null;
   Why: string;
-  Live: boolean; // false: the owner didn't answer, and this is what it saved last
+  Live: boolean; // false if the owner node did not respond, and this is its last saved state
   Definition: Definition;
   NextFull: string | null;
   NextIncremental: string | null;
@@ -33,7 +34,7 @@ export interface Schedule {
   LastError: { At: string; Node: string; Message: string } | null;
   Running: Running | null;
   Targets: Target[];
-  Drills: Drill[]; // the newest first
+  Drills: Drill[]; // newest first
   Verification: { At: string; Ok: boolean; Files: number; Bytes: number; Damaged: string[]; Error: string | null } | null;
 }
 
@@ -76,14 +77,15 @@ export const WORK: Record<Work, string> = {
 
 const known = (times: (string | null)[]) => times.filter((t) => t !== null).map(msOf);
 
-// latest and earliest are undefined if all times are null.
+// latest and earliest return undefined if all times are null.
 export const latest = (times: (string | null)[]) => known(times).sort((a, b) => b - a)[0];
 export const earliest = (times: (string | null)[]) => known(times).sort((a, b) => a - b)[0];
 
 export const lastBackup = (all: { LastFull: string | null; LastIncremental: string | null }[]) =>
   latest(all.flatMap((one) => [one.LastFull, one.LastIncremental]));
 
-// unprotected is the age in milliseconds of the oldest write that a target may lack; undefined before its first backup.
+// unprotectedDuration returns the age, in milliseconds, of the oldest write that may be missing
+// from a target. It returns undefined before the target's first backup.
 export function unprotected(s: Schedule, t: Target, now: number): number | undefined {
   if (!t.LastFull) return undefined;
   const isShipping = t.UnprotectedSec !== null && s.Live && !s.Disabled;
@@ -129,7 +131,7 @@ const ROUTES: Record<Work, [path: string, query: Query]> = {
   Verify: ["admin/backups/verify", {}],
 };
 
-// start returns the ID of the operation.
+// startAction starts a backup, drill or verification, and returns the ID of the operation.
 export async function start(database: string, schedule: Schedule, work: Work): Promise<number> {
   const [path, query] = ROUTES[work];
   return (await post(of(database, path), { query: { ...query, taskId: schedule.TaskId } })).OperationId;
@@ -137,7 +139,8 @@ export async function start(database: string, schedule: Schedule, work: Work): P
 
 const PAUSE_MS = 1000;
 
-// ended waits for an operation of a schedule. It runs on the owner, so this node's list of operations may not have it.
+// waitForBackupOperation polls an operation of a schedule until it ends. The operation runs on the
+// owner node, so it may be missing from this node's list of operations.
 export async function ended(database: string, id: number): Promise<{ Status: "Completed" | "Faulted" | "Canceled"; Result?: any }> {
   for (;;) {
     const state = await get(of(database, "operations/state"), { query: { id } });

@@ -1,10 +1,11 @@
-// Common cron expressions in words. The server parses them all, and tells the next times.
+// Describes common cron expressions in words. The server parses all expressions and computes the
+// next run times.
 
 const WEEKDAYS = ["Sundays", "Mondays", "Tuesdays", "Wednesdays", "Thursdays", "Fridays", "Saturdays", "Sundays"];
 
 export const PRESETS = ["*/15 * * * *", "0 * * * *", "0 */6 * * *", "0 2 * * *", "0 2 * * 0", "0 2 1 * *"];
 
-// inWords returns an expression that it doesn't know as it is.
+// describeCron returns an expression that it does not recognize unchanged.
 export function inWords(cron: string): string {
   const text = cron.trim().split(/\s+/).join(" ");
   let found;

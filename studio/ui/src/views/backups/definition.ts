@@ -1,4 +1,4 @@
-// A schedule as the server stores it, and as the editor holds it.
+// Converts a backup schedule between the server's format and the editor's draft.
 
 import { listed } from "../cluster/cluster";
 import { many } from "../../lib/format";
@@ -6,7 +6,7 @@ import { STORED } from "../../lib/fields";
 import { cleaned, KINDS, memberOf, TARGETS, type Kind, type Settings } from "./targets";
 import { DAY, length, spanMs, timeSpan } from "./times";
 
-// Definition may have more properties. The editor keeps them as they are.
+// A Definition may have more properties than are listed here. The editor preserves them.
 export interface Definition extends Partial<Record<`${Kind}Settings`, Settings | null>> {
   TaskId: number;
   Name: string;
@@ -27,7 +27,7 @@ export interface Definition extends Partial<Record<`${Kind}Settings`, Settings |
   } | null;
   SnapshotSettings?: { ExcludeIndexes?: boolean } | null;
   BackupEncryptionSettings?: { EncryptionMode: "None" | "UseDatabaseKey" | "UseProvidedKey"; Key?: string | null } | null;
-  ExcludedDatabases?: string[] | null; // of a server-wide one
+  ExcludedDatabases?: string[] | null; // only for a server-wide schedule
 }
 
 export const SERVER_WIDE = "admin/configuration/server-wide";
@@ -51,7 +51,7 @@ export const targetsOf = (d: Definition) => KINDS.filter((kind) => d[memberOf(ki
 const daysOf = (span: string | null | undefined) => (span ? spanMs(span) / DAY || null : null);
 const spanOf = (days: number | null) => (days ? timeSpan(days * DAY) : null);
 
-// "database": with the key of the database, if it has one.
+// "database" means encrypting with the database's key, if it has one.
 export type Encryption = "database" | "none" | "stored" | "new" | "own";
 
 export type Draft = ReturnType<typeof draftOf>;
@@ -89,7 +89,8 @@ function encryptionOf(
   return { EncryptionMode: "UseProvidedKey", Key: encryption === "stored" ? STORED : key.trim() };
 }
 
-// definitionOf is before with the changes of draft. A target that is turned off keeps its settings, if it had any.
+// toDefinition applies the draft to before. A target that is turned off keeps its settings, if it
+// had any.
 export function definitionOf(draft: Draft, before: Definition): Definition {
   const d: Definition = {
     ...before,

@@ -1,14 +1,14 @@
-// The restore points of a target, and what a restore to a chosen point gives.
+// Lists the restore points of a backup target, and resolves the user's choice to a restore request.
 
 import { post } from "../../lib/api";
 import { bytes, count } from "../../lib/format";
 import { iso, length, local, msOf, precise, typedTime } from "./times";
 
-// Source is where the routes below admin/restore look for backups.
+// BackupSource tells the routes under admin/restore where to find the backups.
 export type Source = Record<string, unknown>;
 
 export interface Backup {
-  at: number; // milliseconds since 1970, as all times here
+  at: number; // in Unix milliseconds, like all times in this file
   full: boolean;
   logical: boolean;
   chain: string;
@@ -21,16 +21,17 @@ export interface Backup {
   problem?: string;
 }
 
-// Span is a time of which each transaction can be restored, or, as a gap, none between its ends.
+// LogRange is a period in which every transaction can be restored. As a gap, it is a period with no
+// restore point between its ends.
 export interface Span {
   timeline: string;
   from: number;
   to: number;
-  first: number; // transactions
+  first: number; // first and last are transaction numbers
   last: number;
 }
 
-// Lane is what one target has of one database, oldest first.
+// Lane holds the restore points of one database in one target, oldest first.
 export interface Lane {
   key: string;
   name: string;
@@ -40,7 +41,7 @@ export interface Lane {
   backups: Backup[];
   spans: Span[];
   gaps: Span[];
-  quiet?: number; // up to this time, nothing was written after the newest point
+  quiet?: number; // nothing was written between the newest restore point and this time
 }
 
 export interface Listing {
@@ -73,7 +74,8 @@ export async function list(source: Source): Promise<Listing> {
     bytes: b.Bytes,
     problem: b.Problem,
   });
-  // A span begins at the last write before its first backup. Drawn so, it would look like a log before that backup.
+  // A log range starts at the last write before its first backup. Drawn that way, it would suggest
+  // that there is a log from before that backup, so start it at the backup.
   const fromItsBackup = (s: Span, backups: any[]): Span => {
     const base = backups.find((b) => b.Timeline === s.timeline && b.Transaction === s.first);
     return base ? { ...s, from: Math.min(s.to, msOf(base.Time)) } : s;
@@ -95,18 +97,18 @@ export const newest = (lane: Lane) => Math.max(lane.backups.at(-1)!.at, lane.spa
 
 export const sizeOf = (lane: Lane) => bytes(lane.backups.reduce((sum, b) => sum + b.bytes, 0));
 
-// Point is what the user chose; without any property, the latest one.
+// Point is the user's choice. With no property set, it means the latest restore point.
 export interface Point {
   at?: number;
   backup?: Backup;
   transaction?: number;
-  timeline?: string; // of the transaction, if several have one with its number
-  unreadable?: boolean; // what was typed
+  timeline?: string; // the timeline of the transaction, if several timelines contain its number
+  unreadable?: boolean; // the typed text could not be parsed
 }
 
 export const atBackup = (backup: Backup): Point => ({ at: backup.at, backup });
 
-// atTime keeps a time within what the lane has.
+// atTime returns the point for a time, clamped to the range that the lane covers.
 export const atTime = (lane: Lane, at: number): Point =>
   at >= Math.max(newest(lane), lane.quiet ?? 0) ? {} : at <= lane.backups[0]!.at ? atBackup(lane.backups[0]!) : { at };
 
@@ -123,7 +125,8 @@ export function typedPoint(typed: string): Point {
 
 export const textOf = ({ at }: Point) => (at === undefined ? "" : precise(at));
 
-// timelinesOf returns the parts of a lane that have a transaction, one for each timeline, the newest first.
+// timelinesOf returns the ranges of a lane that contain a transaction, one per timeline, newest
+// first.
 export function timelinesOf(lane: Lane, transaction: number): Span[] {
   const snapshots = lane.backups
     .filter((b) => !b.logical)
@@ -132,18 +135,19 @@ export function timelinesOf(lane: Lane, transaction: number): Span[] {
   return [...new Map(having.map((s) => [s.timeline, s])).values()].sort((a, b) => b.to - a.to);
 }
 
-// Choice is a point that can be restored.
+// ResolvedPoint is a point that can be restored.
 export interface Choice {
-  request: Record<string, unknown>; // the properties that name it for the server
+  request: Record<string, unknown>; // the request properties that identify the point
   at?: number; // unknown for most transactions
-  title: string; // "2026-12-24 09:41:10"
+  title: string; // for example "2026-12-24 09:41:10"
   text: string;
-  warn?: boolean; // it is not what was asked for, or needs a damaged file
+  warn?: boolean; // the point differs from the requested one, or depends on a damaged file
 }
 
 const called = (b: Backup) => `the ${b.full ? "full" : "incremental"} backup of ${local(b.at)}`;
 
-// needing says which backups a point of a timeline builds on.
+// withDamageWarning appends a warning to text if base, or an earlier backup of its chain, is
+// damaged.
 function needing(lane: Lane, base: Backup | undefined, text: string): Pick<Choice, "text" | "warn"> {
   const damaged = base && lane.backups.find((b) => b.problem && b.chain === base.chain && b.at <= base.at);
   return damaged ? { text: `${text} It may fail: ${called(damaged)} has a damaged or missing file.`, warn: true } : { text };
@@ -166,7 +170,8 @@ function ofTransaction(lane: Lane, { timeline }: Span, transaction: number, at?:
   };
 }
 
-// resolve returns what a restore to point gives, or why there is nothing. Between restore points it is the one before.
+// resolvePoint returns what a restore to the point would produce, or a message that explains why it
+// is impossible. A time between restore points resolves to the earlier one.
 export function resolve(lane: Lane, { at, backup, transaction, timeline, unreadable }: Point): Choice | string {
   if (unreadable) return `Enter a time such as ${local(newest(lane))}, or a transaction number.`;
   if (backup) return ofBackup(lane, lane.backups.find((b) => b.chain === backup.chain && b.file === backup.file) ?? backup);
@@ -182,7 +187,8 @@ export function resolve(lane: Lane, { at, backup, transaction, timeline, unreada
     const text = `Restores the latest point, ${local(newest(lane))}.`;
     return { request: {}, at: newest(lane), title: "the latest point", ...needing(lane, lane.backups.at(-1), text) };
   }
-  const span = lane.spans.findLast((s) => s.from < at && at <= s.to); // from has lost its microseconds, so it is too early itself
+  // s.from is excluded: it has lost its microseconds, so it is slightly too early
+  const span = lane.spans.findLast((s) => s.from < at && at <= s.to);
   if (span) {
     const base = lane.backups.findLast((b) => b.timeline === span.timeline && b.at <= at);
     const text = base

@@ -1,13 +1,14 @@
-// What the dialog of a restore needs of each kind of restore.
+// The interface between the restore dialog and each kind of restore.
 
 export interface Plan {
-  act: string; // what the button says
+  act: string; // the label of the submit button
   ready: boolean;
-  start: () => Promise<Started | undefined>; // undefined after a preview; throws what the server refuses at once
+  // Resolves to undefined after a preview. Throws if the server rejects the request at once.
+  start: () => Promise<Started | undefined>;
 }
 
 export interface Started {
-  operation?: number; // of the server
+  operation?: number; // the ID of the server-level operation
   end: Promise<{ text: string; notes: string[] }>;
-  open: { text: string; to: string }; // leads to what was restored
+  open: { text: string; to: string }; // a link to the restored data
 }

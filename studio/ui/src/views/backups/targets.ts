@@ -1,4 +1,4 @@
-// The kinds of target, with the fields of their settings.
+// The kinds of backup target, and the form fields of their settings.
 
 import type { Field } from "../../lib/fields";
 
@@ -57,10 +57,11 @@ export const TARGETS: Record<Kind, { title: string; fields: Field[] }> = {
 
 export const KINDS = Object.keys(TARGETS) as Kind[];
 
-// memberOf is where a definition has the settings of a kind.
+// settingsKey returns the property of a definition that holds the settings for a kind of target.
 export const memberOf = (kind: Kind) => `${kind}Settings` as const;
 
-// cleaned returns settings as the server wants them: what was pasted may have blanks around it.
+// normalizeSettings prepares settings for the server. It drops unset values, and trims text because
+// pasted values may have surrounding spaces.
 export function cleaned(kind: Kind, settings: Settings): Settings {
   const result = { ...settings };
   for (const { name, type } of TARGETS[kind].fields) {

@@ -1,4 +1,4 @@
-<!-- Values under keys that the whole cluster agrees on. -->
+<!-- Lists the compare-exchange values: key-value items that are consistent across the cluster. -->
 <script lang="ts">
   import Plus from "@lucide/svelte/icons/plus";
 
@@ -22,7 +22,7 @@
   const prefix = $derived(place.query.prefix ?? "");
   const chosen = $derived(place.query.key ?? null);
   let creating = $state(false);
-  let end = 0; // rows known of: the server does not count them
+  let end = 0; // the number of rows seen so far; the server reports no total
 
   const pages = new Pages<Exchange>(async (start, pageSize, signal) => {
     const answer = await send("GET", of(db, "cmpxchg"), { query: { startsWith: prefix, start, pageSize }, signal });

@@ -1,4 +1,4 @@
-<!-- Numbers that the cluster gives to ids such as users|. -->
+<!-- Lists the identities: cluster-wide counters that complete document IDs such as "users|". -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import { isAborted, of, post, send } from "../../lib/api";

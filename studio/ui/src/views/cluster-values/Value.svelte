@@ -1,4 +1,7 @@
-<!-- One compare-exchange value, or a new one. It is written only if nobody was there first. -->
+<!--
+  A dialog that edits or creates a compare-exchange value. The write succeeds only if the value has
+  not been changed or created in the meantime.
+-->
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
   import Editor from "../../components/Editor.svelte";
@@ -11,10 +14,10 @@
   let { key, close }: { key: string; close: () => void } = $props();
 
   const db = place.database;
-  // svelte-ignore state_referenced_locally (the dialog shows one value)
+  // svelte-ignore state_referenced_locally (the key does not change while the dialog is open)
   let name = $state(key);
   let text = $state("");
-  let index = $state("0"); // 0: there is none
+  let index = $state("0"); // 0 means that the value does not exist
   let metadata: string | undefined;
   let known = $state(false);
   let busy = $state(false);

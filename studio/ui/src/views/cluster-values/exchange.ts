@@ -1,4 +1,4 @@
-// A compare-exchange value; parts of JSON are as they are written.
+// A compare-exchange value. Its JSON parts are kept as raw text.
 export interface Exchange {
   key: string;
   index: string;
@@ -6,5 +6,5 @@ export interface Exchange {
   metadata?: string;
 }
 
-// Atomic guards belong to documents of cluster-wide transactions.
+// An atomic guard protects a document that is written by cluster-wide transactions.
 export const isGuard = (key: string) => key.toLowerCase().startsWith("rvn-atomic/");

@@ -1,4 +1,6 @@
-<!-- The nodes, how they stand to each other, and where each database has its replicas. -->
+<!--
+  The cluster view: the nodes, the connections between them, and the replicas of each database.
+-->
 <script lang="ts">
   import Plus from "@lucide/svelte/icons/plus";
 
@@ -26,7 +28,7 @@
   import Suspend from "./Suspend.svelte";
   import type { TaskList } from "../tasks/tasks";
 
-  const DRAWN_MAX = 7; // nodes; more lines than that say nothing
+  const DRAWN_MAX = 7; // with more nodes, the diagram has too many lines to be useful
   const EVENTS_MAX = 30;
 
   const cluster = watchCluster();
@@ -52,7 +54,7 @@
     done("Upgrade finished.");
   }
 
-  // A database is opened on a node that has it.
+  // The link must open the database on a node that holds a replica of it.
   function replicasOf(d: Database) {
     const there = group(d).includes(status!.NodeTag) ? undefined : nodes.find((n) => n.Responds && d.Members.includes(n.Tag));
     return (there ? `${there.Url}/studio/` : "") + link("replicas", {}, d.Name);
@@ -112,7 +114,7 @@
               <h2>Events</h2>
               <a href={link("events")}>All events</a>
             </header>
-            <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
+            <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
             <ol tabindex="0" aria-label="Latest events">
               {#each status.Events.slice(0, EVENTS_MAX) as e (e.Number + e.At)}
                 <li><time class="soft small" title={time(e.At)}>{time(e.At).slice(11)}</time><EventText event={e} /></li>
@@ -232,7 +234,7 @@
     padding: 0 10px 6px 0;
   }
   ol {
-    flex: 1 1 0; /* as high as the drawing beside it */
+    flex: 1 1 0; /* as tall as the diagram next to it */
     margin: 0;
     padding: 0 10px 0 0;
     overflow: hidden auto;

@@ -1,4 +1,4 @@
-<!-- How far the drain of a node has come. -->
+<!-- Shows the progress of draining a node. -->
 <script lang="ts">
   import { del, messageOf } from "../../lib/api";
   import { done, problem } from "../../lib/notices.svelte";
@@ -16,7 +16,7 @@
   );
 
   async function end() {
-    const nodeTag = tag; // this component may be gone when the answer comes
+    const nodeTag = tag; // the component may be destroyed before the response arrives
     try {
       await del("admin/cluster/drain", { query: { nodeTag } });
       done(`Node ${nodeTag} resumed.`);

@@ -1,4 +1,7 @@
-<!-- The nodes, the links between them, the leader and the owners of tasks. What changes hands moves there. The tables say the same in words. -->
+<!--
+  A diagram of the nodes, their connections, the leader and the owners of tasks. A change of leader
+  or owner is animated. The tables give the same information as text.
+-->
 <script lang="ts">
   import Crown from "@lucide/svelte/icons/crown";
 
@@ -13,9 +16,9 @@
     y: number;
   }
 
-  const CARD_HEIGHT = 52; // pixels, as all sizes here
+  const CARD_HEIGHT = 52; // in pixels, like all sizes in this file
   const CHIP = 18;
-  const LAG_SHOWN_MS = 500; // less comes and goes with each write
+  const LAG_SHOWN_MS = 500; // shorter lag comes and goes with every write
 
   let width = $state(0);
 
@@ -24,10 +27,11 @@
   const cardWidth = $derived(narrow ? 52 : 172);
   const height = $derived(nodes.length === 2 ? 110 : nodes.length <= 4 ? 280 : 380);
 
-  // places are one beside the other, or around the middle.
+  // Two nodes are placed side by side, and more nodes around the center.
   const places = $derived.by(() => {
     const n = nodes.length;
-    const begin = n === 2 ? 1 : n === 4 ? 1.25 : 1.5; // of half a turn: the left, the upper left, the top
+    // the first node's angle in half turns: left, upper left or top
+    const begin = n === 2 ? 1 : n === 4 ? 1.25 : 1.5;
     const turns = nodes.map((_, i) => Math.PI * (begin + (2 * i) / n));
     const spread = (values: number[], from: number, to: number) => {
       const [low, high] = [Math.min(...values), Math.max(...values)];
@@ -40,7 +44,8 @@
 
   const between = (a: Point, b: Point, share: number) => ({ x: a.x + (b.x - a.x) * share, y: a.y + (b.y - a.y) * share });
 
-  // path leads from the edge of one card to that of another, aside pixels to the right of their middles.
+  // path returns an SVG path from the edge of one card to the edge of another, offset by aside
+  // pixels to the right of the line between their centers.
   function path(a: Point, b: Point, aside = 0) {
     const [dx, dy] = [b.x - a.x, b.y - a.y];
     const inside = Math.min((cardWidth / 2 + 6) / Math.abs(dx), (CARD_HEIGHT / 2 + 12) / Math.abs(dy), 0.5);
@@ -49,7 +54,8 @@
     return `M${from}L${to}`;
   }
 
-  // lineOf says how two nodes stand to each other. Where the direction matters, from and to have it.
+  // describeLink returns the state of the connection between two nodes. Where the direction
+  // matters, from and to give it.
   function lineOf(a: Node, b: Node): { kind: string; from: string; to: string; text: string } {
     const line = (kind: string, text = "", from = a.Tag, to = b.Tag) => ({ kind, text, from, to });
     if (!a.Responds || !b.Responds) return line("down");
@@ -57,7 +63,8 @@
     const [from, to] = isCut(b, a) ? [b, a] : [a, b];
     if (isCut(from, to)) return line("one-way", `${from.Tag} can't reach ${to.Tag}`, from.Tag, to.Tag);
     const isGone = (n: Node) => n.AwaySince && !status.Databases.some((d) => d.Links.some((l) => l.To === n.Tag && l.Connected));
-    if (isGone(a) || isGone(b)) return line("down"); // the leader knows some seconds before its silence shows
+    // the leader knows that a node is away some seconds before the node shows as unresponsive
+    if (isGone(a) || isGone(b)) return line("down");
     const joins = (...tags: (string | null)[]) => tags.includes(a.Tag) && tags.includes(b.Tag);
     const fed = status.Databases.flatMap((d) =>
       d.CatchingUp.filter((c) => joins(c.Node, c.Mentor)).map((c) => ({
@@ -81,7 +88,8 @@
   const lines = $derived(
     nodes.flatMap((a, i) =>
       nodes.slice(i + 1).map((b, j) => {
-        const crosses = j > 0 && j < nodes.length - 2; // its label would meet another one in the middle
+        // a label in the middle would overlap another one
+        const crosses = j > 0 && j < nodes.length - 2;
         return { key: `${a.Tag}-${b.Tag}`, ...lineOf(a, b), label: between(places.get(a.Tag)!, places.get(b.Tag)!, crosses ? 0.36 : 0.5) };
       }),
     ),

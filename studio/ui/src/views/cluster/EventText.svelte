@@ -1,4 +1,4 @@
-<!-- What an event says, behind a dot in the color of its severity. -->
+<!-- The text of a cluster event, after a dot in the color of its severity. -->
 <script lang="ts">
   import { count } from "../../lib/format";
   import type { Event } from "./cluster";

@@ -48,7 +48,7 @@
     {#if log.value}<span class="push soft">Seen from node {log.value.NodeTag}</span><Live of={log} />{/if}
   </div>
   {#if log.value}
-    <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
+    <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
     <div class="body" tabindex="0">
       {#if log.value.Error}<p class="warn" role="alert">New events won't survive a restart: {log.value.Error}</p>{/if}
       {#if log.value.Results.length}

@@ -1,4 +1,4 @@
-<!-- How far each replica lags behind each other one, and why. -->
+<!-- A matrix of the replication lag between each pair of replicas, with the reasons. -->
 <script lang="ts">
   import { bytes, count, duration } from "../../lib/format";
   import { group, lagging, type Database, type Node } from "./cluster";

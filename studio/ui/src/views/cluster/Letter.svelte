@@ -1,4 +1,4 @@
-<!-- A node is its tag in a square, in the color of its state. -->
+<!-- A node's tag in a square, colored by the node's state. -->
 <script lang="ts">
   import { stateOf, type Node } from "./cluster";
 

@@ -1,4 +1,7 @@
-<!-- Whether the page is current. A node that hangs sends no error, so the age of the last answer decides. -->
+<!--
+  Shows whether the view is up to date. A hung node returns no error, so the age of the last
+  response decides.
+-->
 <script lang="ts">
   import { messageOf } from "../../lib/api";
   import { clock } from "../../lib/format";

@@ -1,4 +1,4 @@
-<!-- Lets a running node join. -->
+<!-- A dialog that adds a running node to the cluster. -->
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
   import { messageOf, put } from "../../lib/api";

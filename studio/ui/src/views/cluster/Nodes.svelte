@@ -1,4 +1,4 @@
-<!-- The nodes with their load and problems, and what an administrator can do with each. -->
+<!-- The table of nodes, with their load, their problems and the actions for administrators. -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import Form from "../../components/Form.svelte";
@@ -18,7 +18,7 @@
   let { status, tasks }: { status: Status; tasks: Task[] } = $props();
 
   let removing = $state.raw<Node | null>(null);
-  // A change that the server has refused because it would cost the majority.
+  // A membership change that the server rejected because the cluster would lose its majority.
   let unsafe = $state.raw<{ action: Action; tag: string; reason: string } | null>(null);
   let draining = $state("");
   let moveReplicas = $state(false);
@@ -38,13 +38,15 @@
     await refreshDatabases();
   }
 
-  // attempt makes a change, and offers to force it if it would cost the majority.
+  // attempt makes a membership change, and offers to force it if the cluster would lose its
+  // majority.
   async function attempt(action: Action, tag: string) {
     try {
       await send(action, tag);
     } catch (e) {
       if (!(e instanceof ApiError) || e.type !== "UnsafeMembershipChangeException") throw e;
-      unsafe = { action, tag, reason: e.message.replace(/, or override this check .*/, "") }; // the dialog's button is the override
+      // drop the hint about overriding, because the dialog's button does that
+      unsafe = { action, tag, reason: e.message.replace(/, or override this check .*/, "") };
     }
   }
 

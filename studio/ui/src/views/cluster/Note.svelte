@@ -1,4 +1,6 @@
-<!-- Something under way that the operator should know of, with the button that ends it. -->
+<!--
+  A card about an ongoing condition that the operator should know of, with the button that ends it.
+-->
 <script lang="ts">
   import type { Snippet } from "svelte";
 

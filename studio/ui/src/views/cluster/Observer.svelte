@@ -1,4 +1,7 @@
-<!-- What the observer has decided, and why. -->
+<!--
+  Lists the decisions of the cluster observer, which promotes and replaces replicas, with their
+  reasons.
+-->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import Sideways from "../../components/Sideways.svelte";
@@ -55,7 +58,7 @@
       <Suspend suspended={decisions.value.Suspended} />
       <span class="push"><Live of={decisions} /></span>
     </div>
-    <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
+    <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
     <div class="body" tabindex="0">
       <Verdict {...judge(decisions.value)} />
       {#if decisions.value.ObserverLog.length}

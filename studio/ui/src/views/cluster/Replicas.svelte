@@ -1,4 +1,4 @@
-<!-- The group of one database: which replicas can be relied on, and why one lags. -->
+<!-- The replicas of one database: which ones are reliable, and why a replica lags. -->
 <script lang="ts">
   import ChevronUp from "@lucide/svelte/icons/chevron-up";
   import Plus from "@lucide/svelte/icons/plus";
@@ -23,7 +23,7 @@
 
   let adding = $state<{ node: string; mentor: string } | null>(null);
   let removing = $state("");
-  let wanted = $state<boolean | null>(null); // of the switch, until the server has answered
+  let wanted = $state<boolean | null>(null); // the state of the checkbox until the server responds
 
   const status = $derived(cluster.value);
   const nodes = $derived(status?.Nodes ?? []);

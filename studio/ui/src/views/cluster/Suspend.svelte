@@ -1,4 +1,4 @@
-<!-- The button that suspends and resumes the observer. -->
+<!-- The button that suspends or resumes the cluster observer. -->
 <script lang="ts">
   import { post } from "../../lib/api";
   import { done, problem } from "../../lib/notices.svelte";

@@ -1,10 +1,10 @@
-// What any node tells about the whole cluster, and what it means for the people who run it.
+// The cluster status that any node reports, and its summary for operators.
 
 import { bytes, count, duration } from "../../lib/format";
 import { LIVE_MS, Polled } from "../../lib/polled.svelte";
 
 export interface Status {
-  NodeTag: string; // the one that answers
+  NodeTag: string; // the node that responded
   Leader: string | null;
   Term: number;
   ObserverSuspended: boolean;
@@ -19,7 +19,7 @@ export interface Event {
   At: string;
   Kind: string;
   Severity: "Info" | "Good" | "Warning";
-  Count?: number; // of the repeats that it stands for
+  Count?: number; // the number of repetitions that this event represents
   Text: string;
 }
 
@@ -33,7 +33,7 @@ export interface Node {
   LastHeard: string | null;
   Error: string | null;
   Version: string;
-  Unreached: string[]; // the nodes that it can't connect to
+  Unreached: string[]; // the nodes that this node cannot connect to
   Problems: { Kind: string; Database?: string; Text: string }[];
   Load: { Cpu: number | null; Memory: number; RequestsPerSecond: number; PendingWrites: number };
 }
@@ -78,10 +78,10 @@ export const watchCluster = () => new Polled<Status>("admin/cluster/status", und
 
 export const group = (d: Database) => [...d.Members, ...d.Promotables, ...d.Rehabs];
 
-// listed joins names as a sentence does: "A, B and C".
+// joinWithAnd joins names as in a sentence: "A, B and C".
 export const listed = (names: string[]) => (names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`);
 
-// sentence makes one of a reason that the server gives.
+// toSentence capitalizes a reason from the server, and ends it with a period.
 export const sentence = (text: string) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.…]$/.test(text) ? "" : ".");
 
 const nodesNamed = (nodes: Node[]) => (nodes.length === 1 ? "Node " : "Nodes ") + listed(nodes.map((n) => n.Tag));
@@ -99,7 +99,8 @@ const SICKNESS: Record<string, string> = {
   DatabaseFailed: "Database failed",
 };
 
-// stateOf names the worst that is known of a node. One that doesn't respond is suspect until the leader has decided that it is away.
+// getNodeState returns the most severe known state of a node. An unresponsive node is "suspect"
+// until the leader declares it away.
 export function stateOf(n: Node): { name: "away" | "suspect" | "sick" | "draining" | "differs" | "up"; label: string; tone: Tone } {
   if (n.AwaySince) return { name: "away", label: "Away", tone: "bad" };
   if (!n.Responds) return { name: "suspect", label: "No response", tone: "warn" };
@@ -110,16 +111,17 @@ export function stateOf(n: Node): { name: "away" | "suspect" | "sick" | "drainin
   return { name: "up", label: "Up", tone: "good" };
 }
 
-// isCut tells whether a node can't connect to another one although both are up.
+// isUnreachable reports whether one node cannot connect to another although both are up.
 export const isCut = (from: Node, to: Node) => from.Responds && to.Responds && from.Unreached.includes(to.Tag);
 
-// lagging returns the links by which a replica lacks something, and those that do not work although both nodes respond.
+// laggingLinks returns the replication links that have pending changes, or that are disconnected
+// although both nodes respond.
 export function lagging(links: Link[], nodes: Node[]): Link[] {
   const up = (tag: string) => nodes.find((n) => n.Tag === tag)?.Responds ?? false;
   return links.filter((l) => l.Pending > 0 || (!l.Connected && up(l.From) && up(l.To)));
 }
 
-// lagText says how far a replica is behind another one.
+// lagText describes how far a replica is behind another.
 export function lagText(l: Link): string {
   if (l.Pending === 0) return "no connection";
   return `${count(l.Pending)} pending, ${bytes(l.PendingBytes)}${l.LagInMs ? `, ${duration(l.LagInMs)} behind` : ""}`;
@@ -132,7 +134,8 @@ export interface Verdict {
   text: string;
 }
 
-// judge says in one sentence how the cluster is, and in the next what that means.
+// summarizeCluster returns a title with the health of the cluster, and a text with the
+// consequences.
 export function judge(status: Status): Verdict {
   const { Nodes: nodes, Leader } = status;
   const warn = (title: string, text: string) => ({ good: false, title, text });
@@ -161,7 +164,8 @@ export function judge(status: Status): Verdict {
   const draining = nodes.filter((n) => n.Draining);
   if (draining.length) return warn(be(draining, "is draining", "are draining"), "Tasks and clients move to the other nodes.");
   const voters = nodes.filter((n) => n.Role === "Leader" || n.Role === "Member");
-  const spare = Math.ceil(voters.length / 2) - 1; // how many may fail, and a majority stays
+  // how many voters can fail while a majority remains
+  const spare = Math.ceil(voters.length / 2) - 1;
   return {
     good: true,
     title: nodes.length === 2 ? "Both nodes are up" : `All ${nodes.length} nodes are up`,
@@ -171,7 +175,7 @@ export function judge(status: Status): Verdict {
   };
 }
 
-// withoutNodes says what it means that some nodes are down.
+// describeOutage explains the consequences of some nodes being down.
 function withoutNodes({ Databases }: Status, down: Node[]): { bad: boolean; text: string } {
   const isDown = (tag: string | null) => down.some((n) => n.Tag === tag);
   const lost = Databases.filter((d) => d.Members.every(isDown)).map((d) => d.Name);

@@ -1,4 +1,4 @@
-// What the state of a database group means for the people who run it.
+// Summarizes the state of a database's replicas for operators.
 
 import { many } from "../../lib/format";
 import { listed, sentence, type CatchingUp, type Database, type Status, type Verdict } from "./cluster";
@@ -11,7 +11,7 @@ const WAITS_FOR: Record<string, string> = {
   WaitingForResponse: "It hasn't reported yet.",
 };
 
-// whyCatchingUp says how a replica came to be no member, and what it waits for.
+// catchUpReason explains why a replica is not a member, and what it is waiting for.
 export function whyCatchingUp(c: CatchingUp): string {
   const cause = c.Replaces ? `Replaces ${c.Replaces}.` : c.Reason ? sentence(c.Reason) : c.Role === "Promotable" ? "New replica." : "";
   return `${cause} ${c.Reason && c.Status === "NotResponding" ? "" : (WAITS_FOR[c.Status] ?? "")}`.trim();

@@ -1,4 +1,4 @@
-<!-- Which documents are compressed with dictionaries, and what that saves. -->
+<!-- Configures which documents are compressed with dictionaries, and shows the savings. -->
 <script lang="ts">
   import AddCollection from "../../components/AddCollection.svelte";
   import ConfigurationForm from "../../components/ConfigurationForm.svelte";
@@ -31,7 +31,8 @@
       ...stored,
       Collections: [...(stored?.Collections ?? [])].sort(),
       CompressAllCollections: stored?.CompressAllCollections ?? false,
-      CompressRevisions: stored === null || (stored.CompressRevisions ?? false), // the server's default
+      // the server's default
+      CompressRevisions: stored === null || (stored.CompressRevisions ?? false),
     }),
     storedOf: (draft) => draft,
   });
@@ -40,7 +41,8 @@
 
   const same = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();
 
-  // Collections that have documents, then those that are only named.
+  // Collections that have documents come first, then collections that are only named in the
+  // configuration.
   const rows = $derived.by(() => {
     const list: { name: string; sizes?: Sizes }[] = Object.values(sizes.value?.Collections ?? {})
       .filter((s) => s.Name !== "@hilo")

@@ -1,4 +1,7 @@
-<!-- Documents of which there are several versions, because copies of the database did not know of each other. -->
+<!--
+  Lists the documents in conflict. A conflict arises when replicas change a document without knowing
+  of each other's change.
+-->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import { get, isAborted, of } from "../../lib/api";
@@ -9,10 +12,10 @@
   import Policy from "./Policy.svelte";
   import Resolve from "./Resolve.svelte";
 
-  const PAGE = 100; // versions
+  const PAGE = 100; // counts versions, not documents
 
   let ids = $state.raw<string[] | null>(null);
-  let read = $state(0); // versions
+  let read = $state(0); // the number of versions in the last response
   let total = $state(0);
   let wanted = $state(PAGE);
   let open = $state<Resolve>();
@@ -23,7 +26,7 @@
   const conflicts = $derived(current.stats?.CountOfDocumentsConflicts);
   const chosen = $derived(place.query.id ?? "");
 
-  // The address names what is open, so that a draft stays when the list changes.
+  // The URL names the open conflict, so that the user's draft survives changes to the list.
   $effect(() => {
     if (!chosen && ids?.[0]) setQuery({ id: ids[0] });
   });
@@ -35,7 +38,7 @@
   }
 
   $effect(() => {
-    void conflicts; // grows when others bring some
+    void conflicts; // reload when the number of conflicts changes
     const stop = new AbortController();
     void look(wanted, stop.signal);
     return () => stop.abort();
@@ -47,7 +50,7 @@
       const wasListed = ids?.includes(chosen);
       ids = [...new Set<string>(found.Results.map((v: { Id: string }) => v.Id))];
       [read, total, failure] = [found.Results.length, found.TotalResults, null];
-      // A script or somebody else has resolved it.
+      // A script or another user has resolved the open conflict.
       if (wasListed && !ids.includes(chosen) && !open?.isInUse()) setQuery({ id: ids[0] });
       const { Jobs } = await get(of(place.database, "debug/jobs"), { signal });
       scriptFailure = Jobs.find((j: { Name: string }) => j.Name === "ConflictResolution").LastFailure;

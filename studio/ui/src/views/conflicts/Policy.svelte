@@ -1,4 +1,7 @@
-<!-- How conflicts are resolved: a script for each collection, and whether the latest version wins otherwise. -->
+<!--
+  Configures conflict resolution: a script per collection, and whether the latest version wins
+  otherwise.
+-->
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
   import Editor from "../../components/Editor.svelte";

@@ -1,4 +1,7 @@
-<!-- One document in conflict: its versions side by side, and below them the resolved version, which begins as a proposal made of all of them. -->
+<!--
+  Resolves the conflict in one document. The conflicting versions are shown side by side. Below them
+  is the resolved version, which starts as a merge of all of them.
+-->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import Difference from "../../components/Difference.svelte";
@@ -20,7 +23,7 @@
     vector: string;
     modified: string;
     collection?: string;
-    text: string; // empty: the document was deleted
+    text: string; // empty if this version is a deletion
   }
 
   const db = place.database;
@@ -28,7 +31,7 @@
   let shown = $state(0);
   let proposal = $state.raw<Merged>({ text: "", differ: [] });
   let text = $state("");
-  let replaced = $state(0); // how often the text was set from outside the editor
+  let replaced = $state(0); // incremented whenever the text is set from outside the editor
   let busy = $state(false);
   let deleting = $state(false);
   let failure = $state<unknown>(null);
@@ -60,7 +63,8 @@
       if (living.length > 0) proposal = merge(living);
       text = proposal.text;
       versions = found;
-      shown = Math.min(1, found.length - 1); // the proposal looks like the newest
+      // compare with the second version, because the proposal resembles the newest
+      shown = Math.min(1, found.length - 1);
       replaced++;
     } catch (e) {
       if (!isAborted(e)) failure = e;
@@ -73,7 +77,7 @@
     resolved();
   }
 
-  // decide only replaces the versions that are shown.
+  // submitResolution sends If-Match, so that it replaces only the versions that are shown.
   async function decide(method: string, body: string | undefined, outcome: string) {
     busy = true;
     failure = null;

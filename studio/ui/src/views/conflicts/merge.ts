@@ -1,15 +1,16 @@
-// A proposal for what a document in conflict shall be.
+// Builds a proposed resolution for a document in conflict.
 
 import { format, isNested, members, object } from "../../lib/json";
 
 export interface Merged {
-  text: string; // laid out
-  differ: string[]; // paths at which the versions do not agree
+  text: string; // formatted JSON
+  differ: string[]; // the paths at which the versions differ
 }
 
 const isObject = (value: string) => value[0] === "{";
 
-// merge joins versions of one document, the newest first: it has the fields of all of them, and where they do not agree the newest decides.
+// merge combines versions of a document, given newest first. The result has the fields of all
+// versions, and the newest value wins where they differ.
 export function merge(versions: string[]): Merged {
   const differ: string[] = [];
 
@@ -35,13 +36,14 @@ export function merge(versions: string[]): Merged {
   return { text: format(join(versions, "")), differ: [...new Set(differ)] };
 }
 
-// inCollection returns a document that is in collection unless it names another one: left out, it would move to no collection.
+// withCollection adds collection to the document's metadata unless the metadata already names one.
+// Without it, saving would remove the document from its collection.
 export function inCollection(text: string, collection: string | undefined): string {
   try {
     const { "@metadata": metadata = {} } = JSON.parse(text);
     if (!collection || !isObject(text.trim()) || "@collection" in metadata) return text;
   } catch {
-    return text; // the server says where it is wrong
+    return text; // the server reports the position of the error
   }
   const fields = members(text);
   return object(fields.set("@metadata", object(members(fields.get("@metadata") ?? "{}").set("@collection", JSON.stringify(collection)))));

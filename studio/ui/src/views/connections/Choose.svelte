@@ -1,4 +1,4 @@
-<!-- The connection string of a task: choose one, make one, test it. -->
+<!-- Lets the user select, create, edit and test the connection string of a task. -->
 <script lang="ts">
   import { untrack } from "svelte";
 

@@ -1,4 +1,4 @@
-<!-- A connection string, new or stored, with a test of what is typed. -->
+<!-- A dialog that creates or edits a connection string, and can test the unsaved values. -->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -29,7 +29,7 @@
 
   const system = $derived(systems[chosen]!);
   const body = $derived(connectionOf(system, name.trim(), $state.snapshot(forms[chosen]!), stored));
-  // To the server, saving under a name that exists is a change.
+  // The server treats saving under an existing name as an update.
   const isTaken = $derived(!stored && all.some((c) => c.Type === body.Type && c.Name.toLowerCase() === body.Name.toLowerCase()));
 
   const test = () =>
@@ -68,7 +68,7 @@
   {#if system.help && (stored || system.members.Type === "Olap")}<p class="soft small">{system.help}</p>{/if}
   <div class="test">
     <button type="button" class="button" onclick={test}>Test connection</button>
-    <!-- An error stays while the user corrects the settings. -->
+    <!-- An error stays visible while the user corrects the settings. -->
     {#if trial.busy || trial.of === JSON.stringify(body) || !trial.result?.[0]?.Reachable}<Reports {trial} />{/if}
   </div>
 </Form>

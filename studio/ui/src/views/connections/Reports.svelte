@@ -1,4 +1,4 @@
-<!-- What a test of a connection has found: whether the other side answers, and what is missing there. -->
+<!-- The result of a connection test: whether the target responds, and what is missing there. -->
 <script lang="ts">
   import { messageOf } from "../../lib/api";
   import { GUARANTEES } from "../tasks/tasks";
@@ -7,7 +7,7 @@
 
   let { trial }: { trial: Trial<Report[]> } = $props();
 
-  // The transforms of a task mostly find the same.
+  // The transforms of a task usually report the same things, so remove duplicates.
   const each = (what: (r: Report) => string | string[] | null | undefined) => [...new Set(trial.result?.flatMap((r) => what(r) || []))];
 
   const missing = $derived(each((r) => r.Missing));

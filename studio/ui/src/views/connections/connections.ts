@@ -1,4 +1,5 @@
-// Connection strings: the forms for each system, and how a form and what the server keeps translate to each other.
+// Connection strings: the form for each external system, and the conversion between form values and
+// the server's format.
 
 import { get, post } from "../../lib/api";
 import type { Field } from "../../lib/fields";
@@ -11,7 +12,7 @@ export interface Connection {
   [member: string]: any;
 }
 
-// Report is what a test has found.
+// TestReport is the result of a connection test.
 export interface Report {
   Transform?: string;
   Reachable: boolean;
@@ -22,11 +23,11 @@ export interface Report {
   Note: string;
 }
 
-// System is one form. The names of its fields are paths, with dots.
+// TargetSystem describes the form for one external system. Its field names are dotted paths.
 export interface System {
   title: string;
-  members: Omit<Connection, "Name">; // of every new one
-  is?: (c: Connection) => boolean; // among those of its type
+  members: Omit<Connection, "Name">; // the properties of every new connection string
+  is?: (c: Connection) => boolean; // distinguishes this system from others of the same type
   fields: Field[];
   help?: string;
 }
@@ -114,7 +115,7 @@ export const systemsOf = (type?: string) => SYSTEMS.filter((s) => !type || s.mem
 
 export const systemOf = (c: Connection) => systemsOf(c.Type).find((s) => s.is?.(c) ?? true) ?? systemsOf(c.Type)[0]!;
 
-// formOf returns the values of a system's fields.
+// toForm returns the values of a system's form fields.
 export function formOf(system: System, c?: Connection): Record<string, any> {
   const valueOf = (path: string) => path.split(".").reduce<any>((within, name) => within?.[name], c);
   const form = Object.fromEntries(system.fields.map(({ name }) => [name, valueOf(name) ?? undefined]));
@@ -122,7 +123,8 @@ export function formOf(system: System, c?: Connection): Record<string, any> {
   return form;
 }
 
-// assign sets the member at a path. An empty value removes it, and the objects that this leaves empty: the server takes one that is there as chosen.
+// setPath sets the property at a path. An empty value removes the property, along with any objects
+// that this leaves empty, because the server treats an object that is present as selected.
 function assign(within: Record<string, any>, [name, ...rest]: string[], value: unknown) {
   if (rest.length) value = assign(within[name!] ?? {}, rest, value);
   const isEmpty = !value || (typeof value === "object" && Object.values(value).every((member) => !member));
@@ -133,7 +135,8 @@ function assign(within: Record<string, any>, [name, ...rest]: string[], value: u
 
 const pairOf = (line: string) => [line.split("=", 1)[0]!.trim(), line.split("=").slice(1).join("=").trim()];
 
-// connectionOf puts a form into a connection string, and keeps the members that the form doesn't have.
+// toConnection applies form values to a connection string, and preserves the properties that the
+// form lacks.
 export function connectionOf(system: System, Name: string, form: Record<string, any>, before?: Connection): Connection {
   const c = { ...structuredClone(before && systemOf(before) === system ? before : system.members), Name } as Connection;
   for (const { name, type } of system.fields) {
@@ -143,7 +146,8 @@ export function connectionOf(system: System, Name: string, form: Record<string, 
   return c;
 }
 
-// Stored is what the server has: a map of connection strings for each type, and a summary of each.
+// Stored is the server's response: a map of connection strings for each type, and a summary of each
+// connection string.
 export interface Stored {
   Results: { Name: string; Type: string; Target: { Location: string }; ServerWide: boolean }[];
   [map: `${string}ConnectionStrings`]: Record<string, Connection>;

@@ -1,4 +1,7 @@
-<!-- Before a database or one of its replicas is deleted: what goes, and what is left to get the data from. -->
+<!--
+  Shown before a database or a replica is deleted: which copies will be deleted, and which replicas
+  and backups remain.
+-->
 <script lang="ts">
   import Sideways from "../../components/Sideways.svelte";
   import { messageOf } from "../../lib/api";
@@ -7,7 +10,8 @@
   import { group, listed, stateOf, watchCluster } from "../cluster/cluster";
   import Letter from "../cluster/Letter.svelte";
 
-  let { database, node = "" }: { database: string; node?: string } = $props(); // without a node, all replicas are deleted
+  // without a node, all replicas are deleted
+  let { database, node = "" }: { database: string; node?: string } = $props();
 
   const cluster = watchCluster();
 

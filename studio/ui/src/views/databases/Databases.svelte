@@ -1,4 +1,4 @@
-<!-- Every database of the server with its figures; on an empty server, the first minute. -->
+<!-- Lists all databases with their statistics. On an empty server, it offers the first steps. -->
 <script lang="ts">
   import Lock from "@lucide/svelte/icons/lock";
   import Plus from "@lucide/svelte/icons/plus";
@@ -21,7 +21,8 @@
   let creating = $state(false);
   let busy = $state(false);
   let deleting = $state("");
-  let figures = $state<Record<string, Stats | string>>({}); // or why there are none
+  // a string is the error that prevented loading
+  let figures = $state<Record<string, Stats | string>>({});
 
   const filter = $derived(place.query.filter ?? "");
   const list = $derived((server.databases ?? []).filter((d) => d.Name.toLowerCase().includes(filter.toLowerCase())));
@@ -52,7 +53,7 @@
 
   const read = async (name: string) => (figures[name] = await get<Stats>(of(name, "stats")));
 
-  // sample makes a database with the sample data, and shows it.
+  // createSampleDatabase creates a database with the sample data and opens it.
   async function sample() {
     busy = true;
     try {
@@ -85,7 +86,8 @@
       const before = await read(d.Name);
       const { OperationId } = await post("admin/compact", { body: { DatabaseName: d.Name, Documents: true } });
       await finished("", OperationId);
-      const now = await read(d.Name); // with its indexes, of which the operation does not tell
+      // this size includes the indexes, which the operation does not report
+      const now = await read(d.Name);
       done(`${d.Name} compacted from ${sizeOf(before)} to ${sizeOf(now)}.`);
     } catch (e) {
       problem(e, `Compaction of ${d.Name}`);

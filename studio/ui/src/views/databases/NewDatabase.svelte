@@ -1,4 +1,7 @@
-<!-- A new database: its name is enough. The key of an encrypted one is shown here, once. -->
+<!--
+  A dialog that creates a database. Only the name is required. The key of an encrypted database is
+  shown only here, once.
+-->
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
   import { messageOf, post, put, send } from "../../lib/api";
@@ -13,8 +16,8 @@
   let typed = $state("");
   const name = $derived(typed.trim());
   let replicas = $state<number>();
-  let key = $state(""); // when it is to be encrypted
-  let kept = $state(false); // the user says that they have the key
+  let key = $state(""); // set if the database will be encrypted
+  let kept = $state(false); // the user has confirmed that they saved the key
   let busy = $state(false);
   let failure = $state("");
 

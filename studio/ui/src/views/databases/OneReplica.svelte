@@ -1,4 +1,4 @@
-<!-- Marks a database that would not survive the loss of a node. -->
+<!-- A tag for a database that would not survive the loss of a node. -->
 <script lang="ts">
   let { members }: { members: string[] } = $props();
 </script>

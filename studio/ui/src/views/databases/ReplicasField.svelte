@@ -1,4 +1,7 @@
-<!-- The number of replicas of a new database. value stays undefined until the number of nodes is known. -->
+<!--
+  An input for the number of replicas of a new database. value stays undefined until the number of
+  nodes is known.
+-->
 <script lang="ts">
   import { messageOf } from "../../lib/api";
   import { countNodes, defaultReplicas } from "./replicas";

@@ -1,4 +1,4 @@
-// How many replicas a new database gets.
+// The default number of replicas for a new database.
 
 import { get } from "../../lib/api";
 

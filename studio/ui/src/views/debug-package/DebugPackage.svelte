@@ -1,4 +1,7 @@
-<!-- An archive for those who help from afar: what it will hold, and the download. -->
+<!--
+  The debug package, an archive for remote troubleshooting: a list of its contents, and the download
+  link.
+-->
 <script lang="ts">
   import Download from "@lucide/svelte/icons/download";
 
@@ -19,7 +22,7 @@
   let failure = $state<unknown>(null);
 
   const names = $derived((server.databases ?? []).filter((d) => !d.Disabled).map((d) => ({ name: d.Name, title: d.Name })));
-  const chosen = $derived(listed(place.query.databases)); // none: all of them
+  const chosen = $derived(listed(place.query.databases)); // empty means all databases
   const archive = $derived(
     place.database
       ? address(of(place.database, "debug/info-package")).href

@@ -1,4 +1,7 @@
-<!-- Indexes, tasks and settings as files: download them, compare files with this database, and apply them. -->
+<!--
+  Manages indexes, tasks and settings as files: downloads them, compares files with this database,
+  and applies them.
+-->
 <script lang="ts">
   import Download from "@lucide/svelte/icons/download";
 
@@ -21,8 +24,9 @@
   const ORDER = Object.keys(ACTIONS);
 
   let files = $state.raw<Promise<DefinitionFile[]> | null>(null);
-  let isFolder = $state(false); // single files are never all that a database should have
-  let folder = $state(""); // that single files belong in
+  // individual files are never treated as the complete set of definitions
+  let isFolder = $state(false);
+  let folder = $state(""); // the folder that individual files belong in
   let prune = $state(false);
   let asking = $state(false);
   let folderInput: HTMLInputElement;
@@ -69,7 +73,7 @@
 
   function choose({ currentTarget: input }: { currentTarget: HTMLInputElement }) {
     [files, isFolder, folder] = [readFiles([...input.files!]), input === folderInput, ""];
-    input.value = ""; // so that the same files can be chosen again, once they are corrected
+    input.value = ""; // lets the user choose the same files again after correcting them
     void compare();
   }
 

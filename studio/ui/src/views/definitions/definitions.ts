@@ -1,4 +1,4 @@
-// The definitions of a database as files, and what applying files would change.
+// Exports the definitions of a database as files, and applies such files or previews the changes.
 
 import { post, send } from "../../lib/api";
 import { elements, format, members, object } from "../../lib/json";
@@ -6,7 +6,7 @@ import type { Tone } from "../cluster/cluster";
 import { route } from "../tasks/draft.svelte";
 
 export interface DefinitionFile {
-  path: string; // in the folder: etl/orders.json
+  path: string; // relative to the definitions folder, such as etl/orders.json
   text: string;
 }
 
@@ -28,12 +28,14 @@ export const ACTIONS = {
   Keep: { tone: "", applies: false },
 } satisfies Record<string, { tone: Tone; applies: boolean }>;
 
-// The folders that the server knows. Single files need one, as it says what they define.
+// The folders that the server recognizes. An individual file needs one, because the folder
+// determines what the file defines.
 export const FOLDERS = "indexes etl queue-sinks replications hubs sinks subscriptions backups settings analyzers sorters".split(" ");
 
-const BYTES = 16 << 20; // of all chosen files: more is the wrong folder
+const BYTES = 16 << 20; // a larger total suggests that the user chose the wrong folder
 
-// exported returns the same bytes as "rookery definitions export" writes, so that version control sees no change between the two.
+// exportDefinitions returns the same bytes that "rookery definitions export" writes, so that
+// version control sees no difference between the two.
 export async function exported(): Promise<DefinitionFile[]> {
   const answer = await (await send("GET", route("admin/definitions"))).text();
   const unescaped = (json: string) => json.replace(/"(?:[^"\\]|\\.)*"/g, (text) => JSON.stringify(JSON.parse(text)));
@@ -42,13 +44,14 @@ export async function exported(): Promise<DefinitionFile[]> {
     .map((d) => ({ path: JSON.parse(d.get("File")!), text: format(unescaped(d.get("Definition")!), "", 0) + "\n" }));
 }
 
-// guessFolder takes the folder in which the database has a file of that name.
+// guessFolder returns the folder in which the database has a definition file with this name.
 export async function guessFolder(name: string): Promise<string> {
   const same = (await exported()).find((f) => f.path.toLowerCase().endsWith(`/${name.toLowerCase()}`));
   return same?.path.split("/")[0] ?? "";
 }
 
-// pathOf leaves out the chosen folder's own name. A file that was chosen alone has no folder.
+// relativePath strips the name of the chosen folder. A file that was chosen individually has no
+// folder.
 const pathOf = (file: File) => (file.webkitRelativePath ? file.webkitRelativePath.replace(/^[^/]*\//, "") : file.name);
 
 export async function readFiles(chosen: File[]): Promise<DefinitionFile[]> {
@@ -69,7 +72,8 @@ export async function readFiles(chosen: File[]): Promise<DefinitionFile[]> {
   );
 }
 
-// apply sends the files as they are written. With the plan of a dry run, the server refuses to do anything else.
+// apply sends the files as raw text. Given the plan from a dry run, the server refuses to make any
+// other changes.
 export function apply(files: DefinitionFile[], query: { dryRun: boolean; prune: boolean; plan?: string }, signal?: AbortSignal) {
   const list = files.map(({ path, text }) => object(Object.entries({ File: JSON.stringify(path), Definition: text })));
   return post<{ Changes: Change[]; Plan: string; Applied: boolean }>(route("admin/definitions"), {

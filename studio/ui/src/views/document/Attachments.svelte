@@ -1,4 +1,4 @@
-<!-- The attachments of the document: add, read, remove. -->
+<!-- Lists, uploads, downloads and deletes the attachments of a document. -->
 <script lang="ts">
   import Upload from "@lucide/svelte/icons/upload";
 
@@ -13,12 +13,12 @@
 
   const list = $derived(draft.stored?.metadata["@attachments"] ?? []);
   let input = $state<HTMLInputElement>();
-  let sending = $state(""); // name of the file
+  let sending = $state(""); // the name of the file that is being uploaded
   let deleting = $state("");
-  let replacing = $state<File[]>([]); // files whose names are taken
+  let replacing = $state<File[]>([]); // files that have the name of an existing attachment
   let failure = $state<unknown>(null);
 
-  // svelte-ignore state_referenced_locally (another document is another view)
+  // svelte-ignore state_referenced_locally (the view is recreated for another document)
   const path = of(draft.db, "attachments");
   const isTaken = (file: File) => list.some((a) => a.Name.toLowerCase() === file.name.toLowerCase());
 
@@ -37,7 +37,7 @@
   }
 
   function choose(files: File[]) {
-    if (!may("write")) return; // they were dropped
+    if (!may("write")) return; // files can be dropped even without the upload button
     replacing = files.filter(isTaken);
     const fresh = files.filter((file) => !isTaken(file));
     if (fresh.length > 0) void add(fresh);

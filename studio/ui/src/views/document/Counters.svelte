@@ -1,4 +1,7 @@
-<!-- The counters of the document. Their values have 64 bits, more than numbers of this page: they stay texts. -->
+<!--
+  The counters of a document. Their values are 64-bit integers, which JavaScript numbers cannot
+  hold, so they stay strings.
+-->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import Problem from "../../components/Problem.svelte";
@@ -12,7 +15,7 @@
   interface Counter {
     name: string;
     value: string;
-    copies: [string, string][]; // what each copy of the database added
+    copies: [string, string][]; // the amount that each replica has contributed
   }
 
   let list = $state.raw<Counter[]>([]);
@@ -21,7 +24,7 @@
   let deleting = $state("");
   let failure = $state<unknown>(null);
 
-  // svelte-ignore state_referenced_locally (another document is another view)
+  // svelte-ignore state_referenced_locally (the view is recreated for another document)
   const path = of(draft.db, "counters");
   const isWhole = $derived(/^-?\d+$/.test(value.trim()));
 

@@ -1,4 +1,4 @@
-<!-- One document, or a new one. Each has an editor of its own. -->
+<!-- Shows an existing or a new document. Each document gets its own editor instance. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import { place } from "../../lib/router.svelte";

@@ -1,4 +1,4 @@
-<!-- A stored document: its text, and beside it all that belongs to it. -->
+<!-- The editor for an existing document, with the side panel next to it. -->
 <script lang="ts">
   import Editor from "../../components/Editor.svelte";
   import Confirm from "../../components/Confirm.svelte";
@@ -15,7 +15,7 @@
 
   let { id }: { id: string } = $props();
 
-  // svelte-ignore state_referenced_locally (another id is another editor)
+  // svelte-ignore state_referenced_locally (the editor is recreated for another ID)
   const draft = new Draft(place.database, id);
   const collection = $derived(draft.stored?.metadata["@collection"] ?? "");
   let deleting = $state(false);

@@ -1,4 +1,4 @@
-<!-- A document that is not stored yet. -->
+<!-- The editor for a document that is not stored yet. -->
 <script lang="ts">
   import { tick } from "svelte";
 
@@ -14,7 +14,7 @@
   let { collection, like, id: wanted }: { collection: string; like: string; id: string } = $props();
 
   const draft = new Draft(place.database, "");
-  // svelte-ignore state_referenced_locally (another id in the address is another view)
+  // svelte-ignore state_referenced_locally (the view is recreated when the ID in the URL changes)
   let id = $state(wanted);
   let field: HTMLInputElement;
 
@@ -39,7 +39,7 @@
 
   async function changeID() {
     draft.taken = "";
-    await tick(); // the dialog gives the focus back first
+    await tick(); // let the dialog restore the focus first
     field.focus();
     field.setSelectionRange(id.lastIndexOf("/") + 1, id.length);
   }

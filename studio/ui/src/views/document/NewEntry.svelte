@@ -1,4 +1,7 @@
-<!-- One more entry of a time series, or other values for one that is there; a new name makes a new series. -->
+<!--
+  A dialog that adds a time series entry or edits an existing one. A new name creates a new time
+  series.
+-->
 <script lang="ts" module>
   export interface Entry {
     Timestamp: string;
@@ -16,7 +19,7 @@
 
   let { draft, series, entry, close }: { draft: Draft; series: string; entry?: Entry; close: () => void } = $props();
 
-  // Where the dialog begins.
+  // The props supply only the initial values.
   /* svelte-ignore state_referenced_locally */
   let name = $state(series);
   /* svelte-ignore state_referenced_locally */
@@ -33,7 +36,7 @@
       if (wrong) throw new Error(`“${wrong}” is not a number.`);
       if (isNaN(Date.parse(at))) throw new Error("Enter the time as 2026-01-31 13:05, or 2026-01-31T13:05Z for UTC.");
       const entry = { Timestamp: new Date(at).toISOString(), Values: numbers.map(Number), Tag: tag.trim() || null };
-      // An incremental series adds up what comes at the same time.
+      // An incremental time series adds up values that have the same timestamp.
       const what = /^INC:/i.test(name) ? { Increments: [{ ...entry, Tag: undefined }] } : { Appends: [entry] };
       await post(of(draft.db, "timeseries"), { query: { docId: draft.id }, body: { Name: name.trim(), ...what } });
       setQuery({ series: name.trim() });

@@ -1,11 +1,16 @@
-<!-- Somebody else wrote the document while it was open here. -->
+<!--
+  Shown when the open document was changed or deleted elsewhere. It compares the server's version
+  with the user's.
+-->
 <script lang="ts">
   import Difference from "../../components/Difference.svelte";
   import type { Draft } from "./draft.svelte";
 
   let { draft }: { draft: Draft } = $props();
 
-  // Only what says something else shall be marked. What is not edited stays clean.
+  // Format the text so that the diff shows only real differences. Unedited text is left alone, so
+  // that it does not become dirty.
+  //
   // svelte-ignore state_referenced_locally
   if (draft.dirty) draft.layOut();
 </script>

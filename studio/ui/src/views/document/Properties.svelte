@@ -1,4 +1,4 @@
-<!-- What the server says of the document. -->
+<!-- The metadata of the document. -->
 <script lang="ts">
   import { address, of } from "../../lib/api";
   import { copy } from "../../lib/clipboard";

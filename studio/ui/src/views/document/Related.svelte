@@ -1,4 +1,4 @@
-<!-- Documents whose ids stand in this one. -->
+<!-- Lists the documents whose IDs appear in this document. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import { isAborted, of, post } from "../../lib/api";
@@ -7,12 +7,12 @@
 
   let { draft }: { draft: Draft } = $props();
 
-  const MOST = 500; // ids that the server is asked for
+  const MOST = 500; // the most IDs to look up
 
   let list = $state.raw<{ id: string; path: string; collection: string }[] | null>(null);
   let failure = $state<unknown>(null);
 
-  // texts yields every text that may be an id, with the path to it.
+  // candidateIds yields every string that could be a document ID, with its path.
   function* texts(value: unknown, path = ""): Generator<[string, string]> {
     if (typeof value === "string") {
       if (value.length <= 512 && /^\S*[/-]\S*$/.test(value)) yield [value, path];

@@ -1,4 +1,4 @@
-<!-- An old state of the document beside what it is now. -->
+<!-- Compares a revision with the current version of the document. -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import Difference from "../../components/Difference.svelte";
@@ -18,7 +18,7 @@
 
   async function revert() {
     await post(of(draft.db, "revisions/revert/docs"), { body: { IdToChangeVector: { [draft.id]: vector } } });
-    draft.known = false; // what is edited is given up
+    draft.known = false; // makes the reload discard unsaved changes
     await draft.look();
     done(`${draft.id} reverted.`);
     setQuery({ revision: null });

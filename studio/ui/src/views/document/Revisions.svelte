@@ -1,4 +1,4 @@
-<!-- The states of the document that are kept; a click compares one with what is there now. -->
+<!-- Lists the revisions of the document. Clicking one compares it with the current version. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import { get, isAborted, of } from "../../lib/api";

@@ -1,4 +1,4 @@
-<!-- The entries of one time series: the last ones drawn, all of them in a table. -->
+<!-- The entries of one time series: a chart of the latest entries, and a table of all of them. -->
 <script lang="ts">
   import Chart from "../../components/Chart.svelte";
   import Confirm from "../../components/Confirm.svelte";
@@ -13,26 +13,26 @@
 
   let { draft, name, total }: { draft: Draft; name: string; total: number } = $props();
 
-  // Range is from one time to another, which is the same for a single entry.
+  // Range is an inclusive time range. For a single entry, From equals To.
   interface Range {
     From: string;
     To: string;
   }
 
-  const DRAWN = 2000; // entries
-  const LISTED = 8; // times, before they are deleted
+  const DRAWN = 2000; // the chart shows this many of the latest entries
+  const LISTED = 8; // how many ranges the delete confirmation lists
   const COLOURS = ["--accent", "--good", "--number", "--bad", "--key", "--warn"];
 
-  // svelte-ignore state_referenced_locally (another document is another view)
+  // svelte-ignore state_referenced_locally (the view is recreated for another document)
   const path = of(draft.db, "timeseries");
   let drawn = $state.raw<Entry[]>([]);
   let failure = $state<unknown>(null);
   let deleting = $state(false);
   let changing = $state.raw<Entry | null>(null);
   let selected = $state.raw<Range[]>([]);
-  let last = 0; // row that was selected before
+  let last = 0; // the index of the last toggled row
 
-  // Entries are stored oldest first; people want the newest.
+  // Entries are stored oldest first, but the table shows the newest first.
   const pages = new Pages<Entry>(async (start, size, signal) => {
     const end = total - start;
     const begin = Math.max(0, end - size);
@@ -76,7 +76,8 @@
     return range.From <= at && at <= range.To;
   };
 
-  // toggle selects row i, or forgets the range that it is in; through selects all from the row before.
+  // toggle selects row i, or deselects the range that contains it. With extendRange, it selects all
+  // rows from the last toggled row to i.
   function toggle(i: number, through: boolean) {
     const [one, other] = [pages.row(i), pages.row(through ? last : i)];
     if (!one || !other) return;
@@ -87,7 +88,8 @@
   }
 
   const single = $derived(selected.length === 1 && selected[0]!.From === selected[0]!.To);
-  // Entries of incremental series are sums, and rollups are made of others: nobody writes them.
+  // Entries of incremental time series are sums, and rollups are derived from other series, so
+  // neither can be edited.
   const isWritten = $derived(!/^INC:/i.test(name) && !name.includes("@"));
   const told = ({ From, To }: Range) => (From === To ? time(From) : `${time(From)} to ${time(To)}`);
 

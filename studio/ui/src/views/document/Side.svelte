@@ -1,4 +1,7 @@
-<!-- All that belongs to a document, beside its text. -->
+<!--
+  The panel next to the document editor, with tabs for its metadata, extensions and related
+  documents.
+-->
 <script lang="ts">
   import type { Component } from "svelte";
 
@@ -41,7 +44,7 @@
     display: flex;
     flex: none;
     flex-direction: column;
-    width: clamp(400px, 34vw, 520px); /* from 1440 pixels on, the tabs stand in one row */
+    width: clamp(400px, 34vw, 520px); /* from a window width of 1440 pixels, the tabs fit in one row */
     border-left: 1px solid var(--line);
     background: var(--surface);
   }

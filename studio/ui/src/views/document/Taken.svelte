@@ -1,4 +1,6 @@
-<!-- The ID of a new document is that of another one. The draft stays, whatever the answer. -->
+<!--
+  Shown when the ID of a new document already exists. The draft is kept whatever the user chooses.
+-->
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
   import { link } from "../../lib/router.svelte";

@@ -1,4 +1,7 @@
-<!-- The time series of the document: choose one, see its entries drawn and listed, add and delete some. -->
+<!--
+  The time series of a document. The user can select one, view its entries as a chart and a table,
+  and add or delete entries.
+-->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import { get, isAborted, of } from "../../lib/api";

@@ -1,4 +1,5 @@
-// A document while somebody edits it: what the server has, what the editor shows, and what others did meanwhile.
+// The state of a document that is being edited: the server's version, the editor's text, and any
+// concurrent change.
 
 import { untrack } from "svelte";
 
@@ -8,25 +9,28 @@ import { format } from "../../lib/json";
 import { listen } from "../../lib/live";
 import { read, type Stored } from "./stored";
 
-const PAUSE_MS = 300; // between a change and the look at it: many come together
+// delay between a change notification and the reload, because changes come in bursts
+const PAUSE_MS = 300;
 
 export class Draft {
   readonly db: string;
-  readonly id: string; // empty: the server gives one
+  readonly id: string; // empty for a new document, until the server assigns an ID
 
-  text = $state(""); // in the editor
-  stored = $state.raw<Stored | null>(null); // what the text began with; null: the document is not there
-  newer = $state.raw<Stored | null | undefined>(); // what others made of it since then; null: it was deleted
-  refused = $state(false); // a save, because of newer
-  taken = $state(""); // the ID that a new document could not have, because another one has it
+  text = $state(""); // the text in the editor
+  // the version that the edits are based on; null if the document does not exist
+  stored = $state.raw<Stored | null>(null);
+  // the version written elsewhere since then; null if the document was deleted
+  newer = $state.raw<Stored | null | undefined>();
+  refused = $state(false); // a save was rejected because of a newer version
+  taken = $state(""); // the ID that a new document could not use, because it already exists
   known = $state(false);
   busy = $state(false);
   failure = $state<unknown>(null);
   marks = $state.raw<Mark[]>([]);
-  beginning = $state(0); // another number, another text from the start
-  beat = $state(0); // grows when counters or time series change
+  beginning = $state(0); // incremented to recreate the editor with a new text
+  beat = $state(0); // incremented when counters or time series change
 
-  #clean = $state(""); // the text when it was loaded or saved
+  #clean = $state(""); // the text as of the last load or save
   #stop = new AbortController();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #looks = 0;
@@ -39,29 +43,31 @@ export class Draft {
     return this.text !== this.#clean;
   }
 
-  // start shows a text that is not stored yet.
+  // start puts a text into the editor and treats it as unmodified.
   start(text: string) {
     this.text = this.#clean = text;
     this.known = true;
     this.beginning++;
   }
 
-  // take shows what the server has, and forgets what was edited.
+  // reset shows the given server version and discards the user's edits.
   take(found: Stored | null) {
     this.stored = found;
     [this.newer, this.refused, this.failure, this.marks] = [undefined, false, null, []];
     this.start(found?.text ?? "");
   }
 
-  // follow shows the document, and looks again whenever it or what belongs to it changes, until the returned function is called.
-  follow = (): (() => void) => untrack(() => this.#follow()); // an effect that calls it depends on nothing here
+  // watch loads the document, and reloads it whenever the document or its extensions change, until
+  // the returned function is called.
+  // a calling effect must not depend on this state
+  follow = (): (() => void) => untrack(() => this.#follow());
 
   #follow(): () => void {
     const feed = listen(of(this.db, "changes"), {
       opened: (feed) => {
         const commands = ["watch-doc", "watch-document-counters", "watch-all-document-timeseries"];
         commands.forEach((Command, i) => feed.send({ CommandId: i + 1, Command, Param: this.id }));
-        this.soon(); // what happened without a connection is not told
+        this.soon(); // changes made while disconnected are not replayed
       },
       message: (m) => {
         if (m.Type !== "Confirm" && m.Value?.ChangeVector !== this.stored?.metadata["@change-vector"]) this.soon();
@@ -83,13 +89,14 @@ export class Draft {
     }, PAUSE_MS);
   }
 
-  // look reads the document again. When only what belongs to it has changed, such as its counters, the user may go on with the new version.
+  // reload fetches the document again. If only its extensions, such as counters, have changed, the
+  // user continues editing on top of the new version.
   async look() {
     if (this.busy) return;
     const mine = ++this.#looks;
     try {
       const found = await read(this.db, this.id, this.#stop.signal);
-      if (this.busy || mine !== this.#looks) return; // somebody looked later, and sees more
+      if (this.busy || mine !== this.#looks) return; // a later reload has newer data
       if (!this.known || (!this.stored && !this.dirty)) this.take(found);
       else if (found?.text === this.stored?.text) [this.stored, this.newer] = [found, undefined];
       else this.newer = found;
@@ -98,7 +105,8 @@ export class Draft {
     }
   }
 
-  // save stores the text if the document is still what it began with, and returns the document's id; undefined when the server refused.
+  // save stores the text if the document has not changed on the server, and returns the document's
+  // ID. It returns undefined if the server rejects the write.
   async save(id = this.id): Promise<string | undefined> {
     if (this.busy) return;
     this.busy = true;
@@ -111,7 +119,7 @@ export class Draft {
       this.#clean = text;
       const found = await read(this.db, put.Id);
       if (found?.metadata["@change-vector"] === put.ChangeVector) [this.stored, this.newer] = [found, undefined];
-      else this.newer = found; // somebody was quick
+      else this.newer = found; // another write followed at once
       return put.Id;
     } catch (e) {
       await this.#explain(e, id);
@@ -120,7 +128,7 @@ export class Draft {
     }
   }
 
-  // forget drops what the server said of a text that is another one now.
+  // clearStaleErrors drops the server's error markers when the text changes. Run it as an effect.
   forget = () => {
     void this.text;
     untrack(() => {
@@ -128,17 +136,17 @@ export class Draft {
     });
   };
 
-  // layOut formats the text; one that is no JSON stays as it is, with the marks of the editor.
+  // formatText pretty-prints the text. Invalid JSON is left unchanged.
   layOut() {
     try {
       JSON.parse(this.text);
       this.text = format(this.text);
     } catch {
-      /* it is marked */
+      /* The editor already marks the syntax error. */
     }
   }
 
-  // overwrite saves the text in the place of what others wrote.
+  // overwrite saves the text over the version that was written elsewhere.
   overwrite() {
     this.stored = this.newer ?? null;
     this.newer = undefined;
@@ -155,7 +163,8 @@ export class Draft {
         this.newer = await read(this.db, id);
         this.refused = true;
       } catch (reason) {
-        this.failure = reason; // such as a conflict: the document is not deleted
+        // for example a conflict, which does not mean that the document was deleted
+        this.failure = reason;
       }
       return;
     }

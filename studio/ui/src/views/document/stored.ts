@@ -1,4 +1,4 @@
-// A document as the server has it, in the form in which people edit it.
+// Loads a document from the server, and converts it to the form that users edit.
 
 import { ApiError, of, send, type Query } from "../../lib/api";
 import { elements, format, members, object } from "../../lib/json";
@@ -7,10 +7,11 @@ export interface Attachment {
   Name: string;
   Hash: string;
   ContentType: string;
-  Size: number; // bytes
+  Size: number; // in bytes
 }
 
-// Metadata is what the server says of a document; a put leaves all of this out.
+// Metadata is the server's information about a document. A PUT omits the properties that the server
+// manages, which SERVER_METADATA lists.
 export interface Metadata {
   "@id": string;
   "@change-vector": string;
@@ -36,19 +37,19 @@ const SERVERS = new Set([
 ]);
 
 export interface Stored {
-  text: string; // laid out, without what a put leaves out
-  size: number; // characters that the server has sent
+  text: string; // formatted JSON, without the server-managed metadata
+  size: number; // the length of the server's JSON, in characters
   metadata: Metadata;
 }
 
-// bare returns a document without what a put leaves out.
+// stripServerMetadata returns the JSON of a document without the server-managed metadata.
 export function bare(fields: Map<string, string>): string {
   const metadata = [...members(fields.get("@metadata") ?? "{}")].filter(([name]) => !SERVERS.has(name));
   const rest = [...fields].filter(([name]) => name !== "@metadata");
   return object(metadata.length > 0 ? [...rest, ["@metadata", object(metadata)]] : rest);
 }
 
-// stored reads a document out of an answer.
+// parseDocument parses a document from a response.
 export function stored(json: string): Stored {
   const fields = members(json);
   return { text: format(bare(fields)), size: json.length, metadata: JSON.parse(fields.get("@metadata") ?? "{}") };
@@ -65,8 +66,8 @@ async function one(path: string, query: Query, signal?: AbortSignal): Promise<St
   }
 }
 
-// read returns a document; null when there is none.
+// loadDocument returns a document, or null if it does not exist.
 export const read = (db: string, id: string, signal?: AbortSignal) => one(of(db, "docs"), { id }, signal);
 
-// revision returns the state that a document had with this change vector; null when it is not kept.
+// loadRevision returns the revision with this change vector, or null if it is not kept.
 export const revision = (db: string, changeVector: string, signal?: AbortSignal) => one(of(db, "revisions"), { changeVector }, signal);

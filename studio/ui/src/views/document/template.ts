@@ -1,11 +1,12 @@
-// What a new document begins with: the fields that its neighbours have, empty, or a copy of one of them.
+// The initial content of a new document: the emptied fields of another document in the collection,
+// or a copy of a document.
 
 import { format } from "../../lib/json";
 import { preview } from "../documents/table";
 import { read } from "./stored";
 
 export interface Template {
-  id: string; // the beginning of the id, as the neighbours have it: "orders/"
+  id: string; // the ID prefix that the other document uses, such as "orders/"
   text: string;
 }
 
@@ -17,16 +18,17 @@ function emptied(value: unknown): unknown {
 
 const beginning = (id: string) => id.slice(0, id.lastIndexOf("/") + 1);
 
-// copy begins with all that document id has.
+// cloneTemplate returns a copy of document id.
 export async function copy(db: string, id: string): Promise<Template> {
   const found = await read(db, id);
   if (!found) throw new Error(`Document ${id} no longer exists.`);
   return { id: beginning(id), text: found.text };
 }
 
-// blank begins with the fields of the document that was written last in the collection.
+// blankTemplate returns the fields of the collection's most recently written document, with empty
+// values.
 export async function blank(db: string, collection: string): Promise<Template> {
-  // Where there is no collection yet, the user sees where its name goes.
+  // Without a collection, the template shows the user where its name goes.
   const own = collection === "@empty" ? { Name: "", "@metadata": { "@collection": "" } } : { "@metadata": { "@collection": collection } };
   const [sibling] = collection === "@empty" ? [] : (await preview(db, collection, ["@id"], 0, 1)).rows;
   const found = sibling && (await read(db, sibling.id));

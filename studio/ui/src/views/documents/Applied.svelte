@@ -1,4 +1,6 @@
-<!-- The filter and sort order of the table, and what answers them. -->
+<!--
+  Shows the active filters and sort order of the document table, and the index that serves them.
+-->
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
 
@@ -22,8 +24,8 @@
     conditions: Condition[];
     order?: Order;
     total: number;
-    agreed: () => void; // to create the index
-    removed: () => void; // a condition or the order, and with it the button that had the focus
+    agreed: () => void; // the user has agreed to create the index
+    removed: () => void; // a condition or the sort order was removed, along with its focused button
   } = $props();
 
   function remove(change: Record<string, string | null>) {

@@ -1,4 +1,4 @@
-<!-- Documents that were deleted while revisions of them are kept. -->
+<!-- The revisions bin: deleted documents that still have revisions. -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import Grid, { type Column } from "../../components/Grid.svelte";
@@ -18,10 +18,10 @@
     { key: "@last-modified", title: "Deleted", width: 180 },
   ];
 
-  let selected = $state.raw(new Set<string>()); // ids
+  let selected = $state.raw(new Set<string>()); // document IDs
   let purging = $state(false);
   let busy = $state(false);
-  let end = 0; // rows known of: the server does not count them
+  let end = 0; // the number of rows seen so far; the server reports no total
 
   const pages = new Pages<Metadata>(async (start, pageSize, signal) => {
     const { Results } = await get(of(db, "revisions/bin"), { query: { start, pageSize }, signal });
@@ -50,7 +50,7 @@
     pages.refresh();
   }
 
-  // restore brings each document back to its last state before it was deleted.
+  // restore reverts each selected document to its last revision before the deletion.
   async function restore() {
     busy = true;
     try {

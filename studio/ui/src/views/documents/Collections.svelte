@@ -1,8 +1,11 @@
-<!-- The collections of the database, with the number of their documents as it is now, beside a view of one of them. -->
+<!--
+  A sidebar with the collections of the database and their live document counts, next to a view of
+  the selected collection.
+-->
 <script lang="ts" module>
   import { current } from "../../lib/state.svelte";
 
-  // Those of the server itself come last.
+  // System collections, whose names start with "@", come last.
   export const collectionNames = () =>
     Object.keys(current.collections).sort((a, b) => Number(a[0] === "@") - Number(b[0] === "@") || a.localeCompare(b));
 </script>

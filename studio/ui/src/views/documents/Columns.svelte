@@ -1,4 +1,4 @@
-<!-- Which columns the table of documents has, and in which order. -->
+<!-- A dialog for choosing the columns of the document table and their order. -->
 <script lang="ts">
   import ArrowUp from "@lucide/svelte/icons/arrow-up";
 
@@ -17,12 +17,12 @@
   }: {
     collection: string;
     columns: Column[];
-    available: string[]; // paths of fields
-    choose: (columns: Column[] | null) => void; // null: as it was at first
+    available: string[]; // field paths
+    choose: (columns: Column[] | null) => void; // null restores the default columns
     close: () => void;
   } = $props();
 
-  // svelte-ignore state_referenced_locally (the dialog begins with what is shown)
+  // svelte-ignore state_referenced_locally (only the initial value is needed)
   let list = $state([
     ...columns.map((c) => ({ ...c, shown: true })),
     ...[...available, ...Object.keys(own)]
@@ -31,7 +31,7 @@
   ]);
   let path = $state("");
   let search = $state("");
-  let known = $state.raw<string[]>([]); // paths to propose, also of fields within fields
+  let known = $state.raw<string[]>([]); // paths to suggest, including nested fields
 
   $effect(() => {
     const stop = new AbortController();
@@ -44,7 +44,7 @@
         const listed = new Set(list.map((c) => c.key));
         list.push(...known.filter((name) => !listed.has(name)).map((name) => ({ ...column(name), shown: false })));
       },
-      () => {}, // one can type them
+      () => {}, // the user can still type a path
     );
     return () => stop.abort();
   });
@@ -65,7 +65,7 @@
   }
 
   function submit() {
-    if (path.trim()) return add(); // Enter in the field
+    if (path.trim()) return add(); // Enter was pressed in the path input
     if (!isValid) return;
     choose(chosen.map(({ shown: _, ...c }) => c));
     close();

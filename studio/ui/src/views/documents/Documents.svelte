@@ -1,4 +1,7 @@
-<!-- The documents of the database: collections at the left, the table of one of them, or of all, beside them. -->
+<!--
+  The documents view: the collections on the left, and the table of one collection or of all
+  documents on the right.
+-->
 <script lang="ts">
   import { place } from "../../lib/router.svelte";
   import Collections from "./Collections.svelte";

@@ -1,4 +1,4 @@
-<!-- What a user can do about a database without documents. -->
+<!-- The empty state of a database without documents, with ways to add some. -->
 <script lang="ts">
   import { of, post } from "../../lib/api";
   import { done, problem } from "../../lib/notices.svelte";

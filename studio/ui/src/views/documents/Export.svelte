@@ -1,4 +1,7 @@
-<!-- Documents as a file: the chosen ones, or all of the collection. The server streams it; this page only asks. -->
+<!--
+  A dialog that exports the selected documents or the whole collection. The server streams the file;
+  the Studio only starts the download.
+-->
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
   import { address, of } from "../../lib/api";
@@ -16,18 +19,19 @@
   }: {
     collection: string;
     total: number;
-    ids: string[]; // chosen ones
-    columns: string[]; // paths of what is shown
+    ids: string[]; // the IDs of the selected documents
+    columns: string[]; // the paths of the visible columns
     close: () => void;
   } = $props();
 
-  // svelte-ignore state_referenced_locally (where some are chosen, these are meant)
+  // svelte-ignore state_referenced_locally (a selection, if any, is the default)
   let chosen = $state(ids.length > 0);
   let format = $state<"spreadsheet" | "csv" | "json" | "jsonl">("spreadsheet");
   const ending = $derived(format === "spreadsheet" ? "csv" : format);
-  let shown = $state(true); // only the columns that are shown
+  let shown = $state(true); // export only the visible columns
 
-  // What CSV calls the columns that are no fields; size and contents are made for the table alone.
+  // The CSV names of the built-in columns. Size and contents exist only in the table and are not
+  // exported.
   const names: Record<string, string | undefined> = {
     "@last-modified": "@metadata.@last-modified",
     "@size": undefined,

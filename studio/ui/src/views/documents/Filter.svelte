@@ -1,4 +1,4 @@
-<!-- A form for one more condition on the documents of the table. -->
+<!-- A form that adds a filter condition to the document table. -->
 <script lang="ts">
   import { isQueryable, pathOf } from "../../editor/rql-names";
   import { plain } from "../../lib/json";
@@ -13,7 +13,7 @@
     close,
   }: {
     collection: string;
-    available: string[]; // paths of the fields that the table has seen
+    available: string[]; // the field paths that the table has seen
     add: (condition: Condition) => void;
     close: () => void;
   } = $props();
@@ -24,8 +24,9 @@
   let value = $state("");
   let first: HTMLInputElement;
 
-  // Without a schema, one can still type a field.
-  // svelte-ignore state_referenced_locally (another collection is another table)
+  // Without a schema, the user can still type a field.
+  //
+  // svelte-ignore state_referenced_locally (the table is recreated for another collection)
   const reading = (collection ? readSchema(place.database, collection) : Promise.reject()).then(
     (schema) => (fields = schema.fields),
     () => {},
@@ -35,19 +36,20 @@
   const paths = $derived([...new Set([...fields.filter((f) => !isOnly(f, "object")).map((f) => f.Path), ...available])]);
   const titles = $derived([...METADATA].filter(([key, title]) => !paths.includes(title) && (key !== "@collection" || !collection)));
 
-  // A name is understood as the table's head shows it, and in any case if no field has it exactly.
+  // The user can type a name as the column header shows it. The match ignores case if no field
+  // matches exactly.
   const path = $derived.by(() => {
     const text = name.trim();
     const known = [...titles, ...[...paths, ...fields.map((f) => f.Path)].map((p) => [p, p])];
     const find = (same: (a: string, b: string) => boolean) => known.find(([, title]) => same(title!, text) || same(title!, pathOf(text)));
     return (find((a, b) => a === b) ?? find((a, b) => a.toLowerCase() === b.toLowerCase()))?.[0] ?? text;
   });
-  // A condition on an array is one on its items.
+  // A condition on an array applies to its items.
   const field = $derived(fields.find((f) => f.Path === `${path}[]`) ?? fields.find((f) => f.Path === path));
 
   async function submit(event: SubmitEvent) {
     event.preventDefault();
-    await reading; // the type of the field decides what the value is
+    await reading; // the type of the field determines how the value is parsed
     if (!isQueryable(path)) return;
     add(typed(path, operator, value, field));
     [name, value] = ["", ""];
@@ -55,7 +57,9 @@
   }
 </script>
 
-<!-- svelte-ignore a11y_no_noninteractive_element_interactions (Escape in any of its fields) -->
+<!--
+  svelte-ignore a11y_no_noninteractive_element_interactions (handles Escape for all of its inputs)
+-->
 <form class="bar" aria-label="Filter" onsubmit={submit} onkeydown={(event) => event.key === "Escape" && close()}>
   <input
     class="input"

@@ -1,4 +1,4 @@
-<!-- A look at a document without leaving the table. -->
+<!-- A dialog that previews a document without leaving the table. -->
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
   import Editor from "../../components/Editor.svelte";

@@ -1,4 +1,7 @@
-<!-- The documents of a collection, or all, as a table; the last written stand first, unless it is filtered or sorted. Another collection is another table. -->
+<!--
+  A table of the documents in one collection, or of all documents. Unless it is filtered or sorted,
+  the most recently written come first. The parent recreates it for another collection.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
   import Columns3 from "@lucide/svelte/icons/columns-3";
@@ -31,18 +34,18 @@
   import { column, isField, preview, query, standard, text, type Row } from "./table";
   import Value from "./Value.svelte";
 
-  const SELECTED_MOST = 10_000; // documents that one click may add
-  const STALE_MS = 1000; // between two looks at an index that is catching up
+  const SELECTED_MOST = 10_000; // the most documents that one click can select
+  const STALE_MS = 1000; // polling interval while the index is stale
 
-  const db = place.database; // another database is another view
-  let { collection }: { collection: string } = $props(); // empty: all documents
+  const db = place.database; // constant, because switching databases recreates the view
+  let { collection }: { collection: string } = $props(); // an empty collection means all documents
 
-  // svelte-ignore state_referenced_locally (another collection is another table)
+  // svelte-ignore state_referenced_locally (the table is recreated for another collection)
   const setting = `columns/${db}/${collection}`;
 
   let chosen = $state.raw(recall<Column[] | null>(setting, null));
-  let available = $state.raw<string[]>([]); // paths of the fields that documents have
-  let first = $state.raw<Row>(); // tells which columns are figures
+  let available = $state.raw<string[]>([]); // the field paths that the documents have
+  let first = $state.raw<Row>(); // determines which columns are numeric
 
   const filter = $derived(place.query.filter ?? "");
   const parsed = $derived(read(filter));
@@ -52,7 +55,7 @@
   const order = $derived(sorted ? { key: sorted, descending } : undefined);
   const search = $derived(conditions.length > 0 || order ? new Search(db, collection, queryOf(collection, conditions, order)) : null);
 
-  // A field that decides which rows there are is shown, too.
+  // Fields that are used for filtering or sorting are always shown.
   const base = $derived(chosen ?? standard(collection, available, first));
   const columns = $derived.by(() => {
     const used = new Set([...conditions.map((c) => c.path), sorted].filter((path) => path && !path.includes("[]")));
@@ -66,7 +69,7 @@
   async function load(by: Search | null, start: number, size: number, signal: AbortSignal) {
     const isFirst = available.length === 0;
     const fields = () => columns.map((c) => c.key).filter(isField);
-    // Contents are made of all fields, and so is the first choice of columns.
+    // The Contents column needs all fields, and so does the choice of default columns.
     const all = columns.some((c) => c.key === "@contents");
     if (by && !isFirst) return by.read(fields(), all, start, size, signal);
     const page = await preview(db, collection, all || (isFirst && !chosen) ? [] : fields(), by ? 0 : start, size, signal);
@@ -79,7 +82,7 @@
     return new Pages<Row>((start, size, signal) => load(by, start, size, signal));
   });
 
-  let selected = $state.raw(new Set<string>()); // ids
+  let selected = $state.raw(new Set<string>()); // document IDs
   let last = 0;
 
   let grid: Grid<Row>;
@@ -87,7 +90,8 @@
     const shown = pages;
     untrack(() => {
       grid?.rewind();
-      [selected, last] = [new Set(), 0]; // nobody shall delete what a filter hides
+      // clear the selection, so that documents hidden by a filter cannot be deleted
+      [selected, last] = [new Set(), 0];
     });
     return () => shown.close();
   });
@@ -95,7 +99,8 @@
   const references = new References(db);
   $effect(() => references.close);
 
-  // What is written shows at once, unless the user reads further down: there rows would move away under their eyes.
+  // New writes appear at once, unless the user has scrolled down, where they would shift the
+  // visible rows.
   let atTop = true;
   let seen: number | undefined;
   $effect(() => {
@@ -113,7 +118,7 @@
     return () => clearInterval(timer);
   });
 
-  // sort goes from ascending to descending to none.
+  // sort cycles through ascending, descending and unsorted.
   function sort({ key }: Column) {
     const isSame = key === sorted;
     setQuery({ sort: isSame && descending ? null : key, desc: isSame && !descending });
@@ -164,7 +169,7 @@
   };
 
   let asking = $state<"" | "columns" | "export" | "delete" | "delete all">("");
-  let shown = $state(""); // id of the document in the preview
+  let shown = $state(""); // the ID of the document in the preview dialog
   const close = () => (asking = "");
 
   async function changed(what: string) {

@@ -1,4 +1,4 @@
-<!-- A value in a cell. The ID of another document is a link, also as an item of an array. -->
+<!-- A value in a table cell. The ID of another document becomes a link, also inside an array. -->
 <script lang="ts">
   import { brief, elements, plain } from "../../lib/json";
   import { link } from "../../lib/router.svelte";
@@ -10,13 +10,13 @@
     references,
     active,
   }: {
-    value: string | undefined; // as it is written
-    own: string; // the ID of its row
+    value: string | undefined; // raw JSON
+    own: string; // the document ID of the row
     references: References;
-    active: boolean; // Tab reaches the links of the row that the keys are at
+    active: boolean; // links are reachable by Tab only in the active row
   } = $props();
 
-  const ITEMS = 8; // of an array: more don't fit into a cell
+  const ITEMS = 8; // more array items don't fit in a cell
 
   const isArray = $derived(value?.startsWith('["') ?? false);
   const items = $derived(isArray ? elements(value!) : value?.[0] === '"' ? [value] : []);

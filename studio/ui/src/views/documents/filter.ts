@@ -1,5 +1,6 @@
-// Filter and sort order of the table of documents: how the address keeps them, and the query that they are.
-// Fields are quoted and values are parameters, so nothing that a user types is read as RQL.
+// The filter and sort order of the document table: their encoding in the URL, and the query that
+// they produce. Fields are quoted and values are passed as parameters, so user input is never
+// parsed as RQL.
 
 import { isQueryable, source, stepsOf } from "../../editor/rql-names";
 import { brief, elements, object, plain } from "../../lib/json";
@@ -28,30 +29,30 @@ export const operators = {
 } satisfies Record<string, Operator>;
 
 export interface Condition {
-  path: string; // of a field, or one of METADATA
+  path: string; // a field path, or a key of METADATA
   operator: keyof typeof operators;
-  value: string; // JSON as it is written; empty if the operator takes none
+  value: string; // raw JSON; empty if the operator takes no value
 }
 
 export interface Order {
-  key: string; // a path, as in a condition
+  key: string; // a path, as in Condition
   descending: boolean;
 }
 
-// METADATA has the titles of the columns that are no fields, but can be filtered and sorted by.
+// METADATA has the titles of the columns that are not fields but support filtering and sorting.
 export const METADATA = new Map([
   ["@id", "ID"],
   ["@collection", "Collection"],
   ["@last-modified", "Modified"],
 ]);
 
-// written is a filter for the address: [["Freight",">",100]].
+// serializeFilter encodes a filter for the URL: [["Freight",">",100]].
 export const written = (conditions: Condition[]) =>
   conditions.length === 0
     ? ""
     : `[${conditions.map((c) => `[${JSON.stringify(c.path)},"${c.operator}"${c.value && "," + c.value}]`).join(",")}]`;
 
-// read takes apart what written has made; null if text is something else.
+// parseFilter is the inverse of serializeFilter. It returns null if text is invalid.
 export function read(text: string): Condition[] | null {
   if (!text) return [];
   const isCondition = ([path, operator, value]: any[]) => {
@@ -73,19 +74,21 @@ export function read(text: string): Condition[] | null {
     .map(([path, operator, value = ""]) => ({ path: plain(path), operator: plain(operator) as Condition["operator"], value }));
 }
 
-// typed makes a condition of what a user has typed. Digits are a number only if the field has numbers: a postal code stays a string.
+// conditionFromInput builds a condition from the user's input. Digits become a number only if the
+// field holds numbers, so that a postal code stays a string.
 export function typed(path: string, operator: Condition["operator"], text: string, field?: Field): Condition {
   const { takes } = operators[operator];
   const as = (value: string) => ({ path, operator, value });
   if (takes === "nothing") return as("");
   if (takes === "text" || path === "@id") return as(JSON.stringify(text));
   const word = text.trim();
-  // A string also equals the number with the same digits, which serves a field that has both.
+  // A string also equals the number with the same digits, which suits a field that holds both
+  // types.
   const isRange = operator !== "=" && operator !== "!=";
   const wantsNumber = isRange ? !field || "number" in field.Types : field && isOnly(field, "number");
   if (wantsNumber && /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i.test(word)) return as(word);
   if (field && isOnly(field, "boolean") && /^(true|false)$/i.test(word)) return as(word.toLowerCase());
-  // Tables show dates without their T.
+  // Tables show timestamps without the "T", so accept that format too.
   const hasTimes = path === "@last-modified" || field?.samples.some((sample) => /^"\d{4}-\d\d-\d\dT/.test(sample));
   const [, day, time, seconds = ":00", zone] = (hasTimes && /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d)(:\d\d)?(Z?)$/.exec(word)) || [];
   return as(JSON.stringify(day ? `${day}T${time}${seconds}${zone}` : text));
@@ -101,7 +104,8 @@ function isDay(json: string): boolean {
   return /^\d{4}-\d\d-\d\d$/.test(text) && new Date(text).toJSON()?.startsWith(text) === true;
 }
 
-// Asked is a query with its parameters as JSON, by the names that the query page has for them in its address.
+// QueryWithParameters is a query (q) and its JSON parameters (p), named as in the URL of the query
+// view.
 export type Asked = { q: string; p: string };
 
 export function queryOf(collection: string, conditions: Condition[], order?: Order): Asked {
@@ -121,7 +125,7 @@ export function queryOf(collection: string, conditions: Condition[], order?: Ord
     const { takes, rql } = operators[operator];
     if (takes === "nothing") return rql(name(path), "");
     if (operator === "contains") value = JSON.stringify(plain(value).replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
-    // A day stands for all of its times.
+    // A date without a time matches the whole day.
     if (takes === "value" && path !== "@id" && isDay(value))
       return rql(`${name(path)}.Date`, parameter(path, `"${plain(value)}T00:00:00"`));
     return rql(name(path), parameter(path, value));

@@ -1,20 +1,21 @@
-// Which strings in a table are the IDs of documents. IDs can look like anything, so the server is asked: once for all cells that have appeared together.
+// Finds out which strings in a table are document IDs. An ID can look like anything, so the server
+// is asked, in one request for all cells that appeared together.
 
 import { SvelteSet } from "svelte/reactivity";
 
 import { of, post } from "../../lib/api";
 import { isDate } from "../schema/schema";
 
-const GATHER_MS = 60; // rows that are scrolled past share a request
-const BATCH = 1000; // strings in a request
-const REMEMBERED = 50_000; // strings; then all are forgotten
+const GATHER_MS = 60; // rows that are scrolled past share one request
+const BATCH = 1000; // strings per request
+const REMEMBERED = 50_000; // beyond this many strings, the cache is cleared
 const ID_LENGTH = 512;
 
-// Prose is not worth asking for. An ID with blanks is, if it has a prefix.
+// Prose is not worth looking up. A string with spaces is looked up only if it has an ID prefix.
 const mayBeID = (text: string) => text.length <= ID_LENGTH && /^(\S+$|[^\s/]+\/)/.test(text) && !isDate(text);
 
 export class References {
-  #found = new SvelteSet<string>(); // in lower case, as IDs are compared
+  #found = new SvelteSet<string>(); // in lower case, because IDs are case-insensitive
   #asked = new Set<string>();
   #waiting: string[] = [];
   #round = $state(0);
@@ -25,7 +26,7 @@ export class References {
 
   has = (text: string) => this.#found.has(text.toLowerCase());
 
-  // want has text looked up. An effect that calls it runs again after recheck.
+  // lookUp queues text for a lookup. An effect that calls it runs again after recheck.
   want(text: string) {
     void this.#round;
     if (this.#asked.has(text) || !mayBeID(text)) return;
@@ -34,7 +35,8 @@ export class References {
     this.#timer ??= setTimeout(() => this.#ask(), GATHER_MS);
   }
 
-  // recheck is for when documents have been written or deleted. Links stay until the answer is there.
+  // recheck repeats the lookups after documents were written or deleted. Existing links stay until
+  // the response arrives.
   recheck() {
     this.#asked.clear();
     this.#round++;
@@ -55,7 +57,7 @@ export class References {
     while (waiting.length > 0) {
       const ids = waiting.splice(-BATCH);
       try {
-        // A load by IDs would fail as a whole if one of the documents is in conflict.
+        // Use a query, because a load by IDs fails entirely if one of the documents is in conflict.
         const { Results } = await post(of(this.db, "queries"), {
           query: { metadataOnly: true },
           body: { Query: "from @all_docs where id() in ($ids)", QueryParameters: { ids }, PageSize: BATCH },
@@ -67,7 +69,8 @@ export class References {
           else this.#found.delete(id);
         }
       } catch {
-        for (const id of ids) this.#asked.delete(id); // the cells stay text, and ask again when they next appear
+        // the cells stay plain text, and are looked up again when they next appear
+        for (const id of ids) this.#asked.delete(id);
       }
     }
   }

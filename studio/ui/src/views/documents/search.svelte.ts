@@ -1,4 +1,4 @@
-// The documents that a filter finds, or all in some order: a query, read a page at a time.
+// Runs the query behind a filtered or sorted document table, a page at a time.
 
 import { pathOf, stepsOf } from "../../editor/rql-names";
 import { get, of, post, send } from "../../lib/api";
@@ -9,13 +9,13 @@ import type { Hint } from "../query/hints";
 import type { Asked } from "./filter";
 import type { Row } from "./table";
 
-// A click on a column's head shall not keep a server busy for minutes without a question.
-const INDEXED_UNASKED = 100_000; // documents
+// A click on a column header must not keep the server indexing for minutes without confirmation.
+const INDEXED_UNASKED = 100_000; // in documents
 
 export class Search {
-  index = $state(""); // what has answered; empty until then
-  creates = $state(false); // an auto-index, because none had the fields
-  toIndex = $state(0); // documents, while the user has not agreed to index that many
+  index = $state(""); // the index that served the query; empty until the first response
+  creates = $state(false); // the query creates an auto-index, because no index has the fields
+  toIndex = $state(0); // the number of documents to index, while the user has not confirmed
   isStale = $state(false);
   hints = $state.raw<Hint[]>([]);
 
@@ -28,7 +28,8 @@ export class Search {
     readonly query: Asked,
   ) {}
 
-  // isReading tells whether an answer is awaited. It may take longer than the pause between two refreshes, which must not cancel it.
+  // isReading reports whether a request is pending. A request may outlast the refresh interval, and
+  // a refresh must not cancel it.
   get isReading() {
     return this.#requests > 0;
   }
@@ -50,7 +51,8 @@ export class Search {
     else this.agree();
   }
 
-  // read returns rows with the values at paths, and with all of their fields if withAll.
+  // read returns rows with the values at paths, and also with all top-level fields if withAll is
+  // set.
   async read(paths: string[], withAll: boolean, start: number, size: number, signal: AbortSignal) {
     const { results, total } = await this.#ask(start, size, false, signal);
     return { rows: results.map((json) => rowOf(json, paths, withAll)), total };

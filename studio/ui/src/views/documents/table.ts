@@ -1,4 +1,4 @@
-// The table of documents: what it is read from, and which columns it has.
+// Data loading and column definitions for the document table.
 
 import { stepsOf } from "../../editor/rql-names";
 import { of, send } from "../../lib/api";
@@ -7,24 +7,25 @@ import { brief, elements, isNested, isNumber, members, plain } from "../../lib/j
 import { quoted } from "../../lib/rql";
 import type { Column } from "../../components/Grid.svelte";
 
-const FIRST_COLUMNS = 7; // fields shown until the user chooses
-export const FIELDS_MAX = 128; // that the server previews
+const FIRST_COLUMNS = 7; // the number of fields shown until the user chooses columns
+export const FIELDS_MAX = 128; // the most fields that the server's preview returns
 
 export interface Row {
   id: string;
   collection: string;
   modified: string;
-  size: number; // bytes
-  values: Map<string, string>; // by path, as they are written
+  size: number; // in bytes
+  values: Map<string, string>; // raw JSON values, by path
 }
 
 export interface Page {
   rows: Row[];
   total: number;
-  available: string[]; // paths of the fields that these documents have
+  available: string[]; // the field paths that these documents have
 }
 
-// preview reads a page of the documents of collection, or of all when it is empty, the last written first. Without columns it has all fields.
+// loadPreview loads a page of the documents in collection, or of all documents if it is empty, most
+// recently written first. Without columns, it returns all fields.
 export async function preview(
   db: string,
   collection: string,
@@ -48,7 +49,8 @@ export async function preview(
   return { rows, total: Number(page.get("TotalResults")), available: JSON.parse(page.get("AvailableColumns")!) };
 }
 
-// own are the columns that every document has; the others are named by the paths of fields.
+// BUILT_IN_COLUMNS are the columns that every document has. All other columns are keyed by field
+// path.
 export const own: Record<string, Column> = {
   "@id": { key: "@id", title: "ID", width: 210 },
   "@collection": { key: "@collection", title: "Collection", width: 130 },
@@ -57,13 +59,13 @@ export const own: Record<string, Column> = {
   "@contents": { key: "@contents", title: "Contents", width: 620 },
 };
 
-// A name needs its quotes only as a part of a path.
+// A name needs its quotes only as part of a longer path.
 const titleOf = (path: string) => (stepsOf(path).length === 1 && stepsOf(path)[0]) || path;
 
 export const column = (path: string, sample?: Row): Column =>
   isField(path) ? { key: path, title: titleOf(path), width: 150, number: isNumber(sample?.values.get(path)) } : own[path]!;
 
-// standard returns the columns of a table for which nobody has chosen any.
+// defaultColumns returns the columns to show until the user chooses some.
 export const standard = (collection: string, available: string[], sample?: Row): Column[] =>
   (collection
     ? ["@id", ...available.filter((path) => !isNested(sample?.values.get(path))).slice(0, FIRST_COLUMNS), "@last-modified"]
@@ -84,7 +86,8 @@ export function text(row: Row, path: string): string {
   return brief(row.values.get(path));
 }
 
-// query finds the documents with these ids, or all of a collection.
+// documentsQuery returns a query for the documents with these IDs, or for the whole collection if
+// there are none.
 export function query(collection: string, ids: string[] = []): string {
   const from = `from ${collection ? quoted(collection) : "@all_docs"}`;
   return ids.length === 0 ? from : `${from} where id() in (${ids.map(quoted).join(", ")})`;

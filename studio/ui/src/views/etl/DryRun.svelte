@@ -1,4 +1,4 @@
-<!-- What a transform makes of chosen documents, as it would be sent. -->
+<!-- A dry run of an ETL transform: shows what it would send for the chosen documents. -->
 <script lang="ts">
   import Flask from "@lucide/svelte/icons/flask-conical";
 
@@ -25,7 +25,8 @@
   let ids = $state<string[]>([]);
   let deleted = $state(false);
 
-  // Only the transform in sight, and enabled: a mistake in another one doesn't matter here.
+  // Test only the selected transform, and enable it. An error in another transform does not matter
+  // here.
   const tried = $derived<Definition>({ ...configuration(), Name: "", TaskId: 0, Transforms: [{ ...transform, Disabled: false }] });
 
   export async function run() {

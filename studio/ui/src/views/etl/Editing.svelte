@@ -1,4 +1,7 @@
-<!-- An ETL task: its scripts beside their dry run, its settings, how it is doing, and what has failed. -->
+<!--
+  The editor for an ETL task: its scripts with a dry run, its settings, its status and its dead
+  letters.
+-->
 <script lang="ts">
   import { tick, untrack } from "svelte";
 
@@ -34,7 +37,7 @@
   const transforms = $derived<Definition[]>(draft.now.Transforms);
   const collections = $derived(Object.keys(current.collections).filter((name) => name[0] !== "@"));
 
-  // The server wants a name, which a task that is only tried may lack.
+  // The server requires a name, which an unsaved task may not have yet.
   const configuration = () => ({ ...draft.now, Name: draft.now.Name.trim() || "new", TaskId: draft.id });
   const check = async () => (await post(route("admin/etl/check"), { body: configuration() })).Results;
 
@@ -68,7 +71,7 @@
     dryRun?.runOn(letter.Id, letter.Deleted);
   }
 
-  // The server refuses collections beside "all".
+  // The server rejects a list of collections together with ApplyToAllDocuments.
   function applyToAll(t: Definition, all: boolean) {
     t.ApplyToAllDocuments = all;
     t.Collections = [];

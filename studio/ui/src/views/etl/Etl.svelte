@@ -1,4 +1,4 @@
-<!-- The page of an ETL task. -->
+<!-- The view of an ETL task. -->
 <script lang="ts">
   import { get } from "../../lib/api";
   import { exampleCollection } from "../subscriptions/draft";

@@ -1,4 +1,4 @@
-<!-- How each transform of a task is doing, with its recent batches. -->
+<!-- The status of each transform of an ETL task, with its recent batches. -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import Problem from "../../components/Problem.svelte";

@@ -1,4 +1,4 @@
-<!-- A statement, a command or a message of a dry run. -->
+<!-- One statement, command or message that a dry run would send. -->
 <script lang="ts">
   import Sideways from "../../components/Sideways.svelte";
   import { many } from "../../lib/format";
@@ -7,7 +7,7 @@
 
   let { step }: { step: Step } = $props();
 
-  const ROWS = 100; // until the user asks for all
+  const ROWS = 100; // the limit until the user asks for all rows
 
   let all = $state(false);
 

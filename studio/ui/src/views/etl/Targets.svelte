@@ -1,4 +1,7 @@
-<!-- The tables, indexes or queues of a task. It offers those that the scripts name and the list lacks. -->
+<!--
+  Edits the tables, indexes or queues of an ETL task. It offers to add those that the scripts use
+  but the list lacks.
+-->
 <script lang="ts">
   import Plus from "@lucide/svelte/icons/plus";
   import X from "@lucide/svelte/icons/x";

@@ -1,24 +1,26 @@
-// The five types of ETL task: where their scripts load to, their options, and what a new one begins with.
+// The five types of ETL task: where their scripts load data, their options, and the initial
+// definition of a new task.
 
 import { post } from "../../lib/api";
 import type { Field } from "../../lib/fields";
 import { route, type Definition } from "../tasks/draft.svelte";
 
-// Targets is the list in a definition with the options of tables, indexes or queues.
+// TargetListSpec describes the list in a definition that holds the options of tables, indexes or
+// queues.
 export interface Targets {
   member: string;
   title: string;
   noun: string;
-  name: string; // the member of each that names it
+  name: string; // the property that holds the name of each target
   id?: { member: string; label: string; usual: string };
-  routingKey?: string; // the member with that of deletes, for RabbitMQ
-  flags: Record<string, string>; // labels by member
-  required: boolean; // a script can't load to one that isn't listed
+  routingKey?: string; // the property that holds the routing key of deletes, for RabbitMQ
+  flags: Record<string, string>; // checkbox labels, by property
+  required: boolean; // a script can load only to listed targets
 }
 
 export interface EtlType {
-  members: Definition; // of a new task
-  unit: string; // what one call of loadTo makes
+  members: Definition; // the initial properties of a new task
+  unit: string; // what one call of loadTo produces, such as "row"
   targets?: Targets;
   options: Field[];
 }
@@ -83,25 +85,27 @@ export const TYPES: Record<string, EtlType> = {
 
 export const targetNamed = ({ name, id }: Targets, text: string): Definition => ({ [name]: text, ...(id && { [id.member]: id.usual }) });
 
-// namesIn finds the targets that a script names, as a hint: the server decides.
+// targetNamesIn finds the targets that a script loads to. It is only a hint; the server has the
+// final say.
 export const namesIn = (script: string | null | undefined) =>
   Array.from(
     (script ?? "").replace(/^\s*\/\/.*/gm, "").matchAll(/\bloadTo(?:(\w+)\s*\(|\s*\(\s*["']([^"'\\]+)["']\s*,)/g),
     (m) => (m[1] ?? m[2])!,
   );
 
-const FIELDS = 6; // in a starter script
+const FIELDS = 6; // the most fields in a starter script
 
-// plainFields are those of a collection's first document that fit in a column.
+// scalarFields returns the fields of a collection's first document that fit in a column.
 async function plainFields(collection: string): Promise<string[]> {
   const Query = `from ${JSON.stringify(collection)} limit 1`;
-  const first = (await post(route("queries"), { body: { Query } }).catch(() => null))?.Results[0] ?? { Name: "" }; // any script will do to begin with
+  // any script will do as a starting point
+  const first = (await post(route("queries"), { body: { Query } }).catch(() => null))?.Results[0] ?? { Name: "" };
   return Object.keys(first)
     .filter((name) => /^[A-Za-z_]\w*$/.test(name) && name !== "Id" && typeof first[name] !== "object")
     .slice(0, FIELDS);
 }
 
-// starter returns a script that works for a collection as it is.
+// starterScript returns a script that works for a collection without changes.
 async function starter(kind: string, collection: string): Promise<string> {
   const target = kind === "ElasticSearchEtl" ? collection.toLowerCase() : collection;
   const load = /^[A-Z]\w*$/.test(target) ? `loadTo${target}(` : `loadTo(${JSON.stringify(target)}, `;
@@ -112,7 +116,7 @@ async function starter(kind: string, collection: string): Promise<string> {
   return `// Runs for each document, which is "this". Each call makes a ${TYPES[kind]!.unit}.\n${load}${row});\n`;
 }
 
-const starters = new Set<string>(); // that this page has made
+const starters = new Set<string>(); // the starter scripts generated since the page was loaded
 
 export async function freshTransform(kind: string, collection: string): Promise<Definition> {
   const Script = await starter(kind, collection);
@@ -120,7 +124,8 @@ export async function freshTransform(kind: string, collection: string): Promise<
   return { Name: collection, Collections: [collection], Script };
 }
 
-// followCollection gives a new task the starter for the collection that the user has chosen, unless they have begun to write.
+// updateStarterScript gives a new task the starter script for the collection that the user has
+// chosen, unless the user has already edited the script.
 export async function followCollection(kind: string, task: Definition) {
   const [transform, ...others] = task.Transforms;
   const { Script, Collections } = transform;

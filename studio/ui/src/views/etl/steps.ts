@@ -1,4 +1,5 @@
-// The answer to a dry run. Values stay as they are written: a dry run shows exactly what is sent, long integers too.
+// Parses the response of a dry run. Values are kept as raw JSON, so that the dry run shows exactly
+// what would be sent, including long integers.
 
 import { elements, format, members } from "../../lib/json";
 import type { ScriptError } from "../tasks/trial.svelte";
@@ -29,13 +30,14 @@ const stepOf = (text: string): Step => ({
   Rows: listIn(text, "Rows").map(elements),
 });
 
-// outcomeOf reads the answer for one transform.
+// parseOutcome parses the response for a single transform.
 export function outcomeOf(answer: string): Outcome {
   const [first = "{}"] = listIn(answer, "Results");
   return { Steps: listIn(first, "Steps").map(stepOf), Documents: JSON.parse(first).Documents ?? [] };
 }
 
-// readable lays out a body that is JSON. A statement stays as it is.
+// formatIfJson pretty-prints a JSON body. Other text, such as an SQL statement, is returned
+// unchanged.
 export function readable(text: string): string {
   try {
     JSON.parse(text);

@@ -1,4 +1,6 @@
-<!-- What indexes do, while they do it: each batch on a line of time, with the steps that take long. -->
+<!--
+  Live indexing performance: each batch on a timeline, with the steps that take the most time.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -16,13 +18,13 @@
   import { busy, ENDS, inSight, ORDER, STEPS, sumOf, Told, type Batch, type Index } from "./batches";
   import { draw, HEIGHT } from "./draw";
 
-  const NEAR = 2; // pixels around the pointer
-  const LONGEST = 10; // batches in the list
+  const NEAR = 2; // in pixels
+  const LONGEST = 10; // the number of batches in the list of the slowest
 
   const name = $derived(place.query.name ?? "");
 
   let known = $state.raw(new Told());
-  let beat = $state(0); // grows when known does
+  let beat = $state(0); // incremented when history changes, because history is not reactive inside
   let failure = $state<unknown>(null);
   const line = new Timeline(() => known.span());
 
@@ -50,7 +52,8 @@
   });
 
   const indexes = $derived((void beat, [...known.indexes]));
-  // While the picture moves, the figures follow it second by second, and have what will come into sight next.
+  // While the timeline is moving, the statistics update once per second, and include the batches
+  // that are about to scroll into view.
   const second = $derived(Math.floor(line.span.from / 1000));
   const span = $derived(line.still ? line.span : { from: second * 1000, to: Infinity });
   const sums = $derived(indexes.map((index) => ({ index, sum: sumOf(index, span) })));

@@ -1,23 +1,23 @@
-// What indexes did in their batches, as the server tells it.
+// The indexing batches that the server reports.
 
 import { instant } from "../../lib/format";
 import type { Span } from "../../lib/timeline.svelte";
 
-const KEPT = 5000; // batches of an index
+const KEPT = 5000; // batches kept per index
 
 export interface Batch {
-  start: number; // milliseconds since 1970
+  start: number; // in Unix milliseconds
   end: number;
-  batches: number; // small ones that came close together are told as one
+  batches: number; // the server merges small batches that ran close together
   documents: number;
   entries: number;
   removed: number;
-  results: number; // of the reduce, that have changed
+  results: number; // the number of reduce results that changed
   failed: number;
-  size: number; // bytes of the entries
+  size: number; // the size of the entries, in bytes
   endedBy: keyof typeof ENDS;
   error: string | null;
-  steps: Partial<Record<Step, number>>; // milliseconds
+  steps: Partial<Record<Step, number>>; // in milliseconds
 }
 
 export interface Index {
@@ -25,7 +25,7 @@ export interface Index {
   batches: Batch[]; // oldest first
 }
 
-// STEPS are in their order, each with its name and colour.
+// STEPS lists the steps of a batch in order, each with its label and color.
 export const STEPS = {
   Remove: ["Remove", "--bad"],
   Refer: ["Follow references", "--soft"],
@@ -65,7 +65,8 @@ const batchOf = (b: any): Batch => ({
 export class Told {
   indexes: Index[] = [];
 
-  // add takes a message of the feed, or an answer. A feed that begins anew tells again what the server remembers.
+  // add takes a feed message or an HTTP response. After a reconnect the feed repeats the server's
+  // history, so known batches are skipped.
   add(message: { Results: any[] }) {
     for (const { Name, Performance } of message.Results) {
       let index = this.indexes.find((i) => i.name === Name);
@@ -79,14 +80,15 @@ export class Told {
     }
   }
 
-  // span is from the first start to the last end; undefined when nothing has happened.
+  // span returns the time from the first start to the last end, or undefined if there are no
+  // batches.
   span(): [number, number] | undefined {
     const all = this.indexes.filter((i) => i.batches.length > 0);
     if (all.length) return [Math.min(...all.map((i) => i.batches[0]!.start)), Math.max(...all.map((i) => i.batches.at(-1)!.end))];
   }
 }
 
-// inSight yields the batches that span has a part of, the last ones first.
+// visibleBatches yields the batches that overlap the range, newest first.
 export function* inSight(index: Index, { from, to }: Span): Generator<Batch> {
   for (let i = index.batches.length - 1; i >= 0; i--) {
     const b = index.batches[i]!;
@@ -102,11 +104,11 @@ export interface Sum {
   documents: number;
   entries: number;
   failed: number;
-  time: number; // milliseconds
+  time: number; // in milliseconds
   steps: Record<Step, number>;
 }
 
-// sumOf adds up what an index did in a span.
+// sumOf totals the batches of an index within a time range.
 export function sumOf(index: Index, span: Span): Sum {
   const sum: Sum = { batches: 0, documents: 0, entries: 0, failed: 0, time: 0, steps: Object.fromEntries(ORDER.map((s) => [s, 0])) as any };
   for (const b of inSight(index, span)) {

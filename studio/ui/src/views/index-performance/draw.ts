@@ -1,12 +1,14 @@
-// The picture of one index: each batch as long as it took, cut into its steps. Several small ones in one are as tall as they were busy.
+// Draws the timeline row of one index. Each batch is a bar as long as its duration, divided into
+// its steps. For merged small batches, the height shows the fraction of the time that they were
+// busy.
 
 import type { Span } from "../../lib/timeline.svelte";
 import { busy, inSight, ORDER, STEPS, type Batch, type Index, type Step } from "./batches";
 
-export const HEIGHT = 36; // pixels
-const GAP = 4; // above
-const LEAST = 0.2; // of the height
-const NARROW = 5; // pixels: steps cannot be told apart in less
+export const HEIGHT = 36; // in pixels
+const GAP = 4; // the space above the bars
+const LEAST = 0.2; // the lowest bar, as a fraction of the full height
+const NARROW = 5; // in pixels; in a narrower bar the steps cannot be told apart
 
 const longest = (b: Batch): Step => ORDER.reduce((a, s) => ((b.steps[s] ?? 0) > (b.steps[a] ?? 0) ? s : a));
 

@@ -1,4 +1,4 @@
-<!-- The last documents that could not be indexed: of one index, or of all. -->
+<!-- The latest indexing errors of one index, or of all indexes. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import { del, get, of } from "../../lib/api";

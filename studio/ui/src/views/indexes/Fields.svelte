@@ -1,4 +1,4 @@
-<!-- How single fields are indexed. -->
+<!-- Edits the indexing options of individual fields. -->
 <script lang="ts">
   import Trash from "@lucide/svelte/icons/trash-2";
 
@@ -10,12 +10,12 @@
   let { fields = $bindable() }: { fields: Record<string, Options | null> } = $props();
 
   let name = $state("");
-  let custom = $state.raw<string[]>(); // analyzers
+  let custom = $state.raw<string[]>(); // the names of the custom analyzers
 
   const id = $props.id();
   const BUILT_IN = ["Standard", "Simple", "Stop", "Whitespace", "LowerCaseWhitespace", "Keyword", "LowerCaseKeyword", "NGram"];
 
-  // They are only suggestions: without them the name can still be typed.
+  // These are only suggestions. If loading fails, the user can still type a name.
   const suggest = async () =>
     (custom ??= await get(of(place.database, "analyzers")).then(
       ({ Analyzers }) => Analyzers.map((a: { Name: string }) => a.Name),

@@ -1,4 +1,7 @@
-<!-- The definition of an index: maps, reduce, options. Without a name in the address, of a new one. -->
+<!--
+  The editor for an index definition: maps, reduce and options. Without a name in the URL, it
+  creates a new index.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
   import FlaskConical from "@lucide/svelte/icons/flask-conical";
@@ -23,9 +26,9 @@
   const EMPTY: Definition = { Name: "", Maps: [BEGINNINGS.javascript], Reduce: null, Fields: {} };
 
   let definition = $state<Definition | null>(null);
-  let before = $state(""); // as it was read, to see changes
-  let failure = $state<ApiError | null>(null); // of the last attempt to save, or to test
-  let failed = $state.raw<Failed[]>([]); // documents of the last test
+  let before = $state(""); // the definition as loaded, to detect changes
+  let failure = $state<ApiError | null>(null); // the error of the last save or test
+  let failed = $state.raw<Failed[]>([]); // the documents that failed in the last test
   let missing = $state<unknown>(null);
   let busy = $state(false);
 
@@ -58,11 +61,13 @@
   const PLACE = /line (\d+), column (\d+): ([^\n]*)/.source;
   const markOf = (found: string[]): Mark => ({ line: Number(found[1]), column: Number(found[2]), message: found[3]! });
 
-  // marksOf finds what the server says about a part: "map 2 of 3: line 1, column 5: …", and what has failed there for a document.
+  // markersFor returns the markers for one part of the definition. They come from the server's
+  // error ("map 2 of 3: line 1, column 5: …"), or else from the documents that failed in that step.
   function marksOf(part: RegExp, step: string): Mark[] {
     const found = new RegExp(`${part.source}: ${PLACE}`).exec(failure?.message ?? "");
     if (found) return [markOf(found)];
-    if (step === "Map" && definition!.Maps.length > 1) return []; // which of them it was is not known
+    // the error does not say which map failed
+    if (step === "Map" && definition!.Maps.length > 1) return [];
     const places = failed.filter((f) => f.Action === step).map((f) => new RegExp(`^${PLACE}`).exec(f.Error));
     return [...new Map(places.filter((p) => p !== null).map((p) => [p[0], markOf(p)])).values()];
   }

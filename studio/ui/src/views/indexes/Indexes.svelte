@@ -1,4 +1,4 @@
-<!-- All indexes with what they do at the moment. -->
+<!-- Lists all indexes with their current state. -->
 <script lang="ts">
   import Plus from "@lucide/svelte/icons/plus";
 
@@ -45,7 +45,7 @@
     };
   });
 
-  // each does something with all marked indexes, one after the other.
+  // forEachSelected runs an action on each selected index in turn.
   async function each(act: (name: string) => Promise<unknown>) {
     for (const name of marked) await act(name);
     await look();
@@ -187,7 +187,7 @@
   .state {
     width: 232px;
   }
-  /* Where there is room, rows stay where they are while the figures in them change. */
+  /* In a wide window, keep the layout stable while the numbers change. */
   @media (min-width: 1250px) {
     .state {
       min-width: 232px;

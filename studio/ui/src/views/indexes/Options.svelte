@@ -1,4 +1,7 @@
-<!-- What a definition says besides its texts and fields: where results go, settings, and scripts with functions that the texts call. -->
+<!--
+  Edits the rest of an index definition: the output collection, settings, and additional sources
+  with functions that the maps and the reduce call.
+-->
 <script lang="ts">
   import Trash from "@lucide/svelte/icons/trash-2";
 

@@ -1,4 +1,4 @@
-<!-- The ways to look at one index. -->
+<!-- Links to the views of one index. -->
 <script lang="ts">
   import { link, place } from "../../lib/router.svelte";
   import { current } from "../../lib/state.svelte";

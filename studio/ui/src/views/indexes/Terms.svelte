@@ -1,4 +1,4 @@
-<!-- What a field of an index has, in order; more comes with scrolling. -->
+<!-- Lists the terms of an index field in order, and loads more on request. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import { get, isAborted, of, post } from "../../lib/api";
@@ -18,7 +18,7 @@
   const from = $derived(place.query.from ?? "");
 
   $effect(() => {
-    if (!name) return; // on the way to another view
+    if (!name) return; // the user is navigating to another view
     const body = { Query: queryOf(name), PageSize: 50 };
     post(of(place.database, "queries"), { query: { debug: "entries" }, body }).then(
       ({ Results }) => (fields = [...new Set<string>(Results.flatMap(Object.keys))].filter((f) => f !== "@metadata").sort()),
@@ -38,7 +38,8 @@
     }
   }
 
-  // finding returns a query for what has a term. Indexes that queries make have fields such as search(Notes), which are asked by way of the collection.
+  // queryForTerm returns a query for the entries that have a term. Auto-indexes have fields such as
+  // search(Notes), which are queried through the collection.
   function finding(term: string): string {
     const value = quoted(term);
     const [, act, of] = /^(search|exact)\((.+)\)$/.exec(field) ?? [];
@@ -99,7 +100,7 @@
   }
   li {
     overflow: hidden;
-    line-height: 24px; /* enough for a finger */
+    line-height: 24px; /* large enough for a touch target */
     text-overflow: ellipsis;
     white-space: nowrap;
   }

@@ -1,9 +1,9 @@
-<!-- What a definition makes of some documents, before it is saved. -->
+<!-- Runs an unsaved index definition on some documents, and shows the output. -->
 <script lang="ts" module>
   export interface Failed {
     Document: string | null;
     Action: "Map" | "Reduce";
-    Error: string; // begins with its place: "line 1, column 5: …"
+    Error: string; // starts with the position: "line 1, column 5: …"
   }
 </script>
 
@@ -22,17 +22,17 @@
 
   interface Answer {
     documents: number;
-    more: boolean; // documents or results are left out
+    more: boolean; // some documents or results were omitted
     maps: Row[];
     results: Row[] | null;
-    found: Row[] | null; // by the query
+    found: Row[] | null; // the results of the query
     failed: Failed[];
   }
 
   let answer = $state.raw<Answer | null>(null);
   let busy = $state(false);
-  const ids = $derived(place.query.docs ?? ""); // with blanks or commas between
-  const condition = $derived(place.query.q ?? ""); // behind from index
+  const ids = $derived(place.query.docs ?? ""); // separated by spaces or commas
+  const condition = $derived(place.query.q ?? ""); // the part of the query after "from index"
   const name = $derived(definition.Name || "Test");
 
   const listOf = (text: string | undefined) => (text && text !== "null" ? elements(text).map(rowOf) : null);

@@ -1,4 +1,4 @@
-// What the server tells of indexes.
+// The index types of the API, and helpers for them.
 
 import { quoted } from "../../lib/rql";
 import { current } from "../../lib/state.svelte";
@@ -40,7 +40,7 @@ export interface Definition {
 
 export const isAutomatic = (name: string) => name.startsWith("Auto/");
 
-// progressOf is the share of documents that an index has taken in, 0 to 1.
+// indexProgress returns the fraction of documents that an index has processed, from 0 to 1.
 export function progressOf(index: IndexStats): number {
   let [all, behind] = [0, 0];
   for (const [collection, lag] of Object.entries(index.Collections)) {

@@ -1,4 +1,4 @@
-<!-- What a database does with its disk, while it does it: a picture for each environment, with all of them on one line of time. -->
+<!-- The live disk I/O of a database: one row per storage environment, on a shared timeline. -->
 <script lang="ts">
   import { untrack } from "svelte";
   import Download from "@lucide/svelte/icons/download";
@@ -22,14 +22,15 @@
   import Stalls from "./Stalls.svelte";
   import { parse, Recording, titleOf, TYPES, type Environment, type Event } from "./recording";
 
-  const NEAR = 2; // pixels around the pointer
+  const NEAR = 2; // in pixels
 
   const names = $derived((server.databases ?? []).filter((d) => !d.Disabled).map((d) => d.Name));
   const db = $derived(place.database || place.query.database || names[0] || "");
 
   let recording = $state.raw(new Recording());
-  let beat = $state(0); // grows when the recording does
-  let file = $state.raw<{ database: string; taken: string } | null>(null); // shown in the place of what happens
+  let beat = $state(0); // incremented when the recording changes, because it is not reactive inside
+  // an imported file, shown instead of live data
+  let file = $state.raw<{ database: string; taken: string } | null>(null);
   let failure = $state<unknown>(null);
 
   const line = new Timeline(() => recording.span());
@@ -62,7 +63,7 @@
     return () => feed.close();
   });
 
-  // load reads what the server remembers, for a link to a moment in the past.
+  // load fetches the server's history, for a link to a time in the past.
   async function load(signal: AbortSignal) {
     const answer = await send("GET", of(db, "debug/io-metrics"), { query: { format: "file" }, signal });
     recording = parse(await answer.text()).recording;
@@ -71,7 +72,7 @@
 
   let area: TimelineArea;
   let over = $state.raw<Over | null>(null);
-  let list = $state.raw<Event[]>([]); // under the pointer
+  let list = $state.raw<Event[]>([]); // the events under the pointer
 
   function look(env: Environment, event: PointerEvent) {
     over = area.find(event);
@@ -80,7 +81,8 @@
   }
 
   const environments = $derived((void beat, [...recording.environments]));
-  // While the picture moves, the figures follow what comes, not each step of the clock.
+  // While the timeline is moving, the statistics update when events arrive, not on every clock
+  // tick.
   const seen = $derived(figures(environments, line.still ? line.span : untrack(() => line.span)));
   const heightOf = (env: Environment) => (void beat, lanes(env).length * LANE);
   const lost = $derived(environments.reduce((sum, env) => sum + env.lost, 0));

@@ -1,4 +1,7 @@
-<!-- The commits of the last minutes that held up writes longest, and what the server saw go on meanwhile. -->
+<!--
+  The commits of the last few minutes that stalled writes the longest, with the likely cause that
+  the server observed.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -31,7 +34,8 @@
     CPU: ["CPU", "The writes were running, or waiting for a CPU."],
   };
 
-  const stalls = new Polled<{ Stalls: Stall[] }>(untrack(() => of(db, "debug/perf-metrics"))); // the parent makes a new one for another database
+  // the parent recreates this component for another database
+  const stalls = new Polled<{ Stalls: Stall[] }>(untrack(() => of(db, "debug/perf-metrics")));
 </script>
 
 <Sideways>

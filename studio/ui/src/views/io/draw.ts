@@ -1,30 +1,32 @@
-// The picture of one environment: a lane for each track, time to the right, the size of what was written as height.
+// Draws the timeline row of one storage environment, with one lane per track. Time runs to the
+// right, and the height of a bar shows the size of the write.
 
 import type { Span } from "../../lib/timeline.svelte";
 import { end, TRACKS, trackOf, type Environment, type Event, type Track } from "./recording";
 
-export const LANE = 20; // pixels
-const GAP = 3; // above each lane
+export const LANE = 20; // in pixels
+const GAP = 3; // the space above each lane
 
 const COLOURS: Record<Track, string> = { journal: "--journal", flush: "--flush", sync: "--sync", other: "--soft" };
 
-// lanes are the tracks that env has.
+// lanes returns the tracks to draw for env.
 export const lanes = (env: Environment): Track[] => TRACKS.filter((track) => track !== "other" || env.other);
 
 export const laneAt = (env: Environment, y: number): Track | undefined => lanes(env)[Math.floor(y / LANE)];
 
-// heightOf is how tall an event is drawn: from 4 KiB to 64 MiB, twice the bytes are as much higher each time. A sync writes nothing of its own.
+// heightOf returns the height of an event's bar, on a logarithmic scale from 4 KiB to 64 MiB. A
+// sync writes no bytes itself, and gets the full height.
 function heightOf(e: Event): number {
   const most = LANE - GAP;
   if (e.size === 0) return most;
   return Math.round(Math.min(most, Math.max(5, 5 + ((most - 5) * Math.log2(e.size / 4096)) / 14)));
 }
 
-// inSight yields the events that span has a part of, the last ones first.
+// visibleEvents yields the events that overlap the range, newest first.
 export function* inSight(env: Environment, { from, to }: Span): Generator<Event> {
   for (let i = env.events.length - 1; i >= 0; i--) {
     const e = env.events[i]!;
-    if (end(e) < from) return; // they are in the order of their ends
+    if (end(e) < from) return; // events are sorted by end time
     if (e.start <= to) yield e;
   }
 }
@@ -40,7 +42,7 @@ export function draw(canvas: HTMLCanvasElement, env: Environment, span: Span, co
   };
   context.clearRect(0, 0, width, canvas.height);
 
-  // Many events may share a pixel: the tallest of them counts.
+  // If several events share a pixel column, the tallest one wins.
   const found = Object.fromEntries(
     lanes(env).map((track) => [track, { tall: new Uint8Array(width), whole: new Uint8Array(width), failed: new Uint8Array(width) }]),
   );
@@ -54,7 +56,7 @@ export function draw(canvas: HTMLCanvasElement, env: Environment, span: Span, co
       if (e.failed) lane.failed[x] = 1;
     }
   }
-  // What runs is drawn up to now.
+  // Operations that are still running are drawn up to the present.
   for (const r of env.running) {
     const lane = found[trackOf(r.type)];
     if (lane) lane.whole.fill(LANE - GAP, ...columns(r.start, span.to));

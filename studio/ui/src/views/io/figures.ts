@@ -1,4 +1,4 @@
-// What the events in sight come to.
+// Statistics of the I/O events in the visible range.
 
 import type { Span } from "../../lib/timeline.svelte";
 import { inSight, laneAt } from "./draw";
@@ -13,7 +13,7 @@ export interface Sum {
   count: number;
   failed: number;
   size: number;
-  time: number; // milliseconds
+  time: number; // in milliseconds
   longest: number;
 }
 
@@ -32,7 +32,7 @@ function add(sum: Sum, e: Event) {
   sum.longest = Math.max(sum.longest, e.duration);
 }
 
-// figures returns sums for each environment, and the single operations that took longest.
+// computeStats returns the totals of each environment, and the slowest individual operations.
 export function figures(list: Environment[], span: Span): Figures {
   const longest: Figures["longest"] = [];
   const sums = list.map((env) => {
@@ -48,7 +48,7 @@ export function figures(list: Environment[], span: Span): Figures {
   return { sums, longest };
 }
 
-// under returns what env has in span, in the lane at y of its picture; the last ones first.
+// eventsAt returns the events of env within span, in the lane at offset y of its row, newest first.
 export function under(env: Environment, y: number, span: Span): Event[] {
   const track = laneAt(env, y);
   return [...inSight(env, span)].filter((e) => trackOf(e.type) === track);

@@ -1,26 +1,28 @@
-// What the environments of a database did with their disks: as a feed tells it, or a file. docs/format/iometrics.md describes both.
+// The disk operations of a database's storage environments, read from a live feed or a file.
+// docs/format/iometrics.md describes both formats.
 
 import { instant } from "../../lib/format";
 
-const KEPT = 100_000; // events, of all environments together: some ten megabytes
+const KEPT = 100_000; // events kept across all environments, roughly ten megabytes
 
 export interface Event {
   sequence: number;
   type: string; // a key of TYPES
   file: string;
-  start: number; // milliseconds since 1970, with a fraction
-  duration: number; // milliseconds
-  size: number; // bytes
+  start: number; // in Unix milliseconds, with a fraction
+  duration: number; // in milliseconds
+  size: number; // in bytes
   failed: boolean;
 }
 
 export interface Environment {
   name: string;
-  type: string; // "Documents", "Index"
+  type: string; // for example "Documents" or "Index"
   path: string;
-  lost: number; // events between these that came faster than they could be told
-  events: Event[]; // in the order in which they ended
-  other: boolean; // some belong to the track of that name
+  // the number of events that were dropped because they came faster than the feed could send them
+  lost: number;
+  events: Event[]; // sorted by end time
+  other: boolean; // some events belong to the track "other"
   running: Pick<Event, "type" | "file" | "start" | "size">[];
 }
 
@@ -43,10 +45,11 @@ export const trackOf = (type: string): Track => TYPES[type]?.track ?? "other";
 export const titleOf = (env: Environment) => (env.type === "Documents" ? "Documents" : env.name);
 export const end = (e: Event) => e.start + e.duration;
 
-// A Flush holds the writes that it consists of: sums leave it out.
+// isComposite reports whether an event contains other events, as a Flush contains its writes. The
+// statistics skip such events.
 export const isWhole = (type: string) => type === "Flush" || type === "Recovery";
 
-// timeOf writes it again, to the microsecond.
+// formatTimestamp converts Unix milliseconds back to a timestamp with microseconds.
 function timeOf(ms: number): string {
   const micros = Math.round((ms - Math.floor(ms)) * 1000);
   return new Date(ms).toISOString().replace("Z", `${String(Math.min(micros, 999)).padStart(3, "0")}Z`);
@@ -55,7 +58,7 @@ function timeOf(ms: number): string {
 const eventOf = (e: any, before?: Event): Event => ({
   sequence: e.Sequence,
   type: e.Type,
-  file: before?.file === e.File ? before!.file : e.File, // one string for many events
+  file: before?.file === e.File ? before!.file : e.File, // share one string among many events
   start: instant(e.Start),
   duration: e.Duration,
   size: e.Size,
@@ -67,12 +70,14 @@ function push(env: Environment, e: Event) {
   env.other ||= trackOf(e.type) === "other";
 }
 
-// join puts events behind those that env has; lost of them were not told before these.
+// appendEvents appends events to env. lost is the number of events that were dropped just before
+// them.
 function join(env: Environment, events: Event[], lost: number) {
   const first = events[0]!;
   if (first.sequence <= (env.events.at(-1)?.sequence ?? 0)) {
     env.events = env.events.filter((e) => end(e) < end(first));
-    if ((env.events.at(-1)?.sequence ?? 0) >= first.sequence) env.events = []; // it was opened, or made, anew
+    // the environment was reopened or recreated
+    if ((env.events.at(-1)?.sequence ?? 0) >= first.sequence) env.events = [];
   }
   const last = env.events.at(-1);
   if (last) env.lost += Math.min(lost, first.sequence - last.sequence - 1);
@@ -82,7 +87,7 @@ function join(env: Environment, events: Event[], lost: number) {
 export class Recording {
   environments: Environment[] = [];
 
-  // add takes a message of the feed. A feed that begins anew tells again what the server remembers.
+  // add takes a feed message. After a reconnect, the feed repeats the server's history.
   add(message: { Environments: any[] }) {
     for (const told of message.Environments) {
       const env = this.#environment(told);
@@ -106,13 +111,14 @@ export class Recording {
     return env;
   }
 
-  // span is from the first start to the last end; undefined when nothing has happened.
+  // span returns the time from the first start to the last end, or undefined if there are no
+  // events.
   span(): [number, number] | undefined {
     const all = this.environments.flatMap((env) => (env.events.length ? [env.events[0]!.start, end(env.events.at(-1)!)] : []));
     return all.length ? [Math.min(...all), Math.max(...all)] : undefined;
   }
 
-  // lines are those of a file, each with its end.
+  // lines returns the lines of an export file, each ending with a newline.
   lines(database: string, node: string): string[] {
     const taken = new Date().toISOString();
     const list: object[] = [{ Format: "rookery-io-metrics", Version: 1, Database: database, Node: node, Taken: taken }];
@@ -128,14 +134,15 @@ export class Recording {
   }
 }
 
-// parse reads a file. It throws an Error that says what is wrong with it.
+// parseRecording parses an exported file. It throws an Error that explains what is wrong with an
+// invalid file.
 export function parse(text: string): { recording: Recording; database: string; taken: string } {
   const lines = text.split("\n").filter(Boolean);
   let head: any;
   try {
     head = JSON.parse(lines[0] ?? "");
   } catch {
-    /* said below */
+    /* The format check below reports this. */
   }
   if (head?.Format !== "rookery-io-metrics") throw new Error("This is not an I/O recording. Use Export in this view to create one.");
   if (head.Version !== 1) throw new Error("This file was created by a newer version of Rookery.");

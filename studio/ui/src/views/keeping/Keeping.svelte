@@ -1,4 +1,4 @@
-<!-- How long things are kept: revisions of documents, and documents that have an end. -->
+<!-- Configures how long revisions are kept, and the expiration and refresh of documents. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import Sideways from "../../components/Sideways.svelte";
@@ -9,9 +9,9 @@
   import { current } from "../../lib/state.svelte";
   import { configuration, policies, type Policy } from "./policies";
 
-  const db = place.database; // another database is another view
+  const db = place.database; // constant, because switching databases recreates the view
 
-  // What the server does now and then with documents whose metadata has a time.
+  // The periodic server jobs that act on a timestamp in a document's metadata.
   const DATES = [
     { path: "expiration", every: "DeleteFrequencyInSec", does: "Delete documents when their @expires time has passed" },
     { path: "refresh", every: "RefreshFrequencyInSec", does: "Refresh documents when their @refresh time has passed" },

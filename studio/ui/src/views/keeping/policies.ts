@@ -1,10 +1,10 @@
-// Which revisions are kept, as the server has it and as the form does.
+// Converts the revisions configuration between the server's format and the form.
 
 export interface Kept {
   Disabled?: boolean;
   PurgeOnDelete?: boolean;
   MinimumRevisionsToKeep?: number | null;
-  MinimumRevisionAgeToKeep?: string | null; // "14.00:00:00"
+  MinimumRevisionAgeToKeep?: string | null; // a time span, such as "14.00:00:00"
   [more: string]: unknown;
 }
 
@@ -14,15 +14,15 @@ export interface Configuration {
 }
 
 export interface Policy {
-  collection: string; // empty: all that have none of their own
+  collection: string; // empty for the default policy of collections without their own
   on: boolean;
-  count: number | null; // of the newest; null and null days keep all
+  count: number | null; // how many of the newest to keep; if count and days are null, all are kept
   days: number | null;
-  purge: boolean; // they go with their document
-  rest: Kept; // what the form does not show stays as it was
+  purge: boolean; // revisions are deleted along with their document
+  rest: Kept; // preserves the properties that the form does not show
 }
 
-// daysOf reads "14.12:00:00" as 14.5.
+// spanToDays converts a time span to days: "14.12:00:00" is 14.5.
 export function daysOf(span: string | null | undefined): number | null {
   const [, days = "0", hours, minutes, seconds] = /^(?:(\d+)\.)?(\d+):(\d+):([\d.]+)$/.exec(span ?? "") ?? [];
   return hours === undefined ? null : Number(days) + Number(hours) / 24 + Number(minutes) / 1440 + Number(seconds) / 86_400;
@@ -43,7 +43,7 @@ const policyOf = (collection: string, kept: Kept): Policy => ({
   rest: kept,
 });
 
-// policies begin with the one for all collections, which is off when there is none.
+// toPolicies returns the default policy first. It is disabled if the server has none.
 export const policies = (c: Configuration | null): Policy[] => [
   policyOf("", c?.Default ?? { Disabled: true }),
   ...Object.entries(c?.Collections ?? {}).map(([name, kept]) => policyOf(name, kept)),

@@ -1,4 +1,4 @@
-<!-- The log of the server: what it remembers, and what is added. -->
+<!-- The server log: the lines that the server has buffered, followed live by new ones. -->
 <script lang="ts">
   import Download from "@lucide/svelte/icons/download";
   import Pause from "@lucide/svelte/icons/pause";
@@ -14,7 +14,7 @@
   import Whole from "./Whole.svelte";
   import Written from "./Written.svelte";
 
-  const KEPT = 10_000; // lines
+  const KEPT = 10_000; // in lines
   const order = Object.keys(LEVELS);
   const columns: Column[] = [
     { key: "time", title: "Time", width: 204 },
@@ -44,7 +44,7 @@
     const feed = listen<{ Lost: number; Lines: Line[] }>("admin/logs/watch", {
       opened() {
         connected = true;
-        tail.clear(); // all that is remembered comes again
+        tail.clear(); // the server sends its whole buffer again
       },
       closed: () => (connected = false),
       message({ Lost, Lines }) {

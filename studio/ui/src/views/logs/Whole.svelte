@@ -1,4 +1,4 @@
-<!-- One line with all its fields, as long as they are. -->
+<!-- A dialog that shows one log line with all its fields, untruncated. -->
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
   import { clock, time } from "../../lib/format";

@@ -1,4 +1,7 @@
-<!-- What the server writes down of its log: another thing than what this page shows. -->
+<!--
+  Sets the level of the log that the server writes to standard error. It does not affect what the
+  log view shows.
+-->
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
   import { get, messageOf, post } from "../../lib/api";
@@ -7,7 +10,7 @@
   const MODES: Record<string, string> = { None: "Errors", Operations: "Warnings and errors", Information: "Everything" };
 
   let now = $state("");
-  let settled = $state(""); // by the settings
+  let settled = $state(""); // the mode from the server's settings
   let chosen = $state("");
   let asking = $state(false);
   let failure = $state("");
@@ -16,7 +19,7 @@
     try {
       ({ CurrentMode: now, Mode: settled } = await get("admin/logs/configuration"));
     } catch {
-      now = ""; // those who may not know it may not change it
+      now = ""; // a user who cannot read the level cannot change it either
     }
   }
   void look();

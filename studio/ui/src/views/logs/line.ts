@@ -1,4 +1,4 @@
-// Lines as /admin/logs/watch tells them, taken apart.
+// Parses the log lines that /admin/logs/watch sends.
 
 export interface Line {
   At: string;
@@ -14,7 +14,7 @@ export const LEVELS: Record<string, { name: string; kind: "" | "warn" | "bad" }>
 
 const ESCAPED: Record<string, string> = { n: "\n", r: "\r", t: "\t" };
 
-// plain takes the quotes of Go from a text; a long line may have lost the last one.
+// unquote decodes a Go quoted string. A long, truncated line may lack the closing quote.
 const plain = (value: string): string =>
   value[0] !== '"'
     ? value
@@ -24,7 +24,8 @@ const plain = (value: string): string =>
           one ? (ESCAPED[one] ?? one) : String.fromCodePoint(parseInt(short ?? long, 16)),
         );
 
-// partsOf returns what happened, and the other fields: who and what it happened to. Time and level are members of the line already.
+// parseLine returns the message of a line and its other fields. It omits the time and level, which
+// are already properties of Line.
 export function partsOf({ Text }: Line): { message: string; fields: [string, string][] } {
   const fields = Array.from(Text.matchAll(/([^\s=]+)=("(?:[^"\\]|\\.)*"?|\S*)/g), ([, name, value]): [string, string] => [
     name!,

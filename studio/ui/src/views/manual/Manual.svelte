@@ -1,4 +1,4 @@
-<!-- The manual of this build: the list of pages, and the one that the address names. -->
+<!-- The manual that ships with this build: the list of pages, and the page named in the URL. -->
 <script lang="ts">
   import { tick } from "svelte";
 
@@ -46,11 +46,14 @@
   }
   $effect(() => void (shown?.path === path && reveal()));
 
-  // A link to where the address already points changes nothing by itself.
+  // A link to the current URL triggers no navigation, so scroll to its anchor explicitly.
   const again = (event: MouseEvent) => (event.target as Element).closest("a")?.hash === location.hash && reveal();
 </script>
 
-<!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions (Enter on a link is a click) -->
+<!--
+  svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions (Enter on a
+  link fires a click)
+-->
 <div class="view" class:listed onclick={again}>
   <div class="bar">
     <button class="button" aria-expanded={listed} onclick={() => (listed = !listed)}>{listed ? "Back to the page" : "All pages"}</button>
@@ -78,7 +81,7 @@
         {#if search}<p class="soft">No title or heading matches “{search}”.</p>{/if}
       {/each}
     </nav>
-    <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
+    <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
     <div class="body" tabindex="0" bind:this={body}>
       {#if failure}
         <Problem error={failure} retry={load} />

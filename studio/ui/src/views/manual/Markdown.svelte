@@ -1,4 +1,7 @@
-<!-- A page of the manual. It is built from the parser's tokens and never as HTML, so whatever a page contains stays text. -->
+<!--
+  Renders a page of the manual. It builds elements from the parser's tokens and never inserts HTML,
+  so any markup in a page stays text.
+-->
 <script lang="ts">
   import type { MarkedToken, Token, Tokens } from "marked";
 
@@ -11,7 +14,7 @@
   const ENTITIES: Record<string, string> = { amp: "&", lt: "<", gt: ">", quot: '"', nbsp: "\u00a0" };
   const decoded = (text: string) => text.replace(/&(amp|lt|gt|quot|nbsp);/g, (_, name) => ENTITIES[name]!);
 
-  // The binary has no pictures, and comments are for those who edit a page.
+  // The binary contains no images, and HTML comments are meant for authors, so both are omitted.
   const isLeftOut = (t: MarkedToken) =>
     (t.type === "paragraph" && t.tokens.every((part) => part.type === "image")) || (t.type === "html" && !withoutComments(t.text).trim());
   const withoutComments = (html: string) => html.replace(/<!--.*?-->/gs, "");
@@ -47,7 +50,7 @@
   {:else if t.type === "paragraph"}<p>{@render all(t.tokens)}</p>
   {:else if t.type === "link"}{@render anchor(t)}
   {:else if t.type === "heading"}
-    <!-- The view's title is the h1. -->
+    <!-- Headings move down one level, because the view's title is the h1. -->
     <svelte:element this={`h${Math.min(t.depth + 1, 6)}`} data-anchor={(t as Heading).anchor} tabindex="-1">
       {@render all(t.tokens)}
     </svelte:element>

@@ -1,4 +1,4 @@
-// The pages of the manual, which the server carries as Markdown.
+// Loads the pages of the manual, which the server embeds as Markdown.
 
 import { Lexer, type Token, type Tokens } from "marked";
 
@@ -12,7 +12,7 @@ export interface Page {
 
 export type Heading = Tokens.Heading & { anchor?: string };
 
-// They are files of the Studio, not of the API.
+// The pages are static files of the Studio, not part of the API.
 async function read(name: string): Promise<string> {
   const answer = await fetch(new URL(`manual/${name.split("/").map(encodeURIComponent).join("/")}`, document.baseURI));
   if (!answer.ok) throw new Error(`The server returned status ${answer.status} for ${name}.`);
@@ -35,7 +35,7 @@ export async function tokensOf({ path }: Page): Promise<Token[]> {
   return tokens;
 }
 
-// GROUPS are the parts of the list of pages, by how their paths begin.
+// GROUPS are the sections of the page list. A page belongs to a group by its path prefix.
 const GROUPS = [
   { title: "Studio", begins: "studio", open: true },
   { title: "Guides", begins: "guides/", open: true },
@@ -44,7 +44,8 @@ const GROUPS = [
   { title: "Design decisions", begins: "adr/", open: false },
 ];
 
-// grouped lists the pages that have all words in their title or in a heading, each with those headings.
+// groupPages returns, by group, the pages whose title or headings contain all search words, each
+// with its matching headings.
 export function grouped(pages: Page[], search: string) {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean);
   const has = (text: string) => words.every((word) => text.toLowerCase().includes(word));

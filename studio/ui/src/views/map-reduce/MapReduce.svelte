@@ -1,4 +1,4 @@
-<!-- Where the results of a reduce come from: of all documents, or of one. -->
+<!-- Shows how the results of a map-reduce index are computed, for all documents or for one. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import { isAborted } from "../../lib/api";
@@ -10,8 +10,8 @@
   import Tree from "./Tree.svelte";
   import { ways, type Way, type Ways } from "./ways";
 
-  let found = $state.raw<Ways | null>(null); // the results that one can choose from
-  let opened = $state.raw<Way | null>(null); // the way that one has gone on
+  let found = $state.raw<Ways | null>(null); // the results that the user can choose from
+  let opened = $state.raw<Way | null>(null); // the path that the user has expanded
   let failure = $state<unknown>(null);
 
   const names = $derived((current.stats?.Indexes ?? []).filter((i) => i.Type.includes("Reduce")).map((i) => i.Name));
@@ -20,10 +20,11 @@
   const through = $derived(place.query.through ?? "");
   const key = $derived(place.query.key || found?.list[0]?.key || "");
   const chosen = $derived(found?.list.find((w) => w.key === key));
-  // A document's own way is there with its results.
+  // When a document is given, its paths are already included in the results.
   const way = $derived(document && !through && chosen ? chosen : opened);
 
-  // read asks again whenever what it is asked for changes.
+  // read fetches tree paths and returns a function that aborts the request. The effects below call
+  // it again whenever the query changes.
   function read(query: Record<string, string>, take: (answer: Ways | null) => void) {
     const stop = new AbortController();
     ways(place.database, query, stop.signal).then(

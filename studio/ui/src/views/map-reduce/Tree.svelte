@@ -1,4 +1,7 @@
-<!-- The tree of partial results below one result, from left to right: what is opened spreads out into the rows, or results, that it is made of. -->
+<!--
+  The tree of partial results below one reduce result, drawn from left to right. An expanded item
+  fans out into the map results or partial results that it combines.
+-->
 <script lang="ts">
   import { count, many } from "../../lib/format";
   import { brief, isNumber } from "../../lib/json";
@@ -7,12 +10,12 @@
 
   let { way, document, open }: { way: Way; document: string; open: (number: number) => void } = $props();
 
-  const LINE = 28; // pixels
+  const LINE = 28; // in pixels
   const CAPTION = 24;
   const HEAD = CAPTION + LINE;
   const BETWEEN = 56;
 
-  // The values of the key are those of the result, everywhere.
+  // The fields of the reduce key have the result's value in every row, so they are hidden.
   const shared = $derived(
     new Set(
       [...(way.result ?? new Map())]
@@ -24,7 +27,7 @@
 
   const heightOf = (node: Node) => HEAD + node.items.length * LINE;
 
-  // tops puts each node beside the item that it makes, as far as there is room above.
+  // tops places each node next to the item that it produces, as far as the space above allows.
   const tops = $derived.by(() => {
     const list = [0];
     for (const node of way.nodes.slice(0, -1)) {

@@ -1,25 +1,27 @@
-// How results come from documents, as the server tells it.
+// Loads paths through the reduce tree, which leads from a reduce result down to the map results of
+// documents.
 
 import { of, send } from "../../lib/api";
 import { elements, isNested, members } from "../../lib/json";
 
 export interface Item {
-  number: number; // through it one goes deeper
-  document: string; // whose row it is; "" for nodes
-  rows: number; // below it; 0 where there are too many to count
-  values: Map<string, string>; // as they are written; none where the reduce has failed
+  number: number; // pass this as "through" to expand the item
+  document: string; // the document that produced this map result; "" for a partial result
+  rows: number; // the number of map results below the item; 0 if there are too many to count
+  values: Map<string, string>; // raw JSON values; empty if the reduce failed
 }
 
 export interface Node {
-  level: number; // 0 has rows of documents
-  chosen: number; // of the item that is opened, -1 for none
+  level: number; // level 0 holds the map results of documents
+  chosen: number; // the index of the expanded item, or -1
   items: Item[];
 }
 
 export interface Way {
-  key: string; // JSON, as the server takes it
-  result: Map<string, string> | null; // null where the reduce has failed, or made too much to be shown
-  row: Map<string, string> | null; // of the document that was asked for
+  key: string; // the reduce key, as the JSON that the server expects
+  // null if the reduce failed, or its result is too large to show
+  result: Map<string, string> | null;
+  row: Map<string, string> | null; // the map result of the requested document
   nodes: Node[];
 }
 
@@ -56,7 +58,8 @@ function wayOf(text: string): Way {
   };
 }
 
-// ways asks for those of a document (docId), for the one to a result (key, and through an item), or for the first results.
+// loadTreePaths fetches the paths of a document (docId), the path to one result (key, and
+// optionally through), or else the first results.
 export async function ways(database: string, query: Record<string, string>, signal: AbortSignal): Promise<Ways> {
   const answer = members(await (await send("GET", of(database, "indexes/map-reduce"), { query, signal })).text());
   return {

@@ -1,8 +1,11 @@
-<!-- Where the memory of the server is, now and in the last half hour, with processor, goroutines and garbage collection. -->
+<!--
+  The server's memory usage, now and over the last half hour, with CPU, goroutines and garbage
+  collection.
+-->
 <script lang="ts" module>
   import type { Line } from "../../components/Chart.svelte";
 
-  // The same arrays each time: a new one would make a new chart.
+  // These arrays are constants, because a new array would recreate the chart.
   const MEMORY: Line[] = [
     { name: "Process", colour: "--accent" },
     { name: "Heap", colour: "--journal" },
@@ -25,16 +28,16 @@
   import { listen } from "../../lib/live";
   import { place, setQuery } from "../../lib/router.svelte";
 
-  // Moment is how the process stood once.
+  // Sample holds the state of the server process at one point in time.
   interface Moment {
-    at: number; // seconds since 1970
+    at: number; // in Unix seconds
     resident: number;
     available: number;
     heap: number;
     goroutines: number;
-    collections: number; // since the start, as what follows
-    paused: number; // milliseconds
-    process: number | null; // shares of all processors, 0 to 1
+    collections: number; // garbage collections since the process started
+    paused: number; // total GC pause since the process started, in milliseconds
+    process: number | null; // process and machine are fractions of all CPUs, from 0 to 1
     machine: number | null;
   }
 
@@ -53,9 +56,9 @@
     Databases: { Name: string; PagesHeld: number; PagesUnflushed: number }[];
   }
 
-  const KEPT = 1800; // seconds
-  const EVERY = 1; // second, between two moments
-  const LOOK_MS = 5000; // between two looks at details
+  const KEPT = 1800; // how long samples are kept
+  const EVERY = 1; // the minimum time between two samples
+  const LOOK_MS = 5000; // polling interval for the details
   const FILES = 10;
   const MINUTES = [1, 5, 15, 30];
 
@@ -130,7 +133,7 @@
   const percent = (share: number | null | undefined) =>
     share == null ? "–" : `${(share * 100).toFixed(share > 0 && share < 0.1 ? 1 : 0)}%`;
 
-  // rates returns how much a total grows in a second, from each moment to the next.
+  // rates returns the growth per second of a cumulative value, from each sample to the next.
   const rates = (of: (m: Moment) => number) =>
     shown.map((m, i) => (i === 0 ? null : Math.max(0, of(m) - of(shown[i - 1]!)) / (m.at - shown[i - 1]!.at)));
 
@@ -141,7 +144,8 @@
     { title: "Garbage collection", lines: PAUSES, values: [rates((m) => m.paused)], axis: (v) => (v === 0 ? "0" : duration(v)) },
   ]);
 
-  const before = $derived(moments.find((m) => m.at >= (last?.at ?? 0) - 60)); // a minute ago
+  // the oldest sample of the last minute
+  const before = $derived(moments.find((m) => m.at >= (last?.at ?? 0) - 60));
   const figures = $derived(
     last && before
       ? [

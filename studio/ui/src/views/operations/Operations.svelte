@@ -1,4 +1,7 @@
-<!-- Every long operation of the database and of the server that runs, or ended in the last hour. -->
+<!--
+  Lists the long-running operations of the database and the server that are running or ended in the
+  last hour.
+-->
 <script lang="ts">
   import Operation from "../../components/Operation.svelte";
   import { count, many } from "../../lib/format";
@@ -8,7 +11,7 @@
   import { session } from "../../lib/session.svelte";
   import Report from "../transfer/Report.svelte";
 
-  const LOOK_MS = 1000; // others may begin operations, too
+  const LOOK_MS = 1000; // other clients can start operations too
   const SHOWN = 100;
 
   const states = [

@@ -1,8 +1,8 @@
-<!-- What a database does at the moment: four charts, and the figures that they come from. -->
+<!-- The live dashboard of a database: four charts, and the metrics behind them. -->
 <script lang="ts" module>
   import type { Line } from "../../components/Chart.svelte";
 
-  // The same arrays each time: a new one would make a new chart.
+  // These arrays are constants, because a new array would recreate the chart.
   const REQUESTS: Line[] = [
     { name: "Requests", colour: "--accent" },
     { name: "Failed", colour: "--bad" },
@@ -43,7 +43,7 @@
   let hints = $state.raw<{ Title: string; Message: string }[]>([]);
   let failure = $state<unknown>(null);
 
-  const isOperator = $derived(may("operator")); // others don't get the figures of the whole server
+  const isOperator = $derived(may("operator")); // other users cannot read server-wide metrics
 
   $effect(() => {
     const db = place.database;
@@ -61,7 +61,7 @@
       };
       moments = joined(moments, [now]);
     }
-    // This one comes twice a second whatever happens, and so it is the clock.
+    // This feed sends a message twice per second even when idle, so it serves as the clock.
     const all = isOperator
       ? listen("admin/stats/live", {
           message(told) {
@@ -85,7 +85,8 @@
     };
   });
 
-  // ticks stands in for the server's feed as the clock. Its answers say what time it is there, to the second.
+  // startClock replaces the server-wide feed as the clock. The Date header of a response gives the
+  // server's time to the second.
   function ticks(tick: (time: number) => void) {
     let ahead: number | undefined;
     send("GET", "build/version").then(

@@ -1,30 +1,32 @@
-// What the charts of the overview are made of.
+// The data behind the charts of the overview.
 
 import { get, of } from "../../lib/api";
 import { instant } from "../../lib/format";
 import { trafficHistory, type TrafficHistory } from "../../lib/traffic";
 
-// Moment is how a database stood at one time.
+// Sample holds the metrics of a database at one point in time.
 export interface Moment {
-  at: number; // seconds since 1970
-  requests: number | null; // in a second, of the whole server
+  at: number; // in Unix seconds
+  requests: number | null; // per second, for the whole server
   failed: number | null;
-  etag: number; // grows with each write
-  indexed: number; // documents that indexes took in since the database was loaded
-  size: number; // bytes
+  etag: number; // increases with each write
+  indexed: number; // documents indexed since the database was loaded
+  size: number; // in bytes
 }
 
-const KEPT = 300; // seconds
-const EVERY = 5; // seconds between two moments of the server's history
-const SMOOTH = 2; // seconds that a rate is the average of, at least: the feeds do not come at the same time
+const KEPT = 300; // how long samples are kept
+const EVERY = 5; // the time between two samples in the server's history
+// Rates are averaged over at least this long, because the feeds are not synchronized.
+const SMOOTH = 2;
 
-// joined puts newer moments behind the others, and drops those that are too old.
+// appendSamples appends newer samples, and drops the samples that are too old.
 export function joined(before: Moment[], newer: Moment[]): Moment[] {
   const all = [...before.filter((m) => m.at < (newer[0]?.at ?? Infinity)), ...newer];
   return all.filter((m) => m.at >= all.at(-1)!.at - KEPT);
 }
 
-// ratesOf gives for a time the requests per second just before it, of those with statusFrom or a higher status.
+// requestRates returns a function that gives the requests per second just before a time. It counts
+// only requests with a status of at least statusFrom.
 function ratesOf(traffic: TrafficHistory | null, statusFrom: number): (at: number) => number | null {
   if (!traffic) return () => null;
   const counts = new Map<number, number>();
@@ -39,7 +41,7 @@ function ratesOf(traffic: TrafficHistory | null, statusFrom: number): (at: numbe
   };
 }
 
-// past returns the moments that the server has kept.
+// loadHistory returns the samples that the server has kept.
 export async function past(database: string, withRequests: boolean, signal: AbortSignal): Promise<Moment[]> {
   const [{ Results }, traffic] = await Promise.all([
     get<{ Results: { Time: string; LastEtag: number; Indexed: number; Size: number }[] }>(of(database, "stats/history"), { signal }),
@@ -52,7 +54,7 @@ export async function past(database: string, withRequests: boolean, signal: Abor
   });
 }
 
-// growth returns how much a total grows in a second, up to each moment.
+// ratesPerSecond returns the growth per second of a cumulative value at each sample.
 export function growth(moments: Moment[], total: (m: Moment) => number): (number | null)[] {
   let from = 0;
   return moments.map((m, i) => {

@@ -1,4 +1,7 @@
-<!-- Change many documents by a script: try it on one, then run it on all that the query finds. -->
+<!--
+  Changes many documents with a script. The user tests it on one document, then runs it on all
+  documents that match the query.
+-->
 <script lang="ts">
   import FlaskConical from "@lucide/svelte/icons/flask-conical";
   import Play from "@lucide/svelte/icons/play";
@@ -18,14 +21,14 @@
 
   const EXAMPLE = "from Orders\nupdate {\n  this.Checked = true;\n}";
 
-  // What comes from the Query view has no script yet.
+  // A query that comes from the query view has no update clause yet.
   const complete = (query: string) => (/\bupdate\s*\{/i.test(query) ? query : `${query.trimEnd()}\nupdate {\n  \n}`);
 
   let text = $state(place.query.q ? complete(place.query.q) : (recentOf("patches", place.database)[0]?.text ?? EXAMPLE));
-  let parameters = $state(place.query.p ?? ""); // JSON
+  let parameters = $state(place.query.p ?? ""); // JSON text
   let id = $state(place.query.id ?? "");
-  let asking = $state(place.query.p !== undefined); // shows the parameters
-  let looking = $state(false); // at saved patches
+  let asking = $state(place.query.p !== undefined); // the editor for parameters is visible
+  let looking = $state(false); // the dialog with saved and recent patches is open
 
   let busy = $state(false);
   let failure = $state.raw<{ text: string; error: unknown } | null>(null);
@@ -35,7 +38,8 @@
 
   const running = $derived(operations.list.find((o) => o.database === place.database && String(o.Id) === place.query.operation));
 
-  // attempt tries the patch on one document; before it is run on all, too: what fails there would fail on the way.
+  // runTest tests the patch on one document. It also runs before patching all documents, because a
+  // script that fails here would fail partway through.
   async function attempt(on: string): Promise<Trial | null> {
     stop?.abort();
     const { signal } = (stop = new AbortController());

@@ -1,4 +1,4 @@
-<!-- Asks before a script is run on all documents that its query finds, and begins. -->
+<!-- Asks for confirmation, then starts the patch on all documents that match its query. -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import { of, patch } from "../../lib/api";
@@ -17,7 +17,7 @@
     close,
   }: { found: Trial; text: string; parameters: string; begun: (operation: number) => void; close: () => void } = $props();
 
-  let pace = $state<number | null>(null); // documents a second
+  let pace = $state<number | null>(null); // in documents per second
 
   async function run() {
     const { database } = place;

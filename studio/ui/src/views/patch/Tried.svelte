@@ -1,4 +1,7 @@
-<!-- What a patch does to one document: the document before and after, what the script printed, and what else it would write. -->
+<!--
+  The result of testing a patch on one document: the document before and after, the script's output,
+  and its other writes.
+-->
 <script lang="ts">
   import Difference from "../../components/Difference.svelte";
   import { many } from "../../lib/format";

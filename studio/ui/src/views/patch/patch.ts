@@ -1,4 +1,4 @@
-// What the server says of a patch before it is run.
+// Tests a patch on the server without saving anything.
 
 import { of, send } from "../../lib/api";
 import { elements, format, members, object, plain } from "../../lib/json";
@@ -6,27 +6,27 @@ import { asked } from "../../lib/rql";
 import type { Hint } from "../query/hints";
 
 export interface Action {
-  name: string; // "put"
-  arguments: string[]; // as they are written
+  name: string; // for example "put"
+  arguments: string[]; // raw JSON values
 }
 
 export interface Trial {
-  total: number; // documents that it would be run on
-  isStale: boolean; // the index may not know all of them yet
+  total: number; // the number of documents that the patch would run on
+  isStale: boolean; // the index is stale, so total may be too low
   hints: Hint[];
-  id: string; // of the document it was tried on, "" when there was none
+  id: string; // the ID of the tested document, or "" if none matched
   status: "" | "Patched" | "NotModified" | "DocumentDoesNotExist";
-  before: string; // as the document is written; "" when there is none
+  before: string; // the document's JSON, or "" if it does not exist
   after: string;
   printed: string[];
-  actions: Action[]; // what the script would write beside its document
+  actions: Action[]; // the script's writes other than to the tested document
 }
 
-const WAIT_MS = 15_000; // for indexes
+const WAIT_MS = 15_000; // how long to wait for stale indexes
 
 const orEmpty = (value: string | undefined) => (value === undefined || value === "null" ? "{}" : value);
 
-// trial has the server try the patch on document id, or on the first one that it finds. Nothing is saved.
+// testPatch runs the patch on document id, or on the first match if id is empty. Nothing is saved.
 export async function trial(database: string, text: string, parameters: string, id: string, signal?: AbortSignal): Promise<Trial> {
   const answer = await send("PATCH", of(database, "queries/test"), {
     query: { id },

@@ -1,4 +1,4 @@
-<!-- The query as code to paste into a program. -->
+<!-- A dialog that shows the query as code to paste into a program. -->
 <script lang="ts">
   import Copy from "@lucide/svelte/icons/copy";
 

@@ -1,9 +1,9 @@
-<!-- Facets: for each of them its values with their counts and figures. -->
+<!-- Shows facet results: the values of each facet, with their counts and aggregations. -->
 <script lang="ts">
   import { count } from "../../lib/format";
 
   interface Value {
-    Name: string | null; // the field that figures are of
+    Name: string | null; // the field that is aggregated
     Range: string;
     Count: number;
     Sum: number | null;

@@ -1,4 +1,4 @@
-<!-- The time series that a query gives, drawn. -->
+<!-- Charts of the time series that a query returns. -->
 <script lang="ts">
   import Chart from "../../components/Chart.svelte";
   import { count } from "../../lib/format";
@@ -7,7 +7,7 @@
 
   let { graphs }: { graphs: Graph[] } = $props();
 
-  const MOST = 20; // that are drawn
+  const MOST = 20; // the most charts to draw
 </script>
 
 <div class="graphs">

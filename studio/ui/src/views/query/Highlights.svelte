@@ -1,4 +1,7 @@
-<!-- The pieces of text in which words were found. Their markup is read, never put into the page. -->
+<!--
+  Shows the text fragments in which search terms matched. Their markup is parsed, and never inserted
+  as HTML.
+-->
 <script lang="ts">
   import { link } from "../../lib/router.svelte";
 
@@ -6,7 +9,7 @@
 
   const MARK = /<b[^>]*>([\s\S]*?)<\/b>/g;
 
-  // pieces of a fragment; every second one was found.
+  // pieces splits a fragment at its highlights. The pieces at odd indexes are the matches.
   const pieces = (fragment: string) => fragment.split(MARK);
   const rows = $derived(
     Object.entries(highlightings).flatMap(([field, found]) => Object.entries(found).map(([id, texts]) => ({ field, id, texts }))),

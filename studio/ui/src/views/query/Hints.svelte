@@ -1,8 +1,12 @@
-<!-- Names in a query that the database doesn't have, each with a button for the nearest one that it has. -->
+<!--
+  Lists the names in a query that the database does not have, each with a button that applies the
+  closest existing name.
+-->
 <script lang="ts">
   import type { Hint } from "./hints";
 
-  // fix returns what takes the suggestion of a hint; nothing if that can't be done.
+  // fix returns a function that applies the suggestion of a hint, or undefined if it cannot be
+  // applied.
   let { hints, fix }: { hints: Hint[]; fix: (hint: Hint) => (() => void) | undefined } = $props();
 </script>
 

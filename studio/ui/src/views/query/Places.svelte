@@ -1,4 +1,7 @@
-<!-- The places of the first rows on a map, which comes with the Studio: it needs no network. -->
+<!--
+  Plots the locations in the first results on a world map. The map is bundled with the Studio, so it
+  needs no network.
+-->
 <script lang="ts">
   import { feature } from "topojson-client";
   import world from "world-atlas/land-110m.json";
@@ -9,7 +12,8 @@
 
   let { places, rows }: { places: Place[]; rows: number } = $props();
 
-  // outline is the path of a ring. One that crosses the edge of the map goes on behind it, and is drawn at the other side as well.
+  // outline returns the SVG path of a polygon ring. A ring that crosses the edge of the map
+  // continues beyond it, and is also drawn on the opposite side.
   function outline(ring: [number, number][]): string {
     let turned = 0;
     const line = ring.map(([x, y], i) => {
@@ -17,7 +21,8 @@
       if (Math.abs(step) > 180) turned -= Math.sign(step) * 360;
       return [x + turned, -y] as const;
     });
-    if (turned) line.push([line.at(-1)![0], 90], [line[0]![0], 90]); // it goes around the pole, which it has to hold
+    // the ring circles the pole, so it has to enclose it
+    if (turned) line.push([line.at(-1)![0], 90], [line[0]![0], 90]);
     const [west, east] = [Math.min(...line.map(([x]) => x)), Math.max(...line.map(([x]) => x))];
     return [-360, 0, 360]
       .filter((by) => west + by < 180 && east + by > -180)
@@ -25,7 +30,7 @@
       .join("");
   }
 
-  // Longitude to the right, latitude up: degrees, on a flat map.
+  // An equirectangular projection in degrees: longitude to the right, latitude up.
   const { features } = feature(world as any, (world as any).objects.land) as any;
   const land: string = features
     .flatMap((f: any) => (f.geometry.type === "Polygon" ? [f.geometry.coordinates] : f.geometry.coordinates))
@@ -33,7 +38,7 @@
     .map(outline)
     .join("");
 
-  let zoomed = $state(0); // steps of the wheel
+  let zoomed = $state(0); // zoom steps; positive values zoom out
 
   const box = $derived.by(() => {
     const xs = places.map((p) => p.longitude);

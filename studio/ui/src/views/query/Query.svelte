@@ -1,4 +1,4 @@
-<!-- Ask, and see everything that the answer has. -->
+<!-- The query view: runs an RQL query and shows every part of the response. -->
 <script lang="ts">
   import { untrack } from "svelte";
   import Download from "@lucide/svelte/icons/download";
@@ -31,13 +31,14 @@
 
   const last = place.query.q === undefined ? recentOf("queries", place.database)[0] : undefined;
   let text = $state(place.query.q ?? last?.text ?? "");
-  let parameters = $state(place.query.p ?? last?.parameters ?? ""); // JSON
-  let asking = $state(place.query.p !== undefined || !!last?.parameters); // shows the parameters
-  let coding = $state(false); // shows the query as code
-  let only = $state(""); // filters the columns
-  let looking = $state(false); // at saved queries
+  let parameters = $state(place.query.p ?? last?.parameters ?? ""); // JSON text
+  // the editor for parameters is visible
+  let asking = $state(place.query.p !== undefined || !!last?.parameters);
+  let coding = $state(false); // the dialog with the query as code is open
+  let only = $state(""); // limits the table to matching columns
+  let looking = $state(false); // the dialog with saved and recent queries is open
   let run = $state.raw<Run | null>(null);
-  let linked = ""; // the query in the address, once it has been asked
+  let linked = ""; // identifies the query in the URL, once it has been run
   const key = (q: string, p: string, explain: boolean) => `${explain}\n${q}\n${p}`;
 
   function start(explain = false) {
@@ -60,12 +61,13 @@
     return better === undefined ? undefined : () => take(better, parameters);
   }
 
-  $effect(() => shortcuts({ keys: "mod+Enter", does: "Run the query", run: () => start() })); // the editor has the key when it has the focus
+  // the editor handles this shortcut itself while it has the focus
+  $effect(() => shortcuts({ keys: "mod+Enter", does: "Run the query", run: () => start() }));
 
-  const SOON_MS = 700; // most answers are there by then
+  const SOON_MS = 700; // most queries have finished by then
   const soon = () => new Promise((resolve) => setTimeout(resolve, SOON_MS));
 
-  // A link to another query may be opened here.
+  // Run the query when a link to another query is opened while this view is shown.
   $effect(() => {
     const { q, p = "" } = place.query;
     const explain = place.query.explain !== undefined;
@@ -77,11 +79,11 @@
     });
   });
 
-  // A new automatic index shows in the menu below at once.
+  // Refresh so that a new auto-index appears in the status bar at once.
   $effect(() => {
     if (run?.answer) void refresh();
   });
-  // What went wrong may be the parameters, or that there are none.
+  // Show the parameters after a failure, because they may be wrong or missing.
   $effect(() => {
     if (run?.failure && (run.parameters || /\$\w/.test(run.text))) asking = true;
   });

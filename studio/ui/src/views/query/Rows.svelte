@@ -1,4 +1,7 @@
-<!-- Rows that a query or an index gives, as a table. Columns are the members of the first rows; a double click shows a whole row. -->
+<!--
+  A table of the results of a query or an index test. The columns are the fields of the first rows.
+  A double click opens the whole row.
+-->
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
   import Editor from "../../components/Editor.svelte";
@@ -16,15 +19,15 @@
     need,
     only = "",
   }: {
-    first: Row[]; // some, to know the columns
+    first: Row[]; // some rows, from which the columns are derived
     count: number;
     row: (i: number) => Row | undefined;
-    need?: (from: number, to: number) => void; // as of Grid
-    only?: string; // a part of the names of the columns to show; several with commas
+    need?: (from: number, to: number) => void; // see Grid
+    only?: string; // comma-separated substrings of the column names to show
   } = $props();
 
-  const LOOKED_AT = 100; // rows
-  const CHARACTER = 8.2; // pixels
+  const LOOKED_AT = 100; // how many rows determine the columns
+  const CHARACTER = 8.2; // in pixels
 
   let widths = $state<Record<string, number>>({});
   let shown = $state.raw<Row | null>(null);

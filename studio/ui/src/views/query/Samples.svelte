@@ -1,4 +1,4 @@
-<!-- What the query page shows before the first query: some that run on this database. -->
+<!-- Shown before the first query: sample queries that work on this database. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import { place } from "../../lib/router.svelte";
@@ -10,14 +10,14 @@
 
   let { take }: { take: (text: string) => void } = $props();
 
-  const SAMPLED = 100; // documents
+  const SAMPLED = 100; // in documents
 
   const db = place.database;
   let chosen = $state("");
 
   const names = $derived(collectionNames().filter((name) => current.collections[name]! > 0));
   const weight = (name: string) => (name[0] === "@" ? 0 : current.collections[name]!);
-  // The choice stays when another collection grows larger.
+  // Keep the selection when another collection becomes the largest.
   $effect(() => {
     if (!names.includes(chosen)) chosen = names.reduce((a, b) => (weight(b) > weight(a) ? b : a), names[0] ?? "");
   });

@@ -1,4 +1,4 @@
-<!-- Where the time of a query went: each part below the whole it belongs to. -->
+<!-- The timing breakdown of a query, with each step indented below its parent. -->
 <script lang="ts">
   import type { Timing } from "./run.svelte";
 

@@ -1,15 +1,16 @@
-// A query with its parameters as a command or a program.
+// Generates a shell command or a program that runs a query with its parameters.
 
 import { curlPost, goStore, isSecured, literal, nodeStore, shell, type Target } from "../../lib/code";
 import { elements, isNumber, members, plain } from "../../lib/json";
 import { asked } from "../../lib/rql";
 
-// Language says how JSON values are written in it.
+// Language describes how to write JSON values in a programming language.
 interface Language {
-  words?: Record<string, string>; // for true, false and null
+  words?: Record<string, string>; // the spelling of true, false and null
   integer?: (digits: string) => string;
   array: (items: string[]) => string;
-  object: (entries: [name: string, value: string][]) => string; // names are literals
+  // the names are already string literals
+  object: (entries: [name: string, value: string][]) => string;
 }
 
 const list = (items: string[]) => `[${items.join(", ")}]`;
@@ -34,7 +35,7 @@ const CSHARP: Language = {
 };
 const PYTHON: Language = { words: { true: "True", false: "False", null: "None" }, array: list, object: (entries) => `{${pairs(entries)}}` };
 
-// value translates JSON as it is written, so that numbers keep their digits.
+// translateValue translates raw JSON, so that numbers keep all their digits.
 function value(json: string, to: Language): string {
   if (json[0] === '"') return literal(plain(json));
   if (json[0] === "[") return to.array(elements(json).map((item) => value(item, to)));
@@ -45,20 +46,21 @@ function value(json: string, to: Language): string {
 
 const entries = (json: string, to: Language) => Array.from(members(json), ([name, v]): [string, string] => [literal(name), value(v, to)]);
 
-// each writes something for each parameter, given its name and value as two arguments.
+// forEachParameter calls write for each parameter, with its name and value as an argument list, and
+// joins the results.
 const each = (parameters: string, to: Language, write: (both: string) => string) =>
   entries(parameters, to)
     .map((entry) => write(entry.join(", ")))
     .join("");
 
-// lines is a string that keeps the lines of a query apart.
+// multilineLiteral writes text as concatenated string literals, one per line.
 const lines = (text: string, indent: string) =>
   text
     .split(/(?<=\n)/)
     .map(literal)
     .join(` +\n${indent}`);
 
-// The official clients have a method of their own for each kind of result.
+// The official clients have a separate method for each kind of result.
 type Kind = "rows" | "facets";
 
 const node = (to: Target, text: string, parameters: string, kind: Kind) => `${nodeStore(to)}
@@ -115,7 +117,7 @@ with store.open_session() as session:
 store.close()`;
 }
 
-// snippets throws if the parameters are not a JSON object.
+// snippets returns the code in each language. It throws if the parameters are not a JSON object.
 export function snippets(to: Target, text: string, parameters: string) {
   const body = asked(text, parameters);
   const given = members(body).get("QueryParameters")!;

@@ -1,4 +1,4 @@
-// What the server says of unknown names in a query, and the query with one of them corrected.
+// The server's hints about unknown names in a query, and a function that applies their suggestions.
 
 import { fieldOf, nameOf, stepsOf } from "../../editor/rql-names";
 
@@ -11,10 +11,10 @@ export interface Hint {
 
 const NAME = String.raw`'(?:\\.|''|[^'\\])*'|"(?:\\.|""|[^"\\])*"|[\p{L}\p{N}_@][\p{L}\p{N}_@-]*`;
 const PATH = String.raw`(?:${NAME})(?:\[\])?(?:\.(?:${NAME})(?:\[\])?)*`;
-// Comments and parameters are matched only to be passed over.
+// Comments and parameters are matched only so that they can be skipped.
 const TOKEN = new RegExp(String.raw`//[^\n]*|/\*.*?\*/|\$\w+|(${PATH})|\S`, "gsu");
 
-// What stands before a value, an alias or a collection, and so not before a field.
+// Tokens that precede a value, an alias or a collection, and therefore never a field.
 const NO_FIELD_AFTER = /^(from|index|as|\.)$/i;
 const VALUE_AFTER = /^([=<>]|between)$/i;
 
@@ -24,7 +24,8 @@ const unquoted = (name: string) =>
 
 const namesIn = (path: string) => stepsOf(path).filter((step) => step !== null);
 
-// corrected returns text with the suggestion of hint wherever it has the unknown name; values and comments stay. Undefined if the name is not found.
+// applyHint replaces each use of the unknown name in text with the hint's suggestion. Values and
+// comments are unchanged. It returns undefined if the name is not found.
 export function corrected(text: string, { Kind, Name, Suggestion = "" }: Hint): string | undefined {
   const tokens = [...text.matchAll(TOKEN)].filter(([token]) => !/^\/[/*]/.test(token));
   const at = tokens.findIndex(([token]) => token.toLowerCase() === "from");
@@ -36,7 +37,8 @@ export function corrected(text: string, { Kind, Name, Suggestion = "" }: Hint): 
     return unquoted(collection[0]).toLowerCase() === Name.toLowerCase() ? put(text, collection, nameOf(Suggestion)) : undefined;
 
   const alias = tokens[at + (tokens[at + 2]?.[0].toLowerCase() === "as" ? 3 : 2)]?.[0];
-  const script = tokens.findIndex(([token], i) => token.toLowerCase() === "update" && tokens[i + 1]?.[0] === "{"); // is not checked, and stays
+  // the server does not check an update script, so it stays unchanged
+  const script = tokens.findIndex(([token], i) => token.toLowerCase() === "update" && tokens[i + 1]?.[0] === "{");
   const wrong = JSON.stringify(namesIn(Name));
   const uses = tokens.flatMap((token, i) => {
     const before = tokens[i - 1]?.[0] ?? "";
@@ -49,7 +51,7 @@ export function corrected(text: string, { Kind, Name, Suggestion = "" }: Hint): 
       ? [{ token, prefix, mayBeValue: isText && /^[,(]$/.test(before) }]
       : [];
   });
-  // In search('Nme', 'Nme') and in ('Nme'), only the place tells a field from a value.
+  // In search('Nme', 'Nme') and in ('Nme'), only the position distinguishes a field from a value.
   const sure = uses.filter((use) => !use.mayBeValue);
   const chosen = sure.length > 0 ? sure : uses.slice(0, 1);
   if (chosen.length === 0) return undefined;

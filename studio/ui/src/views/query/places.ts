@@ -1,8 +1,9 @@
-// Places in documents: objects with a latitude and a longitude, as people name them.
+// Finds locations in documents: objects that have a latitude and a longitude under common field
+// names.
 
 export interface Place {
-  id: string; // of the document, or the number of its row
-  latitude: number; // degrees
+  id: string; // the document ID, or else the row number
+  latitude: number; // in degrees
   longitude: number;
 }
 

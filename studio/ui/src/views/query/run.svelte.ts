@@ -1,23 +1,23 @@
-// One run of a query: its first page at once, the others as they come into sight.
+// One execution of a query. The first page loads at once, and the others as they scroll into view.
 
 import { isAborted, of, send, type ApiError } from "../../lib/api";
 import { elements, members } from "../../lib/json";
 import { asked } from "../../lib/rql";
 import type { Hint } from "./hints";
 
-const PAGE = 100; // rows
+const PAGE = 100; // in rows
 
 export interface Row {
-  id: string; // of a document, "" for others
-  isDocument: boolean; // a whole one, no projection
-  text: string; // as it is written
-  values: Map<string, string>; // by name, as they are written
+  id: string; // the document ID, or "" if the result has none
+  isDocument: boolean; // true for a whole document, false for a projection
+  text: string; // raw JSON
+  values: Map<string, string>; // raw JSON values, by field name
 }
 
 export interface Answer {
   rows: Row[];
-  written: Map<string, string>; // members of the answer, as they are written
-  Results: any[]; // the rows, with numbers as a browser knows them
+  written: Map<string, string>; // the properties of the response, as raw JSON
+  Results: any[]; // the parsed rows, in which long numbers may be rounded
   TotalResults: number;
   IndexName: string;
   IsStale: boolean;
@@ -42,24 +42,27 @@ export function rowOf(text: string): Row {
   return { id, isDocument: id !== "" && !metadata["@projection"], text, values };
 }
 
-// isIndex tells whether a name that an answer gives for its source is that of an index.
+// isIndex reports whether the IndexName of a response names a real index.
 export const isIndex = (name: string) => name !== "AllDocs" && !name.startsWith("collection/");
 
-// shortName keeps the name of an auto-index, which lists all its fields, from taking the room of the results.
+// shortName truncates an index name. The name of an auto-index lists all its fields, and would
+// crowd out the results.
 export const shortName = (index: string) => (index.length > 48 ? `${index.slice(0, 47)}…` : index);
 
-// Plan tells what would answer a query; nothing: an index that running it makes.
+// Plan names the index that would serve a query. An IndexName of null means that running the query
+// creates an auto-index.
 export interface Plan {
   IndexName: string | null;
-  Results: { Index: string; Reason: string }[]; // automatic indexes, or what answers without a choice
+  // the candidate auto-indexes, or the only possible source
+  Results: { Index: string; Reason: string }[];
 }
 
 export class Run {
   answer = $state.raw<Answer | null>(null); // the first page
-  plan = $state.raw<Plan | null>(null); // instead of an answer, of a run that explains
+  plan = $state.raw<Plan | null>(null); // set instead of response if the query is explained
   failure = $state.raw<ApiError | null>(null);
   busy = $state(true);
-  count = $state(0); // of rows that can be scrolled to
+  count = $state(0); // the number of rows that can be scrolled to
   private pages = $state.raw<Record<number, Row[]>>({});
   private asked = new Set([0]);
   private stop = new AbortController();
@@ -67,7 +70,7 @@ export class Run {
   constructor(
     readonly database: string,
     readonly text: string,
-    readonly parameters: string, // JSON, as it is written
+    readonly parameters: string, // raw JSON
     explain = false,
   ) {
     void this.begin(explain);
@@ -93,7 +96,7 @@ export class Run {
       else {
         const answer = await this.ask(0);
         this.pages = { 0: answer.rows };
-        // A limit in the text ends the rows before their total.
+        // A limit clause can end the results before TotalResults.
         this.count = answer.rows.length < PAGE ? answer.rows.length : answer.TotalResults;
         this.answer = answer;
       }
@@ -105,7 +108,7 @@ export class Run {
 
   row = (i: number) => this.pages[Math.floor(i / PAGE)]?.[i % PAGE];
 
-  // need fetches the pages of rows from ≤ i < to that are not there yet.
+  // setVisibleRange fetches the pages for the rows from ≤ i < to that are not loaded yet.
   need = async (from: number, to: number) => {
     for (let page = Math.floor(from / PAGE); page * PAGE < to; page++) {
       if (this.asked.has(page)) continue;

@@ -1,4 +1,4 @@
-// Queries to begin with, made of the fields and values that a collection has.
+// Builds sample queries from the fields and values of a collection.
 
 import { isQueryable, source, stepsOf } from "../../editor/rql-names";
 import { plain } from "../../lib/json";
@@ -13,11 +13,12 @@ export interface Sample {
 const isReference = (text: string) => /^[\w-]+\/[\w-]+$/.test(text) && /\d/.test(text);
 const isTyped = (text: string) => text.trim() !== "" && text.length <= 40 && !/\p{C}/u.test(text);
 
-// wordIn returns a word that a search finds: one between blanks, and longer than the stop words.
+// searchableWord returns a word that full-text search will find: one that is delimited by spaces,
+// and longer than the stop words.
 const wordIn = (text: string) => (/\s.*\s/.test(text) ? /(?:^| )([A-Za-z]{6,30})(?= )/.exec(text)?.[1] : undefined);
 
 export function samplesOf({ Collection, fields: all }: Schema): Sample[] {
-  // Fields that most documents have come first, and of those the least nested.
+  // Fields that most documents have come first, and among those the least nested.
   const depth = (f: Field) => stepsOf(f.Path).length;
   const fields = all.filter((f) => isQueryable(f.Path) && f.samples.length > 0).sort((a, b) => b.Count - a.Count || depth(a) - depth(b));
   const single = fields.filter((f) => !f.Path.includes("[]"));

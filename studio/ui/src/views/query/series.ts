@@ -1,27 +1,29 @@
-// Time series in the rows of a query, as lines: their entries, or what was made of each length of time.
+// Converts the time series in query results to chart lines, from either raw entries or aggregates
+// per interval.
 
 import type { Line } from "../../components/Chart.svelte";
 
 export interface Graph {
-  row: number; // from 1
-  id: string; // of its document, "" when it is none
-  column: string; // "" when the row itself is the series
+  row: number; // 1-based
+  id: string; // the document ID, or "" if the row has none
+  column: string; // "" if the row itself is the time series
   lines: Line[];
-  data: (number | null)[][]; // as a chart takes them
+  data: (number | null)[][]; // in the format of Chart's data prop
 }
 
 interface Part {
-  Timestamp?: string; // of an entry
-  From?: string; // of a length of time
-  Key?: string | null; // of its group
+  Timestamp?: string; // set for a raw entry
+  From?: string; // set for an aggregated interval
+  Key?: string | null; // the group key
   Values?: number[];
-  [figure: string]: unknown; // a number for each value
+  [figure: string]: unknown; // aggregates, each with one number per value
 }
 
 const COLOURS = ["--accent", "--good", "--number", "--bad", "--key", "--warn"];
-const APART = ["Count", "Sum", "Slope", "StandardDeviation"]; // their size has nothing to do with that of the values
+// their magnitude is unrelated to the magnitude of the values
+const APART = ["Count", "Sum", "Slope", "StandardDeviation"];
 
-// figures are the numbers of a part, by the names of their lines.
+// namedValues yields the numbers of a point, each with the name of its line.
 function* figures(part: Part): Generator<[string, number]> {
   const all = part.Values ? [["Value", part.Values] as const] : Object.entries(part).filter(([, numbers]) => Array.isArray(numbers));
   const alike = all.filter(([name]) => !APART.includes(name));
@@ -37,7 +39,8 @@ function graphOf(parts: Part[]): Pick<Graph, "lines" | "data"> {
   const values = new Map<string, (number | null)[]>();
   for (const part of parts) {
     for (const [name, number] of figures(part)) {
-      // What is undefined only belongs to another line: this one goes on behind it.
+      // A value stays undefined at times that belong only to another line. The chart connects the
+      // line across them.
       if (!values.has(name) && values.size < COLOURS.length) values.set(name, new Array(times.length));
       const line = values.get(name);
       if (line) line[at.get(Date.parse((part.Timestamp ?? part.From)!) / 1000)!] = number;
@@ -50,7 +53,8 @@ function graphOf(parts: Part[]): Pick<Graph, "lines" | "data"> {
 const isSeries = (value: any) =>
   Array.isArray(value?.Results) && value.Results.length > 1 && (value.Results[0].Timestamp ?? value.Results[0].From) !== undefined;
 
-// graphsOf finds the series that have a course: those of one part are told by the table.
+// findGraphs returns the time series that have more than one point. The table is enough for a
+// single point.
 export const graphsOf = (rows: any[]): Graph[] =>
   rows.flatMap((value, i) => {
     const row = { row: i + 1, id: value?.["@metadata"]?.["@id"] ?? "" };

@@ -1,4 +1,4 @@
-<!-- What a script makes of a message that the user types. -->
+<!-- A dry run of a queue sink script on a message that the user types. -->
 <script lang="ts">
   import Flask from "@lucide/svelte/icons/flask-conical";
 

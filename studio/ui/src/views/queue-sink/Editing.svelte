@@ -1,4 +1,7 @@
-<!-- A queue sink: its scripts beside their dry run, its settings, how it is doing, and what has failed. -->
+<!--
+  The editor for a queue sink: its scripts with a dry run, its settings, its status and its dead
+  letters.
+-->
 <script lang="ts" module>
   export const freshScript = () => ({
     Name: "orders",
@@ -41,7 +44,7 @@ put("orders/" + this.Id, {
 
   const scripts = $derived<Definition[]>(draft.now.Scripts);
 
-  // Without a window the server takes its default; one of zero turns it off.
+  // Without a window, the server uses its default. A window of zero turns deduplication off.
   const deduplicates = $derived(!draft.now.DeduplicationWindow || millisecondsOf(draft.now.DeduplicationWindow) !== null);
 
   function show(script: number) {

@@ -1,4 +1,4 @@
-<!-- The page of a queue sink. -->
+<!-- The view of a queue sink. -->
 <script lang="ts">
   import Open from "../tasks/Open.svelte";
   import Editing, { freshScript } from "./Editing.svelte";

@@ -1,4 +1,6 @@
-<!-- Who may connect to a hub: a certificate for each sink, with its paths. -->
+<!--
+  Lists the sinks that may connect to a hub. Each access is a certificate with its allowed paths.
+-->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import Pager from "../../components/Pager.svelte";
@@ -26,7 +28,7 @@
   const list = new Polled<{ Results: Access[] }>(path, () => ({ name: hub.Name }), 10_000);
   const all = $derived(list.value?.Results ?? []);
 
-  // An access with any paths gets only those, whether or not its hub asks for them.
+  // An access that has any paths is limited to them, even if its hub does not require filtering.
   const isLimited = (a: Access) => hub.WithFiltering || a.AllowedHubToSinkPaths?.length || a.AllowedSinkToHubPaths?.length;
   const pathsText = (a: Access, paths: string[] | null) => (isLimited(a) ? paths?.join(", ") || "Nothing" : "Everything");
 

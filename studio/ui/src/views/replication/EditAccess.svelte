@@ -1,4 +1,7 @@
-<!-- An access of a hub: with a certificate that is made now and downloaded once, or with one that the sink has. -->
+<!--
+  A dialog that creates or edits an access to a hub. The certificate is either generated now and
+  downloaded once, or supplied by the sink.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -20,7 +23,7 @@
   let access = $state<Definition>({ Name, AllowedHubToSinkPaths, AllowedSinkToHubPaths });
   let source = $state<"generate" | "upload">("generate");
   let files = $state<FileList | null>();
-  let pfx = $state(""); // with the private key, which the server doesn't keep
+  let pfx = $state(""); // includes the private key, which the server does not keep
 
   const fileName = $derived(`${access.Name.trim().replace(/[^\p{L}\p{N}_-]+/gu, "-")}.pfx`);
   const download = () => save(fileName, [bytesOf(pfx)], "application/x-pkcs12");

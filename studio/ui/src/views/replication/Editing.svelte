@@ -1,4 +1,4 @@
-<!-- The settings of external replication, a hub or a sink, and how it is doing. -->
+<!-- The settings and status of an external replication, a hub or a sink. -->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -27,7 +27,8 @@
   const d = $derived(draft.now);
   const { toHub, name: mode } = $derived(modeOf(d.Mode));
 
-  // Clients repeat the database of the connection string in the definition.
+  // Clients copy the database name of the connection string into the definition, so keep the two in
+  // sync.
   function connected(c: Connection) {
     if (d.Database) d.Database = c.Database;
   }

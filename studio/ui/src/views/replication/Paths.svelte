@@ -1,4 +1,6 @@
-<!-- The document IDs that may go each way between a hub and a sink. -->
+<!--
+  Edits the document IDs and prefixes that may replicate in each direction between a hub and a sink.
+-->
 <script lang="ts">
   import ListInput from "../../components/ListInput.svelte";
   import type { Definition } from "../tasks/draft.svelte";

@@ -1,4 +1,4 @@
-<!-- The page of external replication, a hub or a sink. -->
+<!-- The view of an external replication, a hub or a sink. -->
 <script lang="ts">
   import Open from "../tasks/Open.svelte";
   import Editing from "./Editing.svelte";

@@ -1,4 +1,6 @@
-<!-- The certificate with which a sink signs in to its hub. The server keeps it as a secret. -->
+<!--
+  The certificate with which a sink authenticates to its hub. The server stores it as a secret.
+-->
 <script lang="ts">
   import Fields from "../../components/Fields.svelte";
   import { STORED } from "../../lib/fields";

@@ -1,4 +1,4 @@
-<!-- The sinks that are connected to a hub. -->
+<!-- Lists the sinks that are connected to a hub. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import Sideways from "../../components/Sideways.svelte";

@@ -1,4 +1,5 @@
-// Replication between clusters: hubs, their accesses, and the sinks that are connected.
+// Types and helpers for replication between clusters: hubs, their accesses, and the connected
+// sinks.
 
 import { of } from "../../lib/api";
 import { Polled } from "../../lib/polled.svelte";
@@ -25,7 +26,8 @@ export interface Access {
 
 export const MODES = { HubToSink: "From hub to sink", SinkToHub: "From sink to hub", "HubToSink,SinkToHub": "Both ways" };
 
-// modeOf reads in which directions a hub or a sink replicates. Clients write that in several ways.
+// parseMode returns the directions in which a hub or a sink replicates. Clients spell the mode in
+// several ways.
 export function modeOf(mode: string | null | undefined) {
   const toHub = /SinkToHub/i.test(mode ?? "");
   const toSink = !toHub || /HubToSink/i.test(mode!);
@@ -40,12 +42,13 @@ export const bytesOf = (base64: string) => Uint8Array.from(atob(base64), (c) => 
 
 const FILE_BYTES = 256 * 1024;
 
-// base64Of reads a certificate file.
+// readBase64 returns the content of a certificate file in Base64.
 export async function base64Of(file: File): Promise<string> {
   if (file.size > FILE_BYTES) throw new Error(`${file.name} is too large for a certificate.`);
   return btoa(Array.from(new Uint8Array(await file.arrayBuffer()), (byte) => String.fromCharCode(byte)).join(""));
 }
 
-// publicPart returns the first certificate of a PEM file without any key beside it; another file as it is.
+// stripPrivateKey returns only the first certificate of a PEM file, without any key. Other formats
+// are returned unchanged.
 export const publicPart = (base64: string) =>
   /-----BEGIN CERTIFICATE-----([^-]+)-----END/.exec(atob(base64))?.[1]?.replace(/\s/g, "") ?? base64;

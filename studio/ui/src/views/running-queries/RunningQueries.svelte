@@ -1,4 +1,7 @@
-<!-- The queries that run now, of a database or of all, and the last ones that were seen to end. -->
+<!--
+  Lists the running queries of one database or of all, and the last queries that ended while the
+  view was open.
+-->
 <script lang="ts">
   import { of, post } from "../../lib/api";
   import { duration, time } from "../../lib/format";
@@ -11,21 +14,21 @@
   interface Running {
     database: string;
     QueryId: number;
-    IndexName: string | null; // null while it waits for its index
+    IndexName: string | null; // null while the query waits for its index
     StartTime: string;
     DurationInMs: number;
     IsStreaming: boolean;
     QueryInfo: { Query: string; IsCut: boolean };
-    parameters?: string; // as they were written
+    parameters?: string; // raw JSON
   }
 
-  const ENDED = 20; // that are still shown
+  const ENDED = 20; // how many ended queries stay visible
 
   let list = $state.raw<Running[] | null>(null);
-  let ended = $state.raw<Running[]>([]); // the last ones first; their durations are the last ones that were told
+  let ended = $state.raw<Running[]>([]); // newest first, each with its last reported duration
   let killed = $state<number[]>([]);
 
-  // parametersIn returns those of each query of a message, in their order.
+  // parametersIn returns the raw parameters of each query in a feed message, in order.
   const parametersIn = (text: string) =>
     elements(members(text).get("Results")!)
       .flatMap((db) => elements(members(db).get("RunningQueries")!))

@@ -1,4 +1,7 @@
-<!-- The fields of one collection with their types, shares and examples. Each leads to its documents. -->
+<!--
+  The fields of one collection with their types, frequency and examples. Each links to the matching
+  documents.
+-->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import { isQueryable } from "../../editor/rql-names";
@@ -11,9 +14,9 @@
 
   let { collection }: { collection: string } = $props();
 
-  const LARGE_SAMPLE = 10_000; // documents: the most that the server examines
-  const EXAMPLE = 36; // characters
-  const ROWS = 200; // shown at first; objects whose names are data have thousands of fields
+  const LARGE_SAMPLE = 10_000; // the most documents that the server examines
+  const EXAMPLE = 36; // in characters
+  const ROWS = 200; // objects that use data as keys can have thousands of fields
 
   const db = place.database;
   let schema = $state.raw<Schema | null>(null);
@@ -38,7 +41,7 @@
   const mixed = $derived(schema?.fields.filter(isMixed) ?? []);
   const shown = $derived((onlyMixed ? mixed : (schema?.fields ?? [])).filter((f) => f.Path.toLowerCase().includes(search.toLowerCase())));
 
-  // A rare exception is what one looks for here, so it is never rounded away.
+  // Users look for rare exceptions here, so never round to 0% or 100%.
   function percent(part: number, whole: number): string {
     const n = (100 * part) / whole;
     return n < 1 ? "<1%" : n > 99 && n < 100 ? ">99%" : `${Math.round(n)}%`;
@@ -118,7 +121,10 @@
                   <div class="list present" title={many(having, "document")}>
                     <span class="meter"><i style:width="{(100 * having) / total}%"></i></span>
                     {percent(having, total)}
-                    <!-- An empty array has no items, yet its field exists for a query. -->
+                    <!--
+                      There is no link for array items: an empty array has no items, but a query
+                      still treats its field as existing.
+                    -->
                     {#if having < total && !path.includes("[]")}
                       <a class="small" href={documents({ path, operator: "missing", value: "" })}>missing in {count(total - having)}</a>
                     {/if}

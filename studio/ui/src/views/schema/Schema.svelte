@@ -1,4 +1,6 @@
-<!-- What the documents of a collection look like: collections at the left, the fields of one beside them. -->
+<!--
+  The schema view: the collections on the left, and the fields of the selected one on the right.
+-->
 <script lang="ts">
   import { place } from "../../lib/router.svelte";
   import { current } from "../../lib/state.svelte";

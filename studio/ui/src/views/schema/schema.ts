@@ -1,4 +1,4 @@
-// The fields of a collection, as a sample of its documents shows them.
+// The fields of a collection, inferred from a sample of its documents.
 
 import { from, stepsOf } from "../../editor/rql-names";
 import { of, send } from "../../lib/api";
@@ -6,9 +6,9 @@ import { elements, members, plain } from "../../lib/json";
 
 export interface Field {
   Path: string;
-  Count: number; // of the sampled documents that have it
-  Types: Record<string, number>; // string, number, boolean, null, object, array
-  samples: string[]; // as they are written
+  Count: number; // the number of sampled documents that have the field
+  Types: Record<string, number>; // counts by type: string, number, boolean, null, object, array
+  samples: string[]; // raw JSON values
 }
 
 export interface Schema {
@@ -25,26 +25,27 @@ export async function readSchema(db: string, name: string, sample?: number, sign
   return { ...JSON.parse(text), fields };
 }
 
-// typesOf leaves out null: an optional value is no second type.
+// typesOf omits null, because an optional value does not count as a second type.
 export const typesOf = (field: Field) => Object.keys(field.Types).filter((type) => type !== "null");
 
 export const isMixed = (field: Field) => typesOf(field).length > 1;
 
 export const isOnly = (field: Field, type: string) => typesOf(field).join() === type;
 
-// isCut tells whether a sample may be only the beginning of a string.
+// isTruncated reports whether a sample may be only the beginning of a string.
 export const isCut = (sample: string) => plain(sample).endsWith("…");
 
 export const isDate = (text: string) => /^\d{4}-\d\d-\d\d(T\d\d:\d\d:\d\d|$)/.test(text);
 
-// Conditions of RQL convert between types and expand arrays, so only a script can tell a type.
+// RQL conditions convert between types and expand arrays, so only a script can test for a type.
 const HAS_TYPE = `declare function hasType(value, path, type) {
   if (path.length === 0) return type === (value === null ? "null" : Array.isArray(value) ? "array" : typeof value);
   if (path[0] === null) return Array.isArray(value) && value.some(item => hasType(item, path.slice(1), type));
   return value !== null && typeof value === "object" && !Array.isArray(value) && hasType(value[path[0]], path.slice(1), type);
 }`;
 
-// withType returns the query, and its parameters, for the documents in which a field has a type.
+// typeQuery returns a query, with its parameters, for the documents in which a field has the given
+// type.
 export const withType = (collection: string, path: string, type: string) => ({
   q: `${HAS_TYPE}\n${from(collection)} as doc\nfilter hasType(doc, $path, $type)`,
   p: JSON.stringify({ path: stepsOf(path), type }),

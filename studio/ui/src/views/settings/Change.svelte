@@ -1,4 +1,4 @@
-<!-- Gives a database its own value of a setting, or takes it back. -->
+<!-- A dialog that overrides a setting for one database, or removes the override. -->
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
   import { get, messageOf, of, put } from "../../lib/api";
@@ -8,7 +8,7 @@
 
   let { setting, changed, close }: { setting: Setting; changed: () => void; close: () => void } = $props();
 
-  // svelte-ignore state_referenced_locally (the dialog begins with what is there)
+  // svelte-ignore state_referenced_locally (only the initial value is needed)
   let value = $state(setting.Source === "DatabaseRecord" ? setting.Value : "");
   let busy = $state(false);
   let failure = $state("");
@@ -17,7 +17,8 @@
     busy = true;
     failure = "";
     try {
-      // The record has all of them as they were written; what is shown masks secrets.
+      // Read the settings from the database record, which has the original values. The displayed
+      // ones mask secrets.
       const { Settings } = await get<{ Settings?: Record<string, string | null> }>(of(place.database, "admin/record"));
       const others = Object.entries(Settings ?? {}).filter(([key]) => key.toLowerCase() !== setting.Key.toLowerCase());
       await put(of(place.database, "admin/configuration/settings"), {

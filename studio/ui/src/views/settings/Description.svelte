@@ -1,4 +1,4 @@
-<!-- The description of a setting, with its code and its links into the manual. -->
+<!-- Renders the description of a setting, with its inline code and its links to the manual. -->
 <script lang="ts">
   import { manualLink } from "../../lib/manual";
 

@@ -1,4 +1,6 @@
-<!-- Settings of a database act when it is opened the next time: now, if one wants. -->
+<!--
+  Offers to reload the database now, because its settings take effect only when it is next loaded.
+-->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import { post } from "../../lib/api";

@@ -1,4 +1,7 @@
-<!-- The settings of the server or of a database: what is in force, and who said so. A database may have some of its own. -->
+<!--
+  Lists the settings of the server or a database, with the effective value and its source. A
+  database can override some of them.
+-->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import { get, of } from "../../lib/api";
@@ -75,7 +78,7 @@
     {/if}
   </div>
   {#if failure}<Problem error={failure} retry={look} />{/if}
-  <!-- svelte-ignore a11y_no_noninteractive_tabindex (keys scroll it) -->
+  <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
   <div class="body tight" role="region" aria-label="Settings" tabindex="0">
     {#if list}
       <table class="plain">
@@ -157,7 +160,7 @@
   .none {
     padding: 16px;
   }
-  /* The values go below the description, which would push them out of the window. */
+  /* Put the values below the description, which would otherwise push them out of the window. */
   @media (max-width: 760px) {
     table {
       display: block;

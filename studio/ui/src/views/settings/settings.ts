@@ -1,14 +1,14 @@
-// Settings as the server tells them, and where each comes from in words.
+// The settings as the API reports them, and labels for their sources.
 
 export interface Setting {
   Key: string;
   Value: string;
   Default: string;
   Source: "Default" | "Environment" | "File" | "CommandLine" | "DatabaseRecord";
-  Name: string; // of the variable or the file
-  Description: string; // Markdown, of which only `code` and links are used
+  Name: string; // the name of the environment variable or the file
+  Description: string; // Markdown, limited to `code` and links
   Acts: boolean;
-  OfDatabases: boolean; // a database may have its own value
+  OfDatabases: boolean; // a database can override the setting
 }
 
 const sources: Record<Setting["Source"], string> = {
@@ -21,7 +21,7 @@ const sources: Record<Setting["Source"], string> = {
 
 export const originOf = (s: Setting) => sources[s.Source];
 
-// matches tells whether all words stand in the name, the value or the description.
+// matches reports whether all words occur in the name, value or description of a setting.
 export const matches = (s: Setting, words: string[]) => {
   const text = `${s.Key} ${s.Description} ${s.Value} ${s.Name}`.toLowerCase();
   return words.every((word) => text.includes(word));

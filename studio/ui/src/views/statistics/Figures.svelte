@@ -1,4 +1,4 @@
-<!-- A few figures with their names; some lead to what they count. -->
+<!-- A card with labeled statistics. Some of them link to the items that they count. -->
 <script lang="ts">
   let { title, figures }: { title: string; figures: [name: string, value: string, link?: string][] } = $props();
 </script>

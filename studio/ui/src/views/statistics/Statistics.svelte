@@ -1,4 +1,4 @@
-<!-- What the database has, and what it does, as it is now. -->
+<!-- The live statistics of a database: its contents and its activity. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import Sideways from "../../components/Sideways.svelte";
@@ -30,7 +30,7 @@
     Kind: "Read" | "Write" | "Commit";
     Id: number;
     Count?: number;
-    Age: number; // milliseconds
+    Age: number; // in milliseconds
     PagesHeld?: number;
   }
   interface Consumer {
@@ -76,7 +76,7 @@
       if (!over) timer = setTimeout(again, LOOK_MS);
     };
     void again();
-    // Indexes move faster than the rest.
+    // Index progress changes faster than the rest, so it comes from a live feed.
     const feed = listen<Progress>(of(database, "stats/live"), { message: (told) => (progress = told) });
     return () => {
       over = true;

@@ -1,4 +1,6 @@
-<!-- What takes the disk space: areas of their size, and a table; a click goes into a part. -->
+<!--
+  The storage report: disk usage as a treemap and a table. Clicking a part drills down into it.
+-->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import { get, isAborted, of } from "../../lib/api";
@@ -21,9 +23,9 @@
     SizeInBytes: number;
   }
 
-  const conflicts = $state<Record<string, Usage | undefined>>({}); // by database
+  const conflicts = $state<Record<string, Usage | undefined>>({}); // by database name
   let databases = $state.raw<Part[] | null>(null);
-  let readers = $state.raw<Reader[]>([]); // that keep journals on the disk
+  let readers = $state.raw<Reader[]>([]); // readers that keep journals from being deleted
   let failure = $state<unknown>(null);
   let asked = $state(0);
 
@@ -44,7 +46,7 @@
       .split("\n")
       .filter((name) => may("admin", name))
       .join("\n"),
-  ); // the others don't show their readers
+  ); // only admins of a database can list its readers
 
   async function readersOf(database: string, signal: AbortSignal): Promise<Reader[]> {
     const { Readers } = await get<{ Readers: Omit<Reader, "database">[] }>(of(database, "debug/txinfo"), { signal });
@@ -75,14 +77,14 @@
     return () => stop.abort();
   });
 
-  // The address has the way from a database down to what is shown, a name on each line.
+  // The URL holds the path from a database down to the displayed part, one name per line.
   const path = $derived((place.query.in ?? "").split("\n").filter(Boolean));
   const top = $derived(databases && (place.database ? databases[0]! : whole("", "All databases", "all", databases)));
   const way = $derived.by(() => {
     const list = top ? [top] : [];
     for (const name of path) {
       const next = list.at(-1)?.parts?.find((p) => p.name === name);
-      if (!next) break; // it is gone
+      if (!next) break; // the part no longer exists
       list.push(next);
     }
     return list;

@@ -1,4 +1,4 @@
-<!-- The parts of a part, and what they consist of, as areas of their size. -->
+<!-- A treemap of a part's children and grandchildren, with areas proportional to their sizes. -->
 <script lang="ts">
   import { bytes } from "../../lib/format";
   import type { Part } from "./parts";
@@ -6,8 +6,8 @@
 
   let { part, to }: { part: Part; to: (...path: string[]) => string } = $props();
 
-  const TITLE = 20; // pixels above the parts of a part
-  const ROOM = 34; // pixels that a name needs
+  const TITLE = 20; // in pixels, above the children of a tile
+  const ROOM = 34; // the width in pixels that a name needs
 
   interface Shown extends Box<Part> {
     path: string[];

@@ -1,19 +1,19 @@
-// What a storage report tells, as parts that consist of parts.
+// Converts a storage report to a tree of parts.
 
 export interface Part {
-  name: string; // unique among its neighbours
+  name: string; // unique among its siblings
   title: string;
   kind: "all" | "documents" | "index" | "table" | "rows" | "tree" | "files" | "free" | "upkeep";
-  size: number; // bytes
+  size: number; // in bytes
   entries?: number;
   pages?: number;
-  full?: number; // share of its pages that holds something, when that was measured
+  full?: number; // the used fraction of its pages, if it was measured
   parts?: Part[];
 }
 
 interface Structure {
   Name: string;
-  Type: string; // "tree", "fixed-size tree", "section set"
+  Type: string; // "tree", "fixed-size tree" or "section set"
   NumberOfEntries: number;
   PageCount: number;
   AllocatedSpaceInBytes: number;
@@ -34,7 +34,7 @@ export interface EnvironmentReport {
 
 const sum = <T>(list: T[], of: (one: T) => number | undefined) => list.reduce((total, one) => total + (of(one) ?? 0), 0);
 
-// whole is a part that is nothing but its parts.
+// groupParts returns a part that consists only of the given children.
 export function whole(name: string, title: string, kind: Part["kind"], parts: Part[]): Part {
   parts = parts.filter((p) => p.size > 0).sort((a, b) => b.size - a.size);
   const size = sum(parts, (p) => p.size);
@@ -60,7 +60,8 @@ const structure = (s: Structure): Part => ({
   full: s.UsedSpaceInBytes === undefined || s.AllocatedSpaceInBytes === 0 ? undefined : s.UsedSpaceInBytes / s.AllocatedSpaceInBytes,
 });
 
-// tables puts together what belongs together by its name: rows and the trees that find them, as "documents" and "documents.etag".
+// groupTables groups structures by name prefix: a table's rows and the trees that index them, such
+// as "documents" and "documents.etag".
 function tables(list: Structure[]): Part[] {
   const groups = new Map<string, Structure[]>();
   for (const s of list) {

@@ -1,4 +1,5 @@
-// Rectangles as large as what they stand for, and as square as may be: Bruls, Huizing, van Wijk, "Squarified Treemaps", 2000.
+// Lays out a treemap: rectangles with areas proportional to their sizes, and as close to square as
+// possible. See Bruls, Huizing and van Wijk, "Squarified Treemaps", 2000.
 
 export interface Area {
   x: number;
@@ -17,7 +18,7 @@ export function squarify<T extends { size: number }>(items: T[], area: Area): Bo
   let { x, y, width, height } = area;
   let total = left.reduce((sum, i) => sum + i.size, 0);
   while (left.length > 0 && width > 0 && height > 0) {
-    const scale = (width * height) / total; // square pixels for a byte
+    const scale = (width * height) / total; // square pixels per byte
     const side = Math.min(width, height);
     const worst = (count: number, sum: number) => {
       const thickness = (sum * scale) / side;

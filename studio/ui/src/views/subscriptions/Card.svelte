@@ -1,4 +1,4 @@
-<!-- A part of a subscription's page, with its buttons beside the title. -->
+<!-- A titled card, with optional buttons next to the title. -->
 <script lang="ts">
   import type { Snippet } from "svelte";
 
@@ -6,7 +6,8 @@
 
   let section: HTMLElement;
 
-  // keepFocus is for an action that removes its own button: the keyboard goes on here, not at the top of the page.
+  // keepFocus focuses the card after an action has removed its own button, so that keyboard
+  // navigation continues here and not at the top of the page.
   export function keepFocus() {
     if (document.activeElement === document.body || document.activeElement?.matches(":disabled")) section.focus({ preventScroll: true });
   }

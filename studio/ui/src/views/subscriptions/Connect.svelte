@@ -1,4 +1,4 @@
-<!-- Code that makes a worker of a terminal or a program. -->
+<!-- Code samples that connect a worker to the subscription, from a terminal or a program. -->
 <script lang="ts">
   import Copy from "@lucide/svelte/icons/copy";
 

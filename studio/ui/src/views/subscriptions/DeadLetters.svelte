@@ -1,4 +1,6 @@
-<!-- Documents that failed: dead letters, and those that wait for their next try. -->
+<!--
+  The failed documents of a subscription: dead letters, and documents that are waiting for a retry.
+-->
 <script lang="ts">
   import { count } from "../../lib/format";
   import { place, setQuery } from "../../lib/router.svelte";

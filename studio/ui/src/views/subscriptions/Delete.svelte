@@ -1,4 +1,4 @@
-<!-- Asks before a subscription is deleted, and says what goes with it. -->
+<!-- Confirms the deletion of a subscription, and explains what is deleted with it. -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import { del } from "../../lib/api";

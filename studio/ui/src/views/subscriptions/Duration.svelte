@@ -1,4 +1,4 @@
-<!-- A duration as a number and a unit. -->
+<!-- An input for a duration, as a number and a unit. -->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -8,8 +8,8 @@
     empty,
   }: {
     label: string;
-    value: number | null; // milliseconds
-    empty: string; // what holds without a number
+    value: number | null; // in milliseconds
+    empty: string; // the default that applies when the input is empty
   } = $props();
 
   const UNITS = { h: 3_600_000, min: 60_000, s: 1000, ms: 1 };

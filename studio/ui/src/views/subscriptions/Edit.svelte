@@ -1,4 +1,6 @@
-<!-- Loads the subscription that the address names into the editor. Without a name, a new one. -->
+<!--
+  Loads the subscription named in the URL into the editor. Without a name, it starts a new one.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -11,7 +13,7 @@
 
   const name = $derived(place.query.name ?? "");
 
-  // Not tracked: loading again would discard what was typed.
+  // The load is untracked, because loading again would discard the user's input.
   const load = () => untrack(() => get<Definition>(route("state"), { query: { name } }));
 </script>
 

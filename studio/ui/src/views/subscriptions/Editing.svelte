@@ -1,4 +1,7 @@
-<!-- The query and the options of a subscription, beside what workers would get. -->
+<!--
+  The editor for the query and options of a subscription, with a preview of what workers would
+  receive.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -19,8 +22,9 @@
 
   const before = draftOf(untrack(() => saved));
   let draft = $state(structuredClone(before));
-  let failure = $state.raw<unknown>(null); // of the last attempt to save
-  let wrong = $state.raw({ query: "", messages: [] as string[] }); // what the server last said, and of which text
+  let failure = $state.raw<unknown>(null); // the error of the last save
+  // the server's last errors, and the query that caused them
+  let wrong = $state.raw({ query: "", messages: [] as string[] });
   let busy = $state(false);
   let form: HTMLFormElement;
   let test: Test;

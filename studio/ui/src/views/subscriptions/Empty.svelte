@@ -1,4 +1,4 @@
-<!-- What subscriptions are for, where a database has none. -->
+<!-- The empty state of a database without subscriptions. It explains what they are for. -->
 <script lang="ts">
   import { quoted } from "../../lib/rql";
   import { may } from "../../lib/session.svelte";

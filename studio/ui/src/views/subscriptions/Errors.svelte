@@ -1,4 +1,4 @@
-<!-- What went wrong lately, newest first. -->
+<!-- The recent errors of a subscription, newest first. -->
 <script lang="ts">
   import { ago, instant, time } from "../../lib/format";
   import { link } from "../../lib/router.svelte";

@@ -1,4 +1,4 @@
-<!-- The failed documents of one kind, a page at a time, to retry or to discard. -->
+<!-- A paginated list of the failed documents of one kind, which the user can retry or discard. -->
 <script lang="ts">
   import { tick } from "svelte";
   import { SvelteSet } from "svelte/reactivity";
@@ -24,7 +24,7 @@
     name: string;
     kind: "Dead" | "Retrying";
     changed: () => Promise<void>;
-    settled: () => void; // an action is over, and its button may be gone
+    settled: () => void; // called when an action has finished, which may have removed its button
   } = $props();
 
   interface Failure {
@@ -40,9 +40,11 @@
 
   let start = $state(0);
   let busy = $state(false);
-  let asking = $state.raw<{ what: "retry" | "discard"; ids: string[] | null } | null>(null); // all without IDs
+  // null for ids means all documents
+  let asking = $state.raw<{ what: "retry" | "discard"; ids: string[] | null } | null>(null);
 
-  // Props are read again for each answer about the subscription; these change only when their value does.
+  // The prop is invalidated by every status response for the subscription. This derived value
+  // changes only when the name does.
   const subscription = $derived(name);
   const list = new Polled<{ TotalResults: number; Results: Failure[] }>(
     route("dead-letters"),
@@ -53,7 +55,8 @@
 
   const rows = $derived(list.value?.Results ?? []);
   const total = $derived(list.value?.TotalResults ?? 0);
-  const chosen = $derived([...new Set(rows.map((f) => f.Id))].filter((id) => marked.has(id))); // never what is out of sight
+  // only rows on the current page
+  const chosen = $derived([...new Set(rows.map((f) => f.Id))].filter((id) => marked.has(id)));
   const noun = $derived(kind === "Dead" ? "dead letter" : "waiting document");
 
   $effect(() => {
@@ -130,7 +133,9 @@
         </tr>
       </thead>
       <tbody>
-        <!-- Several revisions of one document may have failed. -->
+        <!--
+          Several revisions of one document may have failed, so the key includes the change vector.
+        -->
         {#each rows as f (`${f.Id} ${f.ChangeVector}`)}
           <tr>
             {#if may("write")}

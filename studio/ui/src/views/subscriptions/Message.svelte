@@ -1,4 +1,7 @@
-<!-- The error of a worker or a script. One with a stack trace shows its beginning until it is opened. -->
+<!--
+  The error message of a worker or a script. A message with a stack trace shows only its beginning
+  until it is expanded.
+-->
 <script lang="ts">
   let { text }: { text: string } = $props();
 

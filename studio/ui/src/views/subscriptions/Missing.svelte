@@ -1,4 +1,4 @@
-<!-- Where the address names a subscription that isn't there. -->
+<!-- Shown when the URL names a subscription that does not exist. -->
 <script lang="ts">
   import { link } from "../../lib/router.svelte";
 

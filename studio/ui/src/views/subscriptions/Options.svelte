@@ -1,4 +1,4 @@
-<!-- All of a subscription but its name and its query. -->
+<!-- Form fields for all options of a subscription except its name and query. -->
 <script lang="ts">
   import { get } from "../../lib/api";
   import { place } from "../../lib/router.svelte";
@@ -15,7 +15,7 @@
 
   get<{ Nodes: { ClusterTag: string }[] }>("topology", { query: { name: place.database } }).then(
     ({ Nodes }) => (nodes = Nodes.map((n) => n.ClusterTag)),
-    () => {}, // the cluster can still choose
+    () => {}, // without the list, the cluster still chooses a node
   );
 </script>
 

@@ -1,8 +1,10 @@
-<!-- One subscription: whether its workers keep up, and what they couldn't process. -->
+<!--
+  The details of one subscription: whether its workers keep up, and what they failed to process.
+-->
 <script lang="ts" module>
   import type { Line } from "../../components/Chart.svelte";
 
-  // The same arrays each time: a new one would make a new chart.
+  // These arrays are constants, because a new array would recreate the chart.
   const SECONDS: Line[] = [{ name: "Lag", colour: "--accent" }];
   const DOCUMENTS: Line[] = [{ name: "Lag", colour: "--flush" }];
   const RATE: Line[] = [{ name: "Rate", colour: "--journal" }];
@@ -50,7 +52,8 @@
       );
   });
 
-  // Why there is no history, such as an owner that doesn't respond, is in the status.
+  // Errors from loading the history are ignored. The status already shows the cause, such as an
+  // owner that does not respond.
   const found = $derived(s !== undefined && s.Owner !== null);
   $effect(() => {
     if (!found) return;

@@ -1,4 +1,7 @@
-<!-- The subscription that the address names. Another name starts over, with an empty history. -->
+<!--
+  Shows the subscription named in the URL. A different name recreates the component, with an empty
+  history.
+-->
 <script lang="ts">
   import { place } from "../../lib/router.svelte";
   import Page from "./Page.svelte";

@@ -1,4 +1,7 @@
-<!-- The subscriptions of a database: whether their workers keep up, and which ones need attention. -->
+<!--
+  Lists the subscriptions of a database: whether their workers keep up, and which ones need
+  attention.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
   import Plus from "@lucide/svelte/icons/plus";
@@ -152,7 +155,10 @@
     -webkit-line-clamp: 1;
     line-clamp: 1;
   }
-  /* Room for the longest text, so that rows and columns stay in place while figures change. */
+  /*
+   * Reserve room for the longest text, so that rows and columns stay in place while the numbers
+   * change.
+   */
   @media (min-width: 761px) {
     td {
       height: 52px;

@@ -1,4 +1,4 @@
-<!-- The query of a subscription, and the options that are on. -->
+<!-- Shows the query of a subscription and the options that are set. -->
 <script lang="ts">
   import { many } from "../../lib/format";
   import Card from "./Card.svelte";

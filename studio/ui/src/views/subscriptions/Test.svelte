@@ -1,4 +1,4 @@
-<!-- What workers would get from a query, before it is saved. -->
+<!-- Tests an unsaved subscription query, and shows what workers would receive. -->
 <script lang="ts">
   import FlaskConical from "@lucide/svelte/icons/flask-conical";
 
@@ -18,13 +18,13 @@
     told,
   }: {
     draft: Draft;
-    position?: string | null; // of the saved subscription
+    position?: string | null; // the position of the saved subscription
     told: (query: string, errors: string[]) => void;
   } = $props();
 
   interface Result {
     id: string;
-    json: string; // as it is written: JSON.parse would round long integers
+    json: string; // raw JSON, because JSON.parse would round long integers
     error?: string;
     deleted: boolean;
   }
@@ -32,8 +32,8 @@
   interface Answer {
     query: string;
     results: Result[];
-    skipped: string[]; // of the chosen IDs
-    includes: string[]; // IDs
+    skipped: string[]; // the requested IDs that produced no result
+    includes: string[]; // document IDs
     scanned: number;
     complete: boolean;
   }
@@ -41,7 +41,7 @@
   const SAMPLE = 10;
 
   let on = $state<"first" | "start" | "ids">("first");
-  let ids = $state(""); // one on each line: an ID may have blanks and commas
+  let ids = $state(""); // one per line, because an ID may contain spaces and commas
   let answer = $state.raw<Answer | null>(null);
   let failure = $state.raw<unknown>(null);
   let running = $state.raw<AbortController | null>(null);
@@ -138,7 +138,7 @@
                 {r.id}
                 {#if r.deleted}<span class="tag">Deleted</span>{/if}
               </summary>
-              <!-- svelte-ignore a11y_no_noninteractive_tabindex (so that keys can scroll it) -->
+              <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
               <pre class="json" tabindex="0">{format(r.json)}</pre>
             </details>
           {/if}

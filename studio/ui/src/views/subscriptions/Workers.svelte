@@ -1,4 +1,7 @@
-<!-- The workers that are connected to a subscription, and those that wait for their turn. -->
+<!--
+  Lists the workers that are connected to a subscription, including those that are waiting for their
+  turn.
+-->
 <script lang="ts">
   import { tick } from "svelte";
 
@@ -17,10 +20,11 @@
 
   let card: Card;
   let wanted = $state(0);
-  let dropping = $state<{ id?: string } | null>(null); // all without an ID
+  let dropping = $state<{ id?: string } | null>(null); // no ID means all workers
 
   const start = $derived(startWithin(wanted, PAGE, s.Workers.length));
-  const mayDrop = $derived(may("write") && !s.Webhook); // the server would connect a webhook again at once
+  // the server would reconnect a webhook at once
+  const mayDrop = $derived(may("write") && !s.Webhook);
 
   async function drop() {
     const { id } = dropping!;
@@ -42,7 +46,7 @@
   {#if s.Workers.length === 0}
     <p class="soft">None connected.{s.LastBatchAckTime ? ` The last batch was acknowledged ${ago(s.LastBatchAckTime)}.` : ""}</p>
   {:else}
-    <!-- svelte-ignore a11y_no_noninteractive_tabindex (so that keys can scroll it) -->
+    <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
     <div class="sideways" tabindex="0">
       <table class="plain">
         <thead>
@@ -52,7 +56,7 @@
           </tr>
         </thead>
         <tbody>
-          <!-- Workers choose their own IDs, so two may have the same. -->
+          <!-- Workers choose their own IDs, so the IDs may not be unique. -->
           {#each s.Workers.slice(start, start + PAGE) as w, i (`${i} ${w.Id}`)}
             <tr>
               <td class="who">

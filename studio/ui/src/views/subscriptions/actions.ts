@@ -1,4 +1,4 @@
-// What people do to a subscription, and to the documents that failed in it.
+// User actions on a subscription and on its failed documents.
 
 import { get, post } from "../../lib/api";
 import { done, problem } from "../../lib/notices.svelte";
@@ -6,7 +6,7 @@ import { route, type Subscription } from "./subscriptions";
 
 export const switchLabel = (s: Subscription) => (s.Disabled ? "Enable" : "Disable");
 
-// switchState enables or disables s, and tells how that went.
+// toggleDisabled enables or disables s, and shows a notification with the outcome.
 export async function switchState(s: Subscription) {
   const verb = switchLabel(s).toLowerCase();
   try {
@@ -17,13 +17,15 @@ export async function switchState(s: Subscription) {
   }
 }
 
-const IDS = 1000; // in one request
+const IDS = 1000; // also the page size for listing IDs
 
-// changeFailures retries or discards the documents with these IDs, or all of a kind. It returns how many there were.
+// retryOrDiscard retries or discards the documents with the given IDs, or all documents of one
+// kind. It returns the number of documents affected.
 export async function changeFailures(name: string, what: "retry" | "discard", which: string[] | "Dead" | "Retrying"): Promise<number> {
   const send = async (body: object): Promise<number> => (await post(route(`dead-letters/${what}`), { query: { name }, body })).Count;
   if (which === "Dead") return send({ All: true });
-  const ids = which === "Retrying" ? await retryingIds(name) : which; // to the server, "all" means dead letters only
+  // on the server, "All" covers only dead letters
+  const ids = which === "Retrying" ? await retryingIds(name) : which;
   let n = 0;
   for (let i = 0; i < ids.length; i += IDS) n += await send({ Ids: ids.slice(i, i + IDS) });
   return n;
@@ -35,7 +37,8 @@ async function retryingIds(name: string): Promise<string[]> {
     const page = await get(route("dead-letters"), { query: { name, state: "Retrying", start, pageSize: IDS } });
     for (const { Id } of page.Results) ids.add(Id);
     start += page.Results.length;
-    total = page.Results.length ? Math.min(total, page.TotalResults) : 0; // it ends although more keep failing
+    // the total never grows, so the loop ends even if more documents keep failing
+    total = page.Results.length ? Math.min(total, page.TotalResults) : 0;
   }
   return [...ids];
 }

@@ -1,4 +1,4 @@
-// A subscription while it is edited, and the request that saves it.
+// The draft of a subscription in the editor, and the request that saves it.
 
 import type { Definition } from "./subscriptions";
 
@@ -6,22 +6,23 @@ export interface Draft {
   Name: string;
   Query: string;
   start: "keep" | "beginning" | "now" | "time" | "vector";
-  time: string; // local, as its field has it
+  time: string; // local time, in the format of its input
   vector: string;
   MentorNode: string;
   PinToMentorNode: boolean;
   Deletes: boolean;
   Delayed: boolean;
   OrderBy: string;
-  Retries: number | null; // null while its field is empty, as all numbers
-  VisibilityTimeout: number | null; // milliseconds, as all durations
+  Retries: number | null; // null while the input is empty, like all numbers here
+  VisibilityTimeout: number | null; // in milliseconds, like all durations here
   RetryAfter: number | null;
   RetryAfterMax: number | null;
   hasWebhook: boolean;
   Webhook: { Url: string; SecretName: string; PreviousSecretName: string; MaxDocs: number | null; Timeout: number | null };
 }
 
-// millisecondsOf reads a time span, "1.02:03:04.5". It returns null for none, and for zero.
+// parseTimeSpan converts a time span such as "1.02:03:04.5" to milliseconds. It returns null for a
+// missing or zero span.
 export function millisecondsOf(span?: string | null): number | null {
   const [, days = 0, hours, minutes, seconds] = /^(?:(\d+)\.)?(\d+):(\d+):([\d.]+)$/.exec(span ?? "") ?? [];
   return Math.round(((+days * 24 + Number(hours)) * 3600 + Number(minutes) * 60 + Number(seconds)) * 1000) || null;
@@ -33,16 +34,17 @@ export function timeSpan(milliseconds: number | null): string {
   return (days ? `${days}.` : "") + new Date(ms % 86_400_000).toISOString().slice(11, ms % 1000 ? 23 : 19);
 }
 
-// exampleCollection is the largest of the user's collections.
+// exampleCollection returns the largest collection that is not a system collection.
 export const exampleCollection = (collections: Record<string, number>) =>
   Object.entries(collections)
     .filter(([name]) => !name.startsWith("@"))
     .sort((a, b) => b[1] - a[1])[0]?.[0] ?? "Orders";
 
-// draftOf returns what the editor begins with: a saved subscription, or a new one.
+// toDraft returns the editor's initial state, for a saved subscription or a new one.
 export const draftOf = (d?: Definition): Draft => ({
   Name: d?.SubscriptionName ?? "",
-  Query: d?.Query.replace(/\r\n?/g, "\n") ?? "", // as the editor will, which would look like a change
+  // the editor normalizes line endings, which would otherwise look like a change
+  Query: d?.Query.replace(/\r\n?/g, "\n") ?? "",
   start: d ? "keep" : "beginning",
   time: "",
   vector: "",
@@ -65,7 +67,8 @@ export const draftOf = (d?: Definition): Draft => ({
   },
 });
 
-// startOf is the start point as the server takes it; undefined keeps the position.
+// startPoint returns the start point in the server's format, or undefined to keep the current
+// position.
 export function startOf({ start, time, vector }: Draft): string | undefined {
   if (start === "time") return new Date(time).toJSON() ?? "";
   return { keep: undefined, beginning: "BeginningOfTime", now: "LastDocument", vector: vector.trim() }[start];
@@ -86,7 +89,8 @@ function requestOf(d: Draft): Record<string, unknown> {
   };
 }
 
-// changesOf returns the properties in which draft differs from before. Sending only those keeps what others have changed meanwhile.
+// changedProperties returns the request properties in which draft differs from before. Sending only
+// these preserves concurrent changes by other users.
 export function changesOf(draft: Draft, before: Draft): Record<string, unknown> {
   const old = requestOf(before);
   return Object.fromEntries(Object.entries(requestOf(draft)).filter(([key, value]) => JSON.stringify(value) !== JSON.stringify(old[key])));

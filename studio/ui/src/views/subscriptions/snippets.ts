@@ -1,4 +1,4 @@
-// Commands and programs that connect a worker.
+// Generates the commands and programs that connect a worker.
 
 import { curlPost, goStore, isSecured, literal, nodeStore, shell, type Target } from "../../lib/code";
 

@@ -1,4 +1,4 @@
-// Subscriptions as the server describes them, and what that means for the people who run them.
+// The subscription types of the API, and their summaries for operators.
 
 import { ApiError, of } from "../../lib/api";
 import { count, duration, many } from "../../lib/format";
@@ -15,7 +15,8 @@ export interface Webhook {
   Timeout?: string | null;
 }
 
-// Definition is what was saved, with the position. Durations are time spans: "00:00:30".
+// Definition is the saved subscription, including its position. Durations are time spans such as
+// "00:00:30".
 export interface Definition {
   SubscriptionId: number;
   SubscriptionName: string;
@@ -43,7 +44,7 @@ export interface Worker {
   ConnectedAt: string;
   InFlight: number;
   Delivered: number;
-  Waiting: boolean; // for another worker to leave
+  Waiting: boolean; // the worker is waiting for another one to disconnect
 }
 
 export interface Subscription extends Definition {
@@ -71,7 +72,8 @@ export const STATES: Record<Subscription["State"], { label: string; tone: Tone }
 
 export const route = (rest = "") => of(place.database, rest ? `subscriptions/${rest}` : "subscriptions");
 
-// watchAll follows all subscriptions. The server measures the lag of each for every answer, so a long list is asked for less often.
+// watchAll polls the status of all subscriptions. The server measures the lag of each one for every
+// response, so a long list is polled less often.
 export const watchAll = () =>
   new Polled<{ Results: Subscription[] }>(route("status"), undefined, (last) => Math.min(1000 + 1.5 * (last?.Results.length ?? 0), 2500));
 
@@ -79,13 +81,14 @@ export const watchOne = (name: string) => new Polled<{ Results: Subscription[] }
 
 export const isMissing = (e: unknown) => e instanceof ApiError && e.type === "SubscriptionDoesNotExistException";
 
-// mayChange tells whether the user may edit, disable or delete a subscription, or create one. A webhook makes the server send documents elsewhere, which needs more.
+// mayChange reports whether the user may create, edit, disable or delete a subscription. A webhook
+// requires admin access, because it makes the server send documents elsewhere.
 export const mayChange = (d?: Definition) => may(d?.Webhook ? "admin" : "write");
 
-// One that is disabled for a reason was disabled by the server, not by a person.
+// A subscription that is disabled with a reason was disabled by the server, not by a user.
 const isHalted = (s: Subscription) => s.State === "Stopped" || (s.State === "Disabled" && Boolean(s.Reason));
 
-// urgency is above 0 for what needs attention, and the higher the worse.
+// urgency is above 0 if a subscription needs attention. Higher is worse.
 export const urgency = (s: Subscription) => (isHalted(s) ? 3 : s.DeadLetters > 0 ? 2 : s.State === "Retrying" ? 1 : 0);
 
 export const lagDocuments = ({ Documents, AtLeast }: NonNullable<Subscription["Lag"]>) =>

@@ -1,4 +1,7 @@
-<!-- What administrators do to any task: pause and resume it, and behind "…" restart, move and delete it. -->
+<!--
+  The admin actions for any task: pause and resume, and a "…" menu to restart, reassign or delete
+  it.
+-->
 <script lang="ts">
   import Pause from "@lucide/svelte/icons/pause";
   import Play from "@lucide/svelte/icons/play";
@@ -25,7 +28,8 @@
 
   const verb = $derived(task.Paused ? "Resume" : "Pause");
   const group = $derived(kindOf(task).group);
-  // Replication and queue sinks go on from what the other side has, whatever the task remembers.
+  // Replication and queue sinks resume from the state of the other side, whatever position the task
+  // has stored.
   const restarts = $derived(!["Backups", "Replication", "Queue sinks"].includes(group));
   const items = $derived([
     ...(restarts ? [{ title: "Restart…", run: () => (restarting = { from: "" }) }] : []),

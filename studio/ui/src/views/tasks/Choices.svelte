@@ -1,4 +1,4 @@
-<!-- The kinds of task that the user may create, each a link to its editor. -->
+<!-- Lists the task types that the user may create, each as a link to its editor. -->
 <script lang="ts">
   import { link } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";

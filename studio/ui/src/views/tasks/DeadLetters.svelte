@@ -1,4 +1,7 @@
-<!-- The documents or messages that a task has set aside, with their error and input, to retry or to discard. -->
+<!--
+  The dead letters of a task: the documents or messages that failed, with their error and input. The
+  user can retry or discard them.
+-->
 <script lang="ts" module>
   export interface Letter {
     Id: string;
@@ -38,7 +41,8 @@
   const [path, noun] = untrack(() => draft.kind) === "QueueSink" ? ["queue-sink", "message"] : ["etl", "document"];
 
   let start = $state(0);
-  let asking = $state.raw<{ what: "retry" | "discard"; id?: string } | null>(null); // all without an ID
+  // no ID means all dead letters
+  let asking = $state.raw<{ what: "retry" | "discard"; id?: string } | null>(null);
   let card: Card;
 
   const name = $derived(draft.name);

@@ -1,4 +1,4 @@
-<!-- How a task or one of its transforms is doing, and what it promises. -->
+<!-- The status of a task or one of its transforms, and its delivery guarantee. -->
 <script lang="ts">
   import { ago, count, time } from "../../lib/format";
   import Message from "../subscriptions/Message.svelte";

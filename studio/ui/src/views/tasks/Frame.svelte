@@ -1,4 +1,7 @@
-<!-- What the pages of ETL, queue sinks and replication share: name, connection string, state, saving, and the tabs. -->
+<!--
+  The layout shared by the ETL, queue sink and replication views: name, connection string, state,
+  saving and tabs.
+-->
 <script lang="ts">
   import { untrack, type Snippet } from "svelte";
 
@@ -32,11 +35,11 @@
     panel,
   }: {
     draft: Draft;
-    tabs: Record<string, string>; // titles by key
-    savedTabs?: Record<string, string>; // those that a new task lacks
-    check?: () => Promise<Report[]>; // tests more than the connection string
+    tabs: Record<string, string>; // tab titles, by key
+    savedTabs?: Record<string, string>; // the tabs that appear only once the task is saved
+    check?: () => Promise<Report[]>; // replaces the connection string test with a more thorough one
     chosen?: (connection: Connection) => void;
-    refused?: (e: unknown) => void; // by the server, on saving
+    refused?: (e: unknown) => void; // called when the server rejects a save
     panel: Snippet<[tab: string, row: Row | undefined]>;
   } = $props();
 
@@ -167,7 +170,7 @@
     border-bottom: 1px solid var(--line);
     background: var(--surface);
   }
-  /* On a phone the bars scroll away with the rest. */
+  /* On a phone, the toolbars scroll away with the content. */
   @media (max-width: 760px) {
     .view {
       overflow-y: auto;

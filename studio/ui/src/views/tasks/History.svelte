@@ -1,4 +1,4 @@
-<!-- The earlier definitions of a task, each beside the saved one. -->
+<!-- Compares an earlier definition of a task with the saved one. -->
 <script lang="ts">
   import Difference from "../../components/Difference.svelte";
   import Problem from "../../components/Problem.svelte";
@@ -20,7 +20,7 @@
 
   const versions = $derived(get<{ Results: Version[] }>(route("admin/tasks/history"), { query: { name: draft.saved.Name } }));
 
-  // Scripts are shown line by line, so that the line that differs is marked.
+  // Scripts are split into lines, so that the diff marks only the lines that differ.
   const shown = (d: Definition) =>
     JSON.stringify(editable(d), (name, value) => (name === "Script" && typeof value === "string" ? value.split(/\r?\n/) : value), 2);
 

@@ -1,4 +1,4 @@
-<!-- How far a task is behind: for how long, and by how much. -->
+<!-- Shows how far a task is behind, in items and in time. -->
 <script lang="ts">
   import { count, instant } from "../../lib/format";
   import { seconds } from "../subscriptions/subscriptions";

@@ -1,4 +1,4 @@
-<!-- Loads the task that the address names into an editor. Without a name, a new one. -->
+<!-- Loads the task named in the URL into an editor. Without a name, it starts a new task. -->
 <script lang="ts">
   import { untrack, type Snippet } from "svelte";
 
@@ -20,7 +20,8 @@
 
   $effect(() => {
     const wanted = { kind, name };
-    if (untrack(() => draft?.kind === kind && draft.name === name)) return; // it was saved under this name
+    // the open draft was just saved under this name
+    if (untrack(() => draft?.kind === kind && draft.name === name)) return;
     let isWanted = true;
     draft = failure = null;
     untrack(async () => (wanted.name ? Draft.load(wanted.kind, wanted.name) : new Draft(wanted.kind, await fresh(wanted.kind)))).then(

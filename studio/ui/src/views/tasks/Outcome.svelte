@@ -1,4 +1,4 @@
-<!-- How a script did on one document or message, and what it logged. -->
+<!-- The outcome of a script for one document or message, with its log output. -->
 <script lang="ts">
   import Failed from "@lucide/svelte/icons/circle-alert";
   import Check from "@lucide/svelte/icons/circle-check";

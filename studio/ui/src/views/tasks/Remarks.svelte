@@ -1,4 +1,7 @@
-<!-- Why a task is in its state, and what that costs: the next try, dead letters, what it holds back, the last error. -->
+<!--
+  Explains the state of a task and its consequences: the next retry, dead letters, retained
+  tombstones and the last error.
+-->
 <script lang="ts">
   import { ago, instant, many } from "../../lib/format";
   import Message from "../subscriptions/Message.svelte";

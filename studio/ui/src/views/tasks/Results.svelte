@@ -1,4 +1,7 @@
-<!-- The place for the answer to a dry run: what to expect before there is one, and a note when the script has changed since. -->
+<!--
+  The result area of a dry run. It shows a placeholder before the first run, and a note if the
+  script has changed since the run.
+-->
 <script lang="ts" generics="T">
   import type { Snippet } from "svelte";
 
@@ -9,7 +12,7 @@
     $props();
 </script>
 
-<!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
+<!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
 <div class="body" tabindex="0" role="group" aria-label="Results" aria-busy={trial.busy}>
   <p role="status">
     {#if trial.busy}<span class="soft">Running…</span>

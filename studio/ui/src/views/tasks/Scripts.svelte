@@ -1,4 +1,4 @@
-<!-- The scripts of a task, one at a time, beside their dry run. -->
+<!-- Edits the scripts of a task, one at a time, next to their dry run. -->
 <script lang="ts">
   import Plus from "@lucide/svelte/icons/plus";
   import type { Snippet } from "svelte";
@@ -24,9 +24,10 @@
   }: {
     scripts: Definition[];
     chosen: number;
-    hidden: boolean; // while another tab is shown: the dry run and what can be undone stay
-    noun: string; // "transform"
-    help: string; // the page of the manual with the functions
+    // set while another tab is shown, which preserves the dry run and the undo history
+    hidden: boolean;
+    noun: string; // for example "transform"
+    help: string; // the page of the manual that lists the available functions
     hint?: string;
     marks: Mark[];
     fresh: () => Definition | Promise<Definition>;

@@ -1,4 +1,7 @@
-<!-- Cards below each other in a tab of a task's page. With a form in it, only administrators change it. -->
+<!--
+  A column of cards in a tab of a task view. If form is set, only administrators can edit its
+  inputs.
+-->
 <script lang="ts">
   import type { Snippet } from "svelte";
 

@@ -1,4 +1,7 @@
-<!-- The other end of a task. The line to it is solid while data flows, dashed while the task fails, and dotted while nothing happens. -->
+<!--
+  The target of a task, with a connecting line. The line is solid while data flows, dashed while the
+  task is failing, and dotted while it is idle.
+-->
 <script lang="ts">
   import type { Target } from "./targets";
 

@@ -1,4 +1,4 @@
-<!-- One task on the map: owner, task, target, and how it is doing. -->
+<!-- One row of the task list: the owner, the task, its target and its status. -->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -24,7 +24,8 @@
   const target = $derived(targetOf(row, info, sinks));
   const line = $derived(row.urgency === 2 ? "dashed" : row.state === "Running" && sinks?.length !== 0 ? "solid" : "dotted");
 
-  // What a position is depends on the kind of the task; times are shown like all others.
+  // The format of a position depends on the task type. Timestamps are formatted like all other
+  // times.
   const shown = (position: string) => (/^\d{4}-\d\d-\d\dT/.test(position) ? time(position) : position);
 </script>
 
@@ -92,7 +93,7 @@
     font-variant-numeric: tabular-nums;
   }
 
-  /* Where the columns have no room, a task is a card. */
+  /* Where the columns don't fit, each task is shown as a card. */
   @container (max-width: 900px) {
     tr {
       display: grid;

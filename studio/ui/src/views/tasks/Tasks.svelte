@@ -1,4 +1,7 @@
-<!-- The tasks of a database, or of all: what goes where, who owns it, and what is stuck. -->
+<!--
+  Lists the tasks of one database or of all: where each sends data, which node owns it, and which
+  ones are stuck.
+-->
 <script lang="ts">
   import Plus from "@lucide/svelte/icons/plus";
 
@@ -23,7 +26,7 @@
   import { judgeTasks, keyOf, withStandings, type Row, type TaskList } from "./tasks";
 
   const PAGE = 50;
-  const DEFINITIONS_MS = 10_000; // they seldom change
+  const DEFINITIONS_MS = 10_000; // polling interval for task definitions, which rarely change
 
   const database = place.database;
   const list = new Polled<TaskList>(database ? of(database, "tasks/status") : "admin/cluster/tasks", undefined, 1000);
@@ -50,7 +53,8 @@
     return texts.some((text) => text?.toLowerCase().includes(filter.trim().toLowerCase()));
   }
 
-  // headingAt is what stands above a row of the page. There are headings only while something needs attention.
+  // headingAt returns the heading above row i of the page, or "". Headings appear only while some
+  // task needs attention.
   function headingAt(i: number) {
     if (!rows[0]!.urgency || (i > 0 && !shown[i - 1]!.urgency === !shown[i]!.urgency)) return "";
     return shown[i]!.urgency ? "Need attention" : "All others";
@@ -151,7 +155,7 @@
   table {
     width: 100%;
     border-collapse: collapse;
-    table-layout: fixed; /* figures change, and columns stay */
+    table-layout: fixed; /* keeps the columns in place while the numbers change */
   }
   th {
     padding: 6px 8px;

@@ -1,19 +1,20 @@
-// How many tasks of the open database need attention, for the menu.
+// Counts the tasks of the current database that need attention, for the badge in the menu.
 
 import { get, of } from "../../lib/api";
 import { isSubscription, withStandings, type TaskList } from "./tasks";
 
-const PAUSE_MS = 15_000; // the server measures the lag of every task for each answer
+// long, because the server measures the lag of every task for each response
+const PAUSE_MS = 15_000;
 
-// The map of tasks sets it too, as it knows sooner.
+// The tasks view also sets the count, because it polls more often.
 export const attention = $state({ count: 0 });
 
 let lookNow: (() => unknown) | undefined;
 
-// recount is for a page that has seen its task change.
+// recount refreshes the count at once. A view calls it when it sees its task change.
 export const recount = () => void lookNow?.();
 
-// watchAttention keeps the count current until the returned function is called.
+// watchAttention keeps the count up to date until the returned function is called.
 export function watchAttention(database: string): () => void {
   const stop = new AbortController();
   const { signal } = stop;
@@ -24,7 +25,8 @@ export function watchAttention(database: string): () => void {
     attention.count = withStandings(Tasks, subscriptions).filter((r) => r.urgency).length;
   }
 
-  const tick = () => document.hidden || look().catch(() => {}); // the frame tells when the server is away
+  // App reports when the server is unreachable
+  const tick = () => document.hidden || look().catch(() => {});
   const timer = setInterval(tick, PAUSE_MS);
   lookNow = tick;
   void tick();

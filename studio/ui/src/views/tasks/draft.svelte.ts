@@ -1,4 +1,5 @@
-// The definition of an ETL task, a queue sink or a replication task while it is edited. Editors change the object that the server has sent, so members that they don't know stay.
+// The draft of an ETL task, a queue sink or a replication task. Editors modify the object that the
+// server sent, so properties that they don't know are preserved.
 
 import { get, of, post, put } from "../../lib/api";
 import { place } from "../../lib/router.svelte";
@@ -8,12 +9,13 @@ export type Definition = Record<string, any>;
 
 export const route = (rest: string) => of(place.database, rest);
 
-// What is set on the task and not in the editor.
+// The properties that are set by task actions, not in the editor.
 const OF_THE_TASK = ["TaskId", "Disabled", "MentorNode", "PinToMentorNode"];
 
 const isBlank = (value: unknown) => value === null || value === "" || value === false || (Array.isArray(value) && value.length === 0);
 
-// essence is equal for definitions that mean the same: a box that was checked and cleared again is no change.
+// canonicalJson is equal for equivalent definitions, so that checking and then clearing a checkbox
+// is not a change.
 const essence = (d: Definition) =>
   JSON.stringify(d, (_, value) =>
     value?.constructor === Object
@@ -25,7 +27,7 @@ const essence = (d: Definition) =>
       : value,
   );
 
-// editable leaves out what belongs to the task, and spells out what the server assumes without it.
+// toEditable removes TASK_STATE_PROPERTIES, and fills in the defaults that the server assumes.
 export function editable(stored: Definition): Definition {
   const d = Object.fromEntries(Object.entries(stored).filter(([name]) => !OF_THE_TASK.includes(name)));
   if (d.EtlType === "Sql") d.QuoteTables ??= true;
@@ -60,8 +62,8 @@ async function read(kind: string, name: string) {
 export class Draft {
   readonly kind: string;
   now = $state<Definition>({});
-  saved = $state.raw<Definition>({}); // of a new task, what the editor began with
-  id = $state(0); // 0 until it is saved
+  saved = $state.raw<Definition>({}); // for a new task, the initial definition
+  id = $state(0); // 0 until the task is saved
 
   constructor(kind: string, definition: Definition, id = 0) {
     [this.kind, this.id, this.saved, this.now] = [kind, id, definition, structuredClone(definition)];
@@ -72,7 +74,7 @@ export class Draft {
     return new Draft(kind, definition, id);
   }
 
-  // name is the one that the server knows.
+  // name is the name under which the task is saved, or "" for a new task.
   get name(): string {
     return this.id ? this.saved.Name : "";
   }
@@ -81,13 +83,16 @@ export class Draft {
     return essence(this.now) !== essence(this.saved);
   }
 
-  // save leaves the task paused and assigned as it is now, which may differ from when the editor was opened.
+  // save preserves the task's current paused state and node assignment, which may have changed
+  // since the editor was opened.
   async save(task: Task | undefined) {
     const sent = { ...$state.snapshot(this.now), Name: this.now.Name.trim() };
     const kept = task && { Disabled: task.Paused, MentorNode: task.PreferredNode, PinToMentorNode: task.Pinned };
     const { TaskId } = await store(this.kind, { ...sent, ...kept, TaskId: this.id });
-    const { definition } = await read(this.kind, sent.Name).catch(() => ({ definition: sent })); // it has masks in the place of secrets
-    if (essence({ ...this.now, Name: sent.Name }) === essence(sent)) this.now = structuredClone(definition); // unless the user has typed on
+    // the stored definition has masks in place of secrets
+    const { definition } = await read(this.kind, sent.Name).catch(() => ({ definition: sent }));
+    // unless the user has kept typing
+    if (essence({ ...this.now, Name: sent.Name }) === essence(sent)) this.now = structuredClone(definition);
     [this.id, this.saved] = [TaskId, definition];
   }
 }

@@ -1,4 +1,4 @@
-// The kinds of task: what each is called, and where its page is.
+// The task types, with the title and the view of each.
 
 import Archive from "@lucide/svelte/icons/archive";
 import ArrowLeftRight from "@lucide/svelte/icons/arrow-left-right";
@@ -17,10 +17,10 @@ export interface Kind {
   title: string;
   group: (typeof GROUPS)[number];
   icon: typeof Send;
-  view: string; // its page
-  needs?: Permission; // to open the page, if reading isn't enough
+  view: string; // the path of its view
+  needs?: Permission; // the permission required to open the view, if more than "read"
   connection?: string; // the type of its connection string
-  does?: string; // for those that "New task" offers
+  does?: string; // set for the types that "New task" offers
 }
 
 const etl = (title: string, connection: string, does: string): Kind => ({ title, group: "ETL", icon: Send, view: "etl", connection, does });
@@ -67,7 +67,7 @@ export const KINDS: Record<string, Kind> = {
 
 export const kindOf = (t: Task): Kind => KINDS[t.Kind] ?? KINDS[t.Name] ?? maintenance(t.Kind, "");
 
-// pageOf is the address of a task's page, or empty if the user has none.
+// taskLink returns the URL of a task's view, or "" if there is none that the user may open.
 export function pageOf(t: Task, tab = ""): string {
   const { view, group, needs = "read" } = kindOf(t);
   if (!view || !may(needs, t.Database)) return "";
@@ -75,7 +75,7 @@ export function pageOf(t: Task, tab = ""): string {
   return link(view, group === "Subscriptions" ? { name: t.Name } : { type: t.Kind, name: t.Name, tab }, t.Database);
 }
 
-// tabs are the views around the tasks of a database that the user may open.
+// tabs returns the task-related views of a database that the user may open.
 export const tabs = (): Record<string, string> => ({
   tasks: "All tasks",
   ...(may("admin") && { "connection-strings": "Connection strings", definitions: "Definitions" }),

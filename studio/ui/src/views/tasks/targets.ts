@@ -1,4 +1,4 @@
-// What is at the other end of a task, and which way data goes.
+// Describes the target of a task, and the direction in which data flows.
 
 import Archive from "@lucide/svelte/icons/archive";
 import Cpu from "@lucide/svelte/icons/cpu";
@@ -16,7 +16,7 @@ import { modeOf } from "../replication/replication";
 import { kindOf } from "./kinds";
 import { isBackup, isSubscription, type Row } from "./tasks";
 
-// Info is a task as official clients read it.
+// TaskInfo is a task in the format that the official clients read.
 export interface Info {
   TaskType: string;
   TaskName: string;
@@ -41,9 +41,11 @@ const ICONS: Record<string, typeof Database> = {
   Rookery: Network,
 };
 
-const hostOf = (url: string) => (URL.canParse(url) ? new URL(url).host : ""); // the rest of it may hold a token
+// the rest of the URL may contain a token
+const hostOf = (url: string) => (URL.canParse(url) ? new URL(url).host : "");
 
-// targetOf is undefined for a task that works within its database. sinks are those that are connected to a hub.
+// targetOf returns undefined for a task that works within its database. For a hub, sinks names the
+// connected sinks.
 export function targetOf({ task, subscription }: Row, info?: Info, sinks?: string[]): Target | undefined {
   const out = { sends: true, receives: false };
   const { toSink, toHub } = modeOf(info?.Configuration?.Mode ?? info?.Mode);
@@ -64,13 +66,14 @@ export function targetOf({ task, subscription }: Row, info?: Info, sinks?: strin
   }
   if (!task.Target) return undefined;
   const { Driver, Location } = task.Target;
-  const text = Location.replace(/^https?:\/\/(.*)\/databases\/(.*)$/, "$2 at $1"); // the end is cut off where there is little room
+  // put the database first, because the end is cut off in narrow columns
+  const text = Location.replace(/^https?:\/\/(.*)\/databases\/(.*)$/, "$2 at $1");
   const target = { icon: ICONS[Driver ?? ""] ?? Database, title: Driver ?? "Unsupported", text };
   if (task.Kind === "PullReplicationAsSink") return { ...target, sends: toHub, receives: toSink };
   return task.Kind === "QueueSink" ? { ...target, sends: false, receives: true } : { ...target, ...out };
 }
 
-// summaryOf says what a task is, and what it reads.
+// summaryOf returns the type of a task and the sources that it reads.
 export function summaryOf({ task }: Row, info?: Info): string {
   const { title } = kindOf(task);
   const parts: any[] = info?.Configuration?.Transforms ?? info?.Configuration?.Scripts ?? [];

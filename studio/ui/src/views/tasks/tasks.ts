@@ -1,4 +1,4 @@
-// Work that one node does for a whole database group.
+// A task is background work that one node, its owner, performs for all replicas of a database.
 
 import { many } from "../../lib/format";
 import type { Tone, Verdict } from "../cluster/cluster";
@@ -23,7 +23,7 @@ export interface Task {
   State: "Active" | "Failing" | "Starting" | "Moving" | "Paused" | "Stopped";
   Owner: string | null;
   Why: string;
-  Holder: string | null; // still the former owner while it is moving
+  Holder: string | null; // still the previous owner while the task is moving
   PreferredNode: string | null;
   Pinned: boolean;
   Paused: boolean;
@@ -34,7 +34,7 @@ export interface Task {
   Lag: Lag | null;
   LastError: { At: string; Node: string; Message: string } | null;
 
-  // Of ETL, queue sinks and replication.
+  // The remaining properties are set for ETL, queue sinks and replication.
   TaskId?: number | null;
   ConnectionString?: string | null;
   Target?: { Driver: string | null; Location: string } | null;
@@ -65,18 +65,19 @@ export const isSubscription = (t: Task) => t.Kind === "Subscription";
 export const isBackup = (t: Task) => t.Kind === "Backup";
 export const isOngoing = (t: Task) => Boolean(t.TaskId) && !isSubscription(t) && !isBackup(t);
 
-// nameOf is what routes know a task by: one that users have named may have the name of another task.
+// qualifiedName returns the name that identifies a task in API routes. It includes the type for
+// user-named tasks, whose names may collide with other tasks.
 export const nameOf = (t: Task) => (isSubscription(t) || isBackup(t) || isOngoing(t) ? `${t.Kind}/${t.Name}` : t.Name);
 
 export const keyOf = (t: Task) => `${t.Database}/${nameOf(t)}`;
 
-// Standing is how a task is doing, from what the cluster and the task's own kind say.
+// TaskHealth combines the cluster's state of a task with the status that is specific to its type.
 export interface Standing {
   state: string;
   tone: Tone;
   reason: string;
   deadLetters: number;
-  urgency: number; // above 0 for what needs attention, and the higher the worse
+  urgency: number; // above 0 if the task needs attention; higher is worse
 }
 
 export function standingOf(t: Task, subscription?: Subscription): Standing {
@@ -84,19 +85,21 @@ export function standingOf(t: Task, subscription?: Subscription): Standing {
   const state = (t.State === "Active" || t.State === "Failing") && own && own !== "Disabled" ? own : t.State;
   const reason = t.State === "Stopped" ? t.Why : (t.Details?.Reason ?? subscription?.Reason ?? "");
   const deadLetters = t.Details?.DeadLetters ?? subscription?.DeadLetters ?? 0;
-  const isHalted = state === "Paused" && reason !== ""; // by the server: people give no reason
+  // paused by the server, because users give no reason
+  const isHalted = state === "Paused" && reason !== "";
   const tone = isHalted ? "bad" : (TONES[state] ?? "");
   return { state, tone, reason, deadLetters, urgency: tone === "bad" || t.State === "Failing" ? 2 : deadLetters > 0 ? 1 : 0 };
 }
 
-// withStandings pairs tasks with how they are doing, the worst first.
+// withHealth pairs each task with its health, most urgent first.
 export function withStandings(tasks: Task[], subscriptions: Subscription[] = []) {
   const byName = new Map(subscriptions.map((s) => [s.SubscriptionName, s]));
   return tasks
     .map((task) => {
       const subscription = isSubscription(task) ? byName.get(task.Name) : undefined;
       const standing = standingOf(task, subscription);
-      const isBlind = task.Kind === "QueueSink" && standing.tone !== "good" && standing.state !== "Idle"; // only the broker knows what waits
+      // only the broker knows how many messages are waiting
+      const isBlind = task.Kind === "QueueSink" && standing.tone !== "good" && standing.state !== "Idle";
       return { task: isBlind ? { ...task, Lag: null } : task, subscription, ...standing };
     })
     .sort((a, b) => b.urgency - a.urgency);

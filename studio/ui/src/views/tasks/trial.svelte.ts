@@ -2,12 +2,13 @@ import type { Mark } from "../../components/Editor.svelte";
 import { ApiError, isAborted } from "../../lib/api";
 import type { Definition } from "./draft.svelte";
 
-// Trial is a dry run or a test: the latest answer, and what it was about. A new one ends the one before it.
+// TestRun holds the state of a dry run or a test: the latest result, and the input that produced
+// it. Starting a run aborts the previous one.
 export class Trial<T> {
   result = $state.raw<T | null>(null);
   failure = $state.raw<unknown>(null);
   busy = $state(false);
-  of = $state(""); // what was tried, to tell when that has changed
+  of = $state(""); // identifies the tested input, to detect when it has changed
 
   #stop: AbortController | undefined;
 
@@ -31,7 +32,8 @@ export interface ScriptError {
   Column?: number | null;
 }
 
-// Marks are the places in a script that the server has last named. They hold until its text changes.
+// ScriptMarkers holds the error positions that the server last reported for a script. They apply
+// until the script's text changes.
 export class Marks {
   #last = $state.raw({ text: "", marks: [] as Mark[] });
 
@@ -42,7 +44,8 @@ export class Marks {
     this.#last = { text, marks: [...new Map(marks.map((m) => [JSON.stringify(m), m])).values()] };
   }
 
-  // refuse marks the script that an error of the server is about, and returns its index; -1 if it is about none.
+  // markError marks the script that a server error refers to, and returns its index. It returns -1
+  // if the error refers to no script.
   refuse(e: unknown, scripts: Definition[]): number {
     if (!(e instanceof ApiError) || !e.line) return -1;
     const at = scripts.length === 1 ? 0 : scripts.findIndex((s) => e.message.includes(JSON.stringify(s.Name)));
@@ -51,6 +54,7 @@ export class Marks {
   }
 }
 
-// errorText has the line before the message, without the excerpt of the script: that is beside it.
+// errorText prefixes the message with its line number. It omits the script excerpt, because the
+// script is shown next to it.
 export const errorText = ({ Message, Line }: ScriptError) =>
   Line ? `Line ${Line}: ${Message.split("\n")[0]!.replace(/^.*?line \d+, column \d+: /, "")}` : Message;

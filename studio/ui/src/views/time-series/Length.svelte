@@ -1,8 +1,9 @@
-<!-- A duration as a number and a unit. -->
+<!-- An input for a period, as a number and a unit. -->
 <script lang="ts">
   import { UNITS, VALUE_MAX, type Length } from "./policies";
 
-  let { length = $bindable(), label, endless = false }: { length: Length; label: string; endless?: boolean } = $props(); // endless: it may be forever
+  // allowForever adds the option "forever"
+  let { length = $bindable(), label, endless = false }: { length: Length; label: string; endless?: boolean } = $props();
 
   const fit = () => (length.count = length.unit === "forever" ? null : (length.count ?? 1));
 </script>

@@ -1,4 +1,4 @@
-<!-- The names of the values of one time series. -->
+<!-- Edits the names of the values of one time series. -->
 <script lang="ts">
   import { may } from "../../lib/session.svelte";
   import { current } from "../../lib/state.svelte";

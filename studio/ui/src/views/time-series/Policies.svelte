@@ -1,4 +1,4 @@
-<!-- How long the time series of one collection are kept, and how they are rolled up. -->
+<!-- Edits the retention and rollup policies for the time series of one collection. -->
 <script lang="ts">
   import Trash from "@lucide/svelte/icons/trash-2";
 

@@ -1,4 +1,4 @@
-<!-- Retention, rollups and named values of time series. -->
+<!-- Configures the retention, rollups and named values of time series. -->
 <script lang="ts">
   import AddCollection from "../../components/AddCollection.svelte";
   import ConfigurationForm from "../../components/ConfigurationForm.svelte";
@@ -12,13 +12,14 @@
   import Policies from "./Policies.svelte";
 
   const c = new Configuration({ path: "timeseries", draftOf, storedOf });
-  let lost = $state.raw<string[]>([]); // to be confirmed
+  let lost = $state.raw<string[]>([]); // the deletions that the user has to confirm
   let sent = $state.raw<string[]>([]); // the collections of the last save, as JSON
 
   const message = $derived(c.failure ? messageOf(c.failure) : "");
   const headOf = (collection: string) => `collection ${JSON.stringify(collection)}: `;
 
-  // The server's message begins with the collection whose policies it refuses. It is shown there until they are changed.
+  // The server's error starts with the collection whose policies it rejected. The error is shown at
+  // that collection until its policies are edited.
   function refusalOf(collection: Collection): string {
     const head = headOf(collection.name);
     if (!message.startsWith(head) || !sent.includes(JSON.stringify(collection))) return "";

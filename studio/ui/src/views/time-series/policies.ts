@@ -1,4 +1,4 @@
-// The configuration of time series, as the server has it and as the form does.
+// Converts the time series configuration between the server's format and the form.
 
 import { many } from "../../lib/format";
 import { daysOf, spanOf } from "../keeping/policies";
@@ -17,10 +17,10 @@ interface Policy {
 export interface Stored {
   Collections?: Record<string, { Disabled?: boolean; RawPolicy?: Policy | null; Policies?: Policy[] | null }> | null;
   NamedValues?: Record<string, Record<string, string[] | null> | null> | null;
-  PolicyCheckFrequency?: string | null; // "00:30:00"
+  PolicyCheckFrequency?: string | null; // a time span, such as "00:30:00"
 }
 
-// The units of the form, the largest first. The server counts seconds or months.
+// The units of the form, largest first. The server counts in seconds or months.
 export const UNITS = {
   year: { Unit: "Month", Value: 12 },
   month: { Unit: "Month", Value: 1 },
@@ -31,8 +31,8 @@ export const UNITS = {
 } as const;
 export type Unit = keyof typeof UNITS;
 
-export const VALUE_MAX = 2 ** 31 - 1; // seconds or months
-export const NAMES_MAX = 32; // an entry has no more values
+export const VALUE_MAX = 2 ** 31 - 1; // in seconds or months
+export const NAMES_MAX = 32; // the most values that an entry can have
 
 export interface Length {
   count: number | null;
@@ -48,7 +48,7 @@ export interface Rollup {
 export interface Collection {
   name: string;
   on: boolean;
-  keep: Length; // raw entries
+  keep: Length; // the retention of raw entries
   rollups: Rollup[];
 }
 
@@ -61,7 +61,7 @@ export interface Named {
 export interface Draft {
   collections: Collection[];
   named: Named[];
-  minutes: number | null; // between two runs; null: the default
+  minutes: number | null; // the interval between policy runs; null means the default
 }
 
 export const forever = (): Length => ({ count: null, unit: "forever" });
@@ -91,7 +91,8 @@ export function draftOf(stored: Stored | null): Draft {
 }
 
 export function storedOf(draft: Draft): Stored {
-  // The server doesn't tell "Users" from "users", so their names go together.
+  // Collection names are case-insensitive on the server, so merge the names for "Users" and
+  // "users".
   const named = new Map<string, [collection: string, series: [string, string[]][]]>();
   for (const n of draft.named) {
     const key = n.collection.trim().toLowerCase();
@@ -116,7 +117,8 @@ export function storedOf(draft: Draft): Stored {
 
 const same = (a: string, b: string) => a.trim().toLowerCase() === b.trim().toLowerCase();
 
-// mistakeOf says what is wrong with one row of names, or nothing. The server would keep only one of two rows for a time series.
+// validateNames returns the error in row i, or "". Duplicate rows are an error, because the server
+// would keep only one row per time series.
 export function mistakeOf(named: Named[], i: number): string {
   const { collection, series, values } = named[i]!;
   if (series && named.slice(0, i).some((n) => same(n.collection, collection) && same(n.series, series)))
@@ -130,7 +132,7 @@ const secondsOf = (length: Length) => {
   return Unit === "None" ? Infinity : Unit === "Month" ? Value * 30.5 * 86_400 : Value;
 };
 
-// losses says which entries a change deletes that were kept before.
+// describeDeletions lists the entries that the old configuration kept and the new one deletes.
 export function losses(before: Draft, after: Draft): string[] {
   return after.collections
     .filter((c) => c.on)
@@ -145,7 +147,7 @@ export function losses(before: Draft, after: Draft): string[] {
     });
 }
 
-// nextRollup suggests one that is coarser than those which a collection has.
+// nextRollup suggests a rollup that is coarser than the collection's existing ones.
 export function nextRollup({ rollups }: Collection): Rollup {
   const coarsest = Math.max(0, ...rollups.map((r) => secondsOf(r.every)));
   const unit = (["hour", "day", "month", "year"] as const).find((unit) => secondsOf({ count: 1, unit }) > coarsest);

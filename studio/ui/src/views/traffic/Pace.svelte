@@ -1,12 +1,12 @@
-<!-- How much is asked, in figures and as a picture over time. -->
+<!-- Shows the request throughput as numbers and as a bar chart over time. -->
 <script lang="ts">
   import { bytes, count, duration, many } from "../../lib/format";
   import type { Pace } from "./requests";
 
-  let { pace }: { pace: (now: number) => Pace } = $props(); // it is asked for again and again
+  let { pace }: { pace: (now: number) => Pace } = $props(); // called periodically
 
-  const HEIGHT = 34; // pixels
-  const STEP = 4; // pixels from one part to the next
+  const HEIGHT = 34; // in pixels
+  const STEP = 4; // pixels per bucket
 
   let beat = $state(0);
 
@@ -71,7 +71,7 @@
   .pace {
     display: flex;
     flex: none;
-    flex-wrap: wrap; /* the picture leaves where there is no room for it */
+    flex-wrap: wrap; /* the chart is hidden where it does not fit */
     align-items: center;
     justify-content: space-between;
     gap: 24px;

@@ -1,4 +1,4 @@
-<!-- Every request, when it has ended, and how many there are in a second. -->
+<!-- The traffic watch: lists each request as it completes, and shows the request rate. -->
 <script lang="ts">
   import { untrack } from "svelte";
   import Download from "@lucide/svelte/icons/download";
@@ -20,7 +20,7 @@
   import { isFailed, isMissing, isSlow, paceOf, PARTS, Rates, read, SHOWN, spanOf, standInsOf, write, type Request } from "./requests";
   import Whole from "./Whole.svelte";
 
-  const KEPT = 5000; // requests
+  const KEPT = 5000; // older requests are dropped
 
   const filter = $derived((place.query.filter ?? "").toLowerCase());
   const kind = $derived(place.query.kind ?? "");
@@ -31,10 +31,12 @@
     (!filter || `${r.HttpMethod} ${r.RequestUri} ${r.ResponseStatusCode} ${r.CustomInfo} ${r.ClientIP}`.toLowerCase().includes(filter));
 
   const live = new Tail<Request>(KEPT, fits);
-  let file = $state.raw<{ name: string; tail: Tail<Request>; span: [number, number] } | null>(null); // shown in the place of what happens
+  // an imported file, shown instead of live data
+  let file = $state.raw<{ name: string; tail: Tail<Request>; span: [number, number] } | null>(null);
   const tail = $derived(file?.tail ?? live);
   let rates = $state.raw(new Rates([]));
-  let past = $state.raw<{ last: number; sums: Request[] } | null>(null); // the minute up to the request with the ID last
+  // the server's totals for the minute up to the request with the ID last
+  let past = $state.raw<{ last: number; sums: Request[] } | null>(null);
   let paused = $state(false);
   let connected = $state(true);
   let lost = $state(0);
@@ -47,7 +49,8 @@
     lost = 0;
   });
 
-  // Sums don't say what a request asked for, or how long each one took.
+  // The totals include neither query texts nor individual durations, so these filters cannot use
+  // them.
   const counted = $derived(filter || kind === "slow" ? null : past);
   const isNew = (r: Request) => r.RequestId > (counted?.last ?? 0);
 
@@ -69,7 +72,7 @@
       {
         opened() {
           connected = true;
-          past = null; // a server that has restarted counts its requests from 1 again
+          past = null; // a restarted server numbers its requests from 1 again
           trafficHistory({ resourceName: db, seconds: PARTS }, stop.signal).then(
             (told) => (past = { last: told.LastRequestId, sums: standInsOf(told) }),
             (e) => isAborted(e) || problem(e, "Couldn't load the last minute"),

@@ -1,4 +1,4 @@
-<!-- One request with all that is known of it. -->
+<!-- A dialog with all details of one request. -->
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
   import { bytes, clock, duration, time } from "../../lib/format";

@@ -1,4 +1,4 @@
-// Requests as /admin/traffic-watch tells them, and how many there were in each second.
+// The requests that /admin/traffic-watch reports, and their totals per second.
 
 import { instant } from "../../lib/format";
 import type { TrafficHistory } from "../../lib/traffic";
@@ -9,24 +9,24 @@ export interface Request {
   HttpMethod: string;
   ElapsedMilliseconds: number;
   ResponseStatusCode: number;
-  RequestUri: string; // path and query
+  RequestUri: string; // the path and the query string
   DatabaseName: string;
   CustomInfo: string; // the text of a query
-  IsCut?: boolean; // RequestUri or CustomInfo was longer
+  IsCut?: boolean; // RequestUri or CustomInfo was truncated
   ClientIP: string;
   RequestSizeInBytes: number;
   ResponseSizeInBytes: number;
-  at: number; // when this page heard of it: milliseconds since 1970
-  Count?: number; // it stands for so many, whose sizes and times it adds up
+  at: number; // when the Studio received it, in Unix milliseconds
+  Count?: number; // set if this entry sums the sizes and times of that many requests
 }
 
 type Kind = "read" | "write" | "query" | "watch";
 
-// Whoever watches a server asks these again and again, this page among them.
+// Monitoring tools, including the Studio, poll these paths.
 const WATCH =
   /\/(stats|operations|debug|logs|traffic-watch|traffic-history|changes|healthcheck|version|topology|whoami|performance)(\/|$)|^\/(databases|studio(\/.*)?|)$/i;
 const QUERY = /\/queries$/i;
-const READ = /\/(docs|multi_get|has-changed|bulk|export|test)$/i; // also by POST
+const READ = /\/(docs|multi_get|has-changed|bulk|export|test)$/i; // these are reads even with POST
 
 function kindOf({ HttpMethod, RequestUri }: Request): Kind {
   const path = RequestUri.split("?")[0]!;
@@ -38,13 +38,15 @@ function kindOf({ HttpMethod, RequestUri }: Request): Kind {
 
 const SLOW_MS = 1000;
 
-// That something is not there is an answer like others: clients ask for documents that may be missing.
+// A 404 is not a failure, because clients routinely ask for documents that may not exist.
 export const isMissing = (r: Request) => r.ResponseStatusCode === 404;
 export const isFailed = (r: Request) => r.ResponseStatusCode >= 400 && !isMissing(r);
-const isFeed = (r: Request) => r.ResponseStatusCode === 101; // lasts as long as somebody listens
+// a WebSocket lasts as long as its client listens
+const isFeed = (r: Request) => r.ResponseStatusCode === 101;
 export const isSlow = (r: Request) => r.ElapsedMilliseconds >= SLOW_MS && !isFeed(r);
 
-// SHOWN are the choices of the view. The first one leaves out those who only watch: they would hide the others.
+// FILTERS are the options of the view's filter. The default excludes monitoring requests, which
+// would drown out the others.
 export const SHOWN: Record<string, { name: string; fits: (r: Request) => boolean }> = {
   "": { name: "Data requests", fits: (r) => kindOf(r) !== "watch" },
   read: { name: "Reads", fits: (r) => kindOf(r) === "read" },
@@ -57,28 +59,29 @@ export const SHOWN: Record<string, { name: string; fits: (r: Request) => boolean
   all: { name: "All", fits: () => true },
 };
 
-// parametersOf are those behind the path, but for the query, which stands for itself.
+// parametersOf returns the URL parameters of a request, except the query text, which is shown
+// separately.
 export const parametersOf = (r: Request): [string, string][] =>
   [...new URLSearchParams(r.RequestUri.split(/\?(.*)/s)[1])].filter(([, value]) => value !== r.CustomInfo);
 
 export interface Sum {
   count: number;
   failed: number;
-  received: number; // bytes
-  sent: number; // bytes
-  time: number; // milliseconds
+  received: number; // in bytes
+  sent: number; // in bytes
+  time: number; // in milliseconds
 }
 
-// Pace is how much was asked in some time.
+// Throughput holds the request totals of a period.
 export interface Pace {
-  parts: Sum[]; // of equal length, the last one last
-  length: number; // seconds of all parts together
-  sum: Sum; // of those that figures are made of
-  over: number; // seconds of these
+  parts: Sum[]; // of equal duration, oldest first
+  length: number; // the duration of all buckets together, in seconds
+  sum: Sum; // the total of the buckets from which rates are computed
+  over: number; // the duration that sum covers
 }
 
 export const PARTS = 60;
-const MEAN = 5; // seconds: figures of fewer would jump
+const MEAN = 5; // rates over fewer seconds would fluctuate
 
 const none = (): Sum => ({ count: 0, failed: 0, received: 0, sent: 0, time: 0 });
 
@@ -96,10 +99,11 @@ function total(parts: Sum[]): Sum {
   return all;
 }
 
-// Rates are the sums of the last seconds, each of the requests that were told in it.
+// Rates keeps one total for each recent second. A request counts in the second in which it was
+// received from the feed.
 export class Rates {
-  #seconds: Sum[] = Array.from({ length: PARTS }, none); // the one that runs last
-  #now = 0; // which that is, since 1970
+  #seconds: Sum[] = Array.from({ length: PARTS }, none); // the last element is the current second
+  #now = 0; // the current second, in Unix time
 
   constructor(list: Request[]) {
     this.add(list);
@@ -117,14 +121,15 @@ export class Rates {
     for (const r of list) join(this.#until(r.at).at(-1)!, r);
   }
 
-  // pace is that of the last minute, up to a time in milliseconds since 1970.
+  // throughput returns the totals of the minute that ends at ms, in Unix milliseconds.
   pace(ms: number): Pace {
     const parts = this.#until(ms);
     return { parts, length: PARTS, sum: total(parts.slice(-1 - MEAN, -1)), over: MEAN };
   }
 }
 
-// standInsOf returns a request for each sum of the server, at the times of this browser. They have a route instead of an address.
+// requestsFromHistory returns a synthetic request for each of the server's totals, with times
+// converted to the browser's clock. RequestUri holds the route pattern, not a URL.
 export function standInsOf({ To, Results }: TrafficHistory): Request[] {
   const ahead = instant(To) - Date.now();
   return Results.map((sum) => ({
@@ -142,14 +147,14 @@ export function standInsOf({ To, Results }: TrafficHistory): Request[] {
 
 const endOf = (r: Request) => Date.parse(r.TimeStamp) + r.ElapsedMilliseconds;
 
-// spanOf is when the first and the last of some requests ended: milliseconds since 1970.
+// spanOf returns the earliest and the latest end time of the requests, in Unix milliseconds.
 export function spanOf(list: Request[]): [number, number] {
   let [from, to] = [Infinity, -Infinity];
   for (const r of list) [from, to] = [Math.min(from, endOf(r)), Math.max(to, endOf(r))];
   return [from, to];
 }
 
-// paceOf is that of requests which ended in a span of time.
+// throughputOf returns the totals of requests that ended within a time range.
 export function paceOf(list: Request[], [from, to]: [number, number]): Pace {
   const parts = Array.from({ length: PARTS }, none);
   const length = Math.max(1000, to - from);
@@ -157,10 +162,12 @@ export function paceOf(list: Request[], [from, to]: [number, number]): Pace {
   return { parts, length: length / 1000, sum: total(parts), over: length / 1000 };
 }
 
-// write makes the lines of a file, each with its end: requests as the server tells them, the first one first.
+// serializeRequests returns the lines of an export file, each ending with a newline. The requests
+// are in the server's format, oldest first.
 export const write = (list: Request[]): string[] => list.map((r) => JSON.stringify({ ...r, at: undefined }) + "\n");
 
-// read reads such a file. It throws an Error that says what is wrong with it.
+// parseRequests parses an exported file. It throws an Error that explains what is wrong with an
+// invalid file.
 export function read(text: string): Request[] {
   const list = text
     .split("\n")
@@ -170,7 +177,7 @@ export function read(text: string): Request[] {
       try {
         r = JSON.parse(line);
       } catch {
-        /* said below */
+        /* The check below reports this. */
       }
       if (typeof r?.RequestUri === "string" && !isNaN(endOf(r))) return { ...r, at: endOf(r) } as Request;
       throw new Error(

@@ -1,4 +1,7 @@
-<!-- The database as a file, whole or in part. The server writes it as an answer, which the browser saves as it comes. -->
+<!--
+  Exports all or part of the database to a file. The server streams the response, and the browser
+  saves it as it arrives.
+-->
 <script lang="ts">
   import Download from "@lucide/svelte/icons/download";
 

@@ -1,4 +1,7 @@
-<!-- A file into the database: dumps, JSON and CSV. A dry run shows what would come of it, and follows each choice. -->
+<!--
+  Imports a dump, JSON or CSV file into the database. A dry run previews the result, and is repeated
+  whenever an option changes.
+-->
 <script lang="ts">
   import Upload from "@lucide/svelte/icons/upload";
 
@@ -24,14 +27,16 @@
   const FORMATS: Record<string, string> = { dump: "Dump", lines: "JSON Lines", array: "JSON array", document: "One document", csv: "CSV" };
 
   let file = $state.raw<File | null>(null);
-  let over = $state(false); // a file is held over the page
+  let over = $state(false); // a file is being dragged over the view
   let choices = $state({ ...noChoices(), collection: place.query.collection ?? "", id: place.query.id ?? "" });
   let tolerant = $state(false);
   let scripted = $state(false);
   let script = $state("");
-  let checkAll = $state(false); // the preview of a large file reads all of it
+  let checkAll = $state(false); // preview the whole file even if it is large
   let seen = $state.raw<Seen | null>(null);
-  let layout = $state.raw<DryRun>(); // the last report that had documents: a wrong choice must not take away the means to correct it
+  // The last report that contained documents. It is kept so that a wrong option does not remove the
+  // controls for correcting it.
+  let layout = $state.raw<DryRun>();
   let looking = $state(false);
   let looked: ReturnType<typeof look> | undefined;
   let busy = $state<"" | "types" | "import">("");
@@ -49,7 +54,8 @@
   );
   const operation = $derived(operations.list.find((o) => o.database === place.database && String(o.Id) === place.query.operation));
   const report = $derived<Told | null>(operation?.State.Result?.Items ? operation.State.Result : operation?.State.Progress);
-  const current = $derived(upload !== null && started === upload); // nothing was changed since the import
+  // no option has changed since the import started
+  const current = $derived(upload !== null && started === upload);
 
   function take(files: FileList | null | undefined) {
     over = false;
@@ -76,7 +82,7 @@
     return () => ending.abort();
   });
 
-  let left = false; // the user has gone to another view, and the import goes on
+  let left = false; // the user has left the view, and the import continues
   $effect(() => () => (left = true));
 
   async function start() {
@@ -87,7 +93,8 @@
     await run(typed ?? (report?.Format === "csv" ? await typedByWholeFile(sent) : sent), "");
   }
 
-  // run imports a file from a marker on. It keeps the last one that the server has reported, which is all there is if the server dies.
+  // run imports a file, starting at a resume marker. It keeps the last marker that the server
+  // reported, which is the only way to resume if the server dies.
   async function run(typed: Sent, mark: string) {
     const { database, file } = typed;
     const to = link("documents", { collection: isDump ? "" : String(typed.query.collection) });
@@ -114,7 +121,7 @@
     void refresh();
   }
 
-  // The upload ends with the page.
+  // Closing the page would abort the upload, so ask first.
   $effect(() => {
     if (!busy) return;
     const hold = (event: BeforeUnloadEvent) => event.preventDefault();
@@ -153,7 +160,8 @@
           disabled={!!busy}
           onchange={(event) => {
             take(event.currentTarget.files);
-            event.currentTarget.value = ""; // so that a corrected file can be chosen again
+            // lets the user choose the same file again after correcting it
+            event.currentTarget.value = "";
           }}
         />
       </label>

@@ -1,4 +1,7 @@
-<!-- The columns of a table, whose names and types can be changed, and the first documents as they would be stored. -->
+<!--
+  The import preview: the columns of a CSV file with editable names and types, and the first
+  documents as they would be stored.
+-->
 <script lang="ts">
   import { many } from "../../lib/format";
   import type { Choices, DryRun } from "./reading";

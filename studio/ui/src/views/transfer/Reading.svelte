@@ -1,4 +1,7 @@
-<!-- Where the documents of a plain file go, and how it is read. What is not chosen shows what the server has detected. -->
+<!--
+  Options for a JSON or CSV import: where the documents go, and how the file is parsed. An unset
+  option shows the value that the server detected.
+-->
 <script lang="ts">
   import type { Choices, DryRun } from "./reading";
 

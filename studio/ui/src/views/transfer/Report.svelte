@@ -1,4 +1,7 @@
-<!-- What an import has done, or would do: warnings, figures for each kind of item, and what was wrong with which line. -->
+<!--
+  The report of an import or its dry run: warnings, counts per item type, and errors with their line
+  numbers.
+-->
 <script lang="ts">
   import { count, many } from "../../lib/format";
   import { titleOfKind, type Told } from "./transfer";
@@ -6,7 +9,8 @@
   let { report }: { report: Told } = $props();
 
   const items = $derived(Object.entries(report.Items).filter(([, c]) => c.ReadCount + c.ErroredCount > 0));
-  const problems = $derived((report.Problems ?? []).slice(0, report.DryRun ? 10 : undefined)); // the preview follows below them
+  // a dry run lists only ten, because the preview follows below
+  const problems = $derived((report.Problems ?? []).slice(0, report.DryRun ? 10 : undefined));
   const more = $derived((report.ProblemCount ?? 0) - problems.length);
   const old = $derived(
     Object.entries({

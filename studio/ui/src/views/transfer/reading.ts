@@ -1,9 +1,10 @@
-// How the file of an import is read: what the user has chosen, and the dry runs that show what comes of it.
+// The options of an import, and the dry runs that preview their effect.
 
 import { ApiError, of, type Query, send as request } from "../../lib/api";
 import type { Told } from "./transfer";
 
-// A larger file is previewed by its beginning, as each change sends it again.
+// For a larger file only the beginning is previewed, because every change of an option uploads it
+// again.
 const WHOLE_BYTES_MAX = 4 << 20;
 const BEGINNING_ITEMS = 1000;
 
@@ -27,7 +28,8 @@ export interface DryRun extends Told {
   SuggestedIDPrefix?: string;
 }
 
-// Choices are named like the parameters of an import. An empty one is left to the server.
+// The options are named like the query parameters of an import. The server chooses a value for an
+// empty option.
 export const noChoices = () => ({
   collection: "",
   id: "",
@@ -46,7 +48,7 @@ export const noChoices = () => ({
 });
 export type Choices = ReturnType<typeof noChoices>;
 
-// Upload is all that decides what an import does.
+// Upload holds everything that determines what an import does.
 export interface Upload {
   database: string;
   file: File;
@@ -66,7 +68,7 @@ export function queryOf(file: File, { newIDs, columns, key, ...texts }: Choices)
   };
 }
 
-// collectionOf makes OrderLines of order_lines-2024.csv.
+// collectionFromFileName derives a collection name: order_lines-2024.csv becomes OrderLines.
 export const collectionOf = (name: string) =>
   (name.replace(/\..*/s, "").match(/(?<![\p{L}\p{N}])\p{L}[\p{L}\p{N}]*/gu) ?? [])
     .map((w) => w.replace(/^./u, (c) => c.toUpperCase()))
@@ -80,18 +82,20 @@ export async function send<T>(upload: Upload, more: Query, { content = upload.fi
   return JSON.parse(await response.text(), keepDigits) as T;
 }
 
-// keepDigits has a preview show numbers as they will be stored, where the browser can: JavaScript would round long ones.
+// keepDigits is a JSON.parse reviver that keeps numbers exactly as they will be stored, if the
+// browser supports it. JavaScript would round long numbers.
 function keepDigits(_: string, value: unknown, context?: { source?: string }) {
   const changed = typeof value === "number" && context?.source && context.source !== String(value);
   return changed ? (JSON as any).rawJSON(context.source) : value;
 }
 type Sending = { content?: Blob; tolerant?: boolean; signal?: AbortSignal };
 
-// Seen is the outcome of a dry run. If the file cannot be read to its end, there is an error, and perhaps a report of what came before.
+// PreviewResult is the outcome of a dry run. If the file cannot be read to its end, error is set,
+// and report may cover the part before the error.
 export interface Seen {
   report?: DryRun;
   error?: unknown;
-  whole: boolean; // or only the beginning
+  whole: boolean; // false if only the beginning of the file was read
 }
 
 async function dryRun(upload: Upload, more: Query, sending: Sending): Promise<Omit<Seen, "whole">> {
@@ -102,7 +106,8 @@ async function dryRun(upload: Upload, more: Query, sending: Sending): Promise<Om
   }
 }
 
-// withTypes gives each column the type that fits all rows of a report. The server alone decides by the first rows.
+// withTypes sets each column to the type that fits all rows of a report. On its own, the server
+// would infer types from the first rows only.
 function withTypes(upload: Upload, report?: DryRun): Upload {
   const types = (report?.Columns ?? []).flatMap((c, i) =>
     c.Suggested === c.Type || c.Suggested === "auto" ? [] : `#${i + 1}=${c.Suggested}`,
@@ -110,7 +115,8 @@ function withTypes(upload: Upload, report?: DryRun): Upload {
   return types.length ? { ...upload, query: { ...upload.query, column: [...(upload.query.column as string[]), ...types] } } : upload;
 }
 
-// look makes a dry run. With a whole file, it also returns the upload with the types that it has found.
+// previewImport performs a dry run. If it reads the whole file, it also returns the upload with the
+// inferred column types.
 export async function look(upload: Upload, whole: boolean, signal: AbortSignal): Promise<Seen & { typed?: Upload }> {
   if (whole || upload.file.size <= WHOLE_BYTES_MAX) {
     const first = await dryRun(upload, {}, { signal });
@@ -122,13 +128,13 @@ export async function look(upload: Upload, whole: boolean, signal: AbortSignal):
   if (!report?.Preview?.length) return { ...(await dryRun(upload, limit, { signal })), whole: false };
   const items = parseInt(report.Mark!);
   if (items < BEGINNING_ITEMS && report.Problems?.at(-1)?.Item === items - 1) {
-    report.Problems.pop(); // it is only cut off
+    report.Problems.pop(); // the last item is not invalid, only truncated
     report.ProblemCount!--;
   }
   return { report, whole: false };
 }
 
-// typedByWholeFile reads a large table once before its import.
+// inferColumnTypes reads a large CSV file once before importing it, to determine the column types.
 export async function typedByWholeFile(upload: Upload): Promise<Upload> {
   return withTypes(upload, (await dryRun(upload, {}, {})).report);
 }

@@ -1,4 +1,4 @@
-// What exports and imports have in common.
+// Types and helpers shared by export and import.
 
 import { kinds as named, words } from "../../lib/operations";
 
@@ -7,10 +7,10 @@ const title = (text: string) => text.replace(/^./, (c) => c.toUpperCase());
 export const titleOfKind = (name: string) => title(named[name]?.[1] ?? words(name));
 export const kinds = Object.keys(named).map((name) => ({ name, title: titleOfKind(name) }));
 
-// Told is what an import or export reports of itself.
+// TransferReport is the progress or result of an import or export.
 export interface Told {
   Items: Record<string, { ReadCount: number; WrittenCount: number; SkippedCount: number; ErroredCount: number }>;
-  Mark?: string; // where an import of the same file can go on
+  Mark?: string; // the marker from which an import of the same file can resume
   Problems?: { Line: number; Column: number; Item: number; Kind: string; ID?: string; Message: string }[] | null;
   ProblemCount?: number;
   Notes?: string[] | null;
