@@ -14,102 +14,111 @@
   import Sun from "@lucide/svelte/icons/sun";
   import User from "@lucide/svelte/icons/user";
 
-  import Account from "./components/Account.svelte";
+  import AccountDialog from "./components/AccountDialog.svelte";
   import Confirm from "./components/Confirm.svelte";
   import Drawer from "./components/Drawer.svelte";
-  import Keys from "./components/Keys.svelte";
+  import ShortcutsDialog from "./components/ShortcutsDialog.svelte";
   import Menu from "./components/Menu.svelte";
-  import Notices from "./components/Notices.svelte";
-  import Palette from "./components/Palette.svelte";
-  import Problem from "./components/Problem.svelte";
-  import { exposure } from "./lib/exposure";
-  import { bytes, many } from "./lib/format";
-  import { needed } from "./lib/grants";
-  import { readable, shortcuts } from "./lib/keys";
+  import Notifications from "./components/Notifications.svelte";
+  import CommandPalette from "./components/CommandPalette.svelte";
+  import ErrorMessage from "./components/ErrorMessage.svelte";
+  import { exposureWarning } from "./lib/exposure";
+  import { formatBytes, pluralize } from "./lib/format";
+  import { describePermission } from "./lib/grants";
+  import { formatShortcut, registerShortcuts } from "./lib/shortcuts";
   import { FIRST_PAGE, manualLink } from "./lib/manual";
-  import { follow, isRunning, notices, operations } from "./lib/notices.svelte";
-  import { departure, go, guard, hasUnsaved, link, place } from "./lib/router.svelte";
+  import { watchOperations, isRunning, notices, operations } from "./lib/notifications.svelte";
+  import { blockedNavigation, navigate, guardUnsaved, hasUnsaved, link, currentRoute } from "./lib/router.svelte";
   import { isAuthenticated, may, session } from "./lib/session.svelte";
-  import { switchTheme, theme } from "./lib/settings.svelte";
-  import { backupLack, current, databaseNamed, enter, isOpen, isRestoring, refresh, server } from "./lib/state.svelte";
-  import { find, type View } from "./views";
+  import { toggleTheme, theme } from "./lib/preferences.svelte";
+  import {
+    backupWarningLabel,
+    currentDatabase,
+    findDatabase,
+    selectDatabase,
+    isOpen,
+    isRestoring,
+    refreshState,
+    server,
+  } from "./lib/state.svelte";
+  import { findView, type View } from "./views";
   import { watchAttention } from "./views/tasks/attention.svelte";
 
-  let searching = $state<"" | "everything" | "databases">("");
-  let keys = $state(false); // the shortcuts dialog is open
-  let account = $state(false); // the account dialog is open
+  let searchMode = $state<"" | "everything" | "databases">("");
+  let showShortcuts = $state(false); // the shortcuts dialog is open
+  let showAccount = $state(false); // the account dialog is open
   // set once the view's module is loaded
-  let shown = $state.raw<{ view: View; Component: Component }>();
+  let loadedView = $state.raw<{ view: View; Component: Component }>();
   let failure = $state<unknown>(null);
-  let unfolded = $state(false); // the menu drawer of narrow windows is open
+  let menuOpen = $state(false); // the menu drawer of narrow windows is open
   let main: HTMLElement;
 
   // the same breakpoint as in the styles below and in the views
   const narrow = new MediaQuery("max-width: 760px");
 
   const me = $derived(session.me!);
-  const exposed = $derived(exposure(me));
-  const view = $derived(find(place.view, place.database));
-  const database = $derived(databaseNamed(place.database));
-  const stale = $derived(current.stats?.Indexes.filter((i) => i.IsStale).length ?? 0);
+  const securityWarning = $derived(exposureWarning(me));
+  const view = $derived(findView(currentRoute.view, currentRoute.database));
+  const database = $derived(findDatabase(currentRoute.database));
+  const stale = $derived(currentDatabase.stats?.Indexes.filter((i) => i.IsStale).length ?? 0);
   const running = $derived(operations.list.filter(isRunning).length);
 
-  if (place.database) enter(place.database);
-  else void refresh();
+  if (currentRoute.database) selectDatabase(currentRoute.database);
+  else void refreshState();
 
   $effect(() => {
-    const db = place.database;
+    const db = currentRoute.database;
     untrack(() => {
-      enter(db);
-      void follow(db);
+      selectDatabase(db);
+      void watchOperations(db);
     });
   });
 
-  const watched = $derived(isOpen(database) ? place.database : "");
-  $effect(() => (watched ? untrack(() => watchAttention(watched)) : undefined));
+  const watchedDatabase = $derived(isOpen(database) ? currentRoute.database : "");
+  $effect(() => (watchedDatabase ? untrack(() => watchAttention(watchedDatabase)) : undefined));
 
   $effect(() => {
-    const wanted = view;
+    const requested = view;
     failure = null;
-    wanted?.load().then(
+    requested?.load().then(
       (module) => {
-        if (wanted !== view) return;
-        const isNext = shown !== undefined;
-        shown = { view: wanted, Component: module.default };
+        if (requested !== view) return;
+        const isNavigation = loadedView !== undefined;
+        loadedView = { view: requested, Component: module.default };
         // If the link that the user followed no longer exists, keyboard focus continues in the new
         // view, not at the top of the page.
-        if (isNext) void tick().then(() => document.activeElement === document.body && main.focus({ preventScroll: true }));
+        if (isNavigation) void tick().then(() => document.activeElement === document.body && main.focus({ preventScroll: true }));
       },
       (e) => (failure = e),
     );
   });
 
   $effect(() => {
-    document.title = [view?.title, place.database, "Rookery"].filter(Boolean).join(" · ");
+    document.title = [view?.title, currentRoute.database, "Rookery"].filter(Boolean).join(" · ");
   });
 
   $effect(() => {
-    void [place.database, place.view, narrow.current];
-    unfolded = false;
+    void [currentRoute.database, currentRoute.view, narrow.current];
+    menuOpen = false;
   });
 
   $effect(() =>
-    shortcuts(
-      { keys: "mod+k", does: "Search", run: () => (searching = "everything") },
-      { keys: "/", does: "Search", run: () => (searching = "everything") },
-      { keys: "?", does: "Show keyboard shortcuts", run: () => (keys = true) },
+    registerShortcuts(
+      { keys: "mod+k", description: "Search", run: () => (searchMode = "everything") },
+      { keys: "/", description: "Search", run: () => (searchMode = "everything") },
+      { keys: "?", description: "Show keyboard shortcuts", run: () => (showShortcuts = true) },
     ),
   );
 
   // Help opens in a new tab while the view has unsaved changes.
-  function keepWork({ currentTarget }: { currentTarget: HTMLAnchorElement }) {
+  function setHelpTarget({ currentTarget }: { currentTarget: HTMLAnchorElement }) {
     currentTarget.target = hasUnsaved() ? "_blank" : "";
   }
 
   const leave = () => {
-    const { to } = departure;
-    guard(undefined);
-    go(to);
+    const { to } = blockedNavigation;
+    guardUnsaved(undefined);
+    navigate(to);
   };
 </script>
 
@@ -117,23 +126,23 @@
 
 <div class="frame">
   {#if !narrow.current}
-    <div class="side"><Menu {view} switchDatabase={() => (searching = "databases")} /></div>
+    <div class="side"><Menu {view} switchDatabase={() => (searchMode = "databases")} /></div>
   {/if}
 
   <header>
     {#if narrow.current}
-      <button class="button bare icon" aria-label="Menu" aria-haspopup="dialog" onclick={() => (unfolded = true)}>
+      <button class="button bare icon" aria-label="Menu" aria-haspopup="dialog" onclick={() => (menuOpen = true)}>
         <MenuIcon size={18} />
       </button>
     {/if}
     <div class="title">
       <h1>{view?.title ?? "Not found"}</h1>
-      {#if narrow.current && place.database}<p class="soft small">{place.database}</p>{/if}
+      {#if narrow.current && currentRoute.database}<p class="soft small">{currentRoute.database}</p>{/if}
     </div>
-    <button class="search" aria-label="Search" onclick={() => (searching = "everything")}>
-      <Search size={14} /> <span>Search</span> <kbd>{readable("mod+k")}</kbd>
+    <button class="search" aria-label="Search" onclick={() => (searchMode = "everything")}>
+      <Search size={14} /> <span>Search</span> <kbd>{formatShortcut("mod+k")}</kbd>
     </button>
-    <a class="button bare icon" aria-label="Help" title="Help" href={manualLink(view?.help ?? FIRST_PAGE)} onclick={keepWork}>
+    <a class="button bare icon" aria-label="Help" title="Help" href={manualLink(view?.help ?? FIRST_PAGE)} onclick={setHelpTarget}>
       <Help size={16} />
     </a>
     <button
@@ -144,71 +153,74 @@
       <Bell size={16} />
       {#if running || notices.unread}<b class:busy={running}>{running || notices.unread}</b>{/if}
     </button>
-    <button class="button bare icon" aria-label={theme.now === "dark" ? "Light theme" : "Dark theme"} onclick={switchTheme}>
-      {#if theme.now === "dark"}<Sun size={16} />{:else}<Moon size={16} />{/if}
+    <button class="button bare icon" aria-label={theme.current === "dark" ? "Light theme" : "Dark theme"} onclick={toggleTheme}>
+      {#if theme.current === "dark"}<Sun size={16} />{:else}<Moon size={16} />{/if}
     </button>
     {#if isAuthenticated()}
-      <button class="button bare me" aria-label="Signed in as {me.Name}" onclick={() => (account = true)}>
+      <button class="button bare me" aria-label="Signed in as {me.Name}" onclick={() => (showAccount = true)}>
         <User size={16} /><span>{me.Name}</span>
       </button>
     {/if}
   </header>
 
   <main id="view" tabindex="-1" bind:this={main}>
-    {#if exposed}
+    {#if securityWarning}
       <p class="exposed" role="alert">
         <LockOpen size={15} />
         <span>
-          {exposed}
+          {securityWarning}
           {#if view?.path !== "access"}<a href={link("access", {}, "")}>Secure this node</a>{/if}
         </span>
       </p>
     {/if}
     {#if !server.reachable}<p class="away" role="alert">Can't reach the server. Reconnecting…</p>{/if}
     {#if failure}
-      <Problem error={failure} retry={() => location.reload()} />
+      <ErrorMessage error={failure} retry={() => location.reload()} />
     {:else if !view}
       <p class="nothing">This view doesn't exist. <a href={link("databases", {}, "")}>Go to databases</a></p>
     {:else if !may(view.needs)}
       <section class="nothing">
         <h2>You don't have access to this view</h2>
         <p>
-          It requires {needed(view.needs, place.database)}, and you are signed in as {me.Name}. Ask an operator for access, or
+          It requires {describePermission(view.needs, currentRoute.database)}, and you are signed in as {me.Name}. Ask an operator for
+          access, or
           <a href={link("databases", {}, "")}>go to your databases</a>.
         </p>
       </section>
     {:else if isRestoring(database) && view.path !== "manual"}
       <section class="nothing" role="status">
-        <h2>{place.database} is being restored</h2>
+        <h2>{currentRoute.database} is being restored</h2>
         <p>
           This page opens when the restore is complete.
           {#if may("operator")}<a href={link("operations", {}, "")}>View progress</a>{/if}
         </p>
       </section>
-    {:else if shown?.view === view}
+    {:else if loadedView?.view === view}
       <!--
         Render nothing until the new view is loaded. The previous view would treat the new URL as
         its own.
       -->
-      {#key `${place.database}/${place.view}`}<div class="shown"><shown.Component /></div>{/key}
+      {#key `${currentRoute.database}/${currentRoute.view}`}<div class="shown"><loadedView.Component /></div>{/key}
     {/if}
   </main>
 
   <footer>
-    {#if current.stats}
-      <span>{many(current.stats.CountOfDocuments, "document")}</span>
+    {#if currentDatabase.stats}
+      <span>{pluralize(currentDatabase.stats.CountOfDocuments, "document")}</span>
       <span>
-        {many(current.stats.CountOfIndexes, "index", "indexes")}{#if stale}, <b class="warn">{stale} stale</b>{/if}
+        {pluralize(currentDatabase.stats.CountOfIndexes, "index", "indexes")}{#if stale}, <b class="warn">{stale} stale</b>{/if}
       </span>
-      <span>{bytes(current.stats.SizeOnDisk.SizeInBytes)} on disk</span>
-      {#if current.stats.CountOfDocumentsConflicts}<b class="bad">{many(current.stats.CountOfDocumentsConflicts, "conflict")}</b>{/if}
+      <span>{formatBytes(currentDatabase.stats.SizeOnDisk.SizeInBytes)} on disk</span>
+      {#if currentDatabase.stats.CountOfDocumentsConflicts}<b class="bad">
+          {pluralize(currentDatabase.stats.CountOfDocumentsConflicts, "conflict")}
+        </b>{/if}
     {/if}
-    {#if backupLack(database)}
-      {#if may("admin")}<a class="open warn" href={link("backups")} title={database!.Backup.Warning}>{backupLack(database)}</a>
-      {:else}<span class="warn" title={database!.Backup.Warning}>{backupLack(database)}</span>{/if}
+    {#if backupWarningLabel(database)}
+      {#if may("admin")}<a class="open warn" href={link("backups")} title={database!.Backup.Warning}>{backupWarningLabel(database)}</a>
+      {:else}<span class="warn" title={database!.Backup.Warning}>{backupWarningLabel(database)}</span>{/if}
     {/if}
     {#if database?.RestoredFrom?.TasksOff}<a class="open warn" href={link("tasks")}>Restored, tasks off</a>{/if}
-    <button class="link push" onclick={() => (keys = true)}>Shortcuts</button>
+    <button class="link push" onclick={() => (showShortcuts = true)}>Shortcuts</button>
     {#if !isAuthenticated()}
       <a class="open warn" href={link("access", {}, "")} title="This node accepts requests without authentication">
         <LockOpen size={12} /> Not secured
@@ -219,17 +231,17 @@
   </footer>
 </div>
 
-{#if unfolded}
-  <Drawer label="Menu" close={() => (unfolded = false)}>
-    <Menu {view} switchDatabase={() => ((unfolded = false), (searching = "databases"))} chosen={() => (unfolded = false)} />
+{#if menuOpen}
+  <Drawer label="Menu" close={() => (menuOpen = false)}>
+    <Menu {view} switchDatabase={() => ((menuOpen = false), (searchMode = "databases"))} onNavigate={() => (menuOpen = false)} />
   </Drawer>
 {/if}
-{#if searching}<Palette databases={searching === "databases"} close={() => (searching = "")} />{/if}
-{#if keys}<Keys close={() => (keys = false)} />{/if}
-{#if account}<Account {me} close={() => (account = false)} />{/if}
-<Notices />
-{#if departure.to}
-  <Confirm title="Leave without saving?" act="Leave" yes={leave} close={() => (departure.to = "")}>
+{#if searchMode}<CommandPalette databasesOnly={searchMode === "databases"} close={() => (searchMode = "")} />{/if}
+{#if showShortcuts}<ShortcutsDialog close={() => (showShortcuts = false)} />{/if}
+{#if showAccount}<AccountDialog {me} close={() => (showAccount = false)} />{/if}
+<Notifications />
+{#if blockedNavigation.to}
+  <Confirm title="Leave without saving?" confirmLabel="Leave" onConfirm={leave} close={() => (blockedNavigation.to = "")}>
     <p>Your unsaved changes will be lost.</p>
   </Confirm>
 {/if}

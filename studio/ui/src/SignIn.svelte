@@ -3,7 +3,7 @@
   beneath it keeps its state.
 -->
 <script lang="ts">
-  import { messageOf, sendOnce } from "./lib/api";
+  import { errorMessage, sendOnce } from "./lib/api";
   import { modal } from "./lib/modal";
   import { hasUnsaved } from "./lib/router.svelte";
   import { identify, session } from "./lib/session.svelte";
@@ -14,7 +14,7 @@
 
   // Missing credentials are expected on this page and are not reported. A rejected certificate or
   // key is reported.
-  const refusal = $derived(/\[(no-credentials|session-ended)\]/.test(session.refusal ?? "") ? "" : session.refusal);
+  const rejection = $derived(/\[(no-credentials|session-ended)\]/.test(session.authError ?? "") ? "" : session.authError);
 
   async function submit() {
     if (busy || !key.trim()) return;
@@ -23,10 +23,10 @@
     try {
       await sendOnce("POST", "studio-session", { body: { Key: key.trim() } });
       await identify();
-      if (session.refusal !== null)
+      if (session.authError !== null)
         failure = session.failure || "The key is valid, but the session didn't start. Allow cookies for this site, and try again.";
     } catch (e) {
-      failure = e instanceof TypeError ? "Can't reach the server. Try again." : messageOf(e);
+      failure = e instanceof TypeError ? "Can't reach the server. Try again." : errorMessage(e);
     }
     busy = false;
   }
@@ -39,14 +39,14 @@
   use:modal
   aria-labelledby="sign-in"
   oncancel={(event) => event.preventDefault()}
-  onclose={({ currentTarget: dialog }) => dialog.isConnected && session.refusal !== null && dialog.showModal()}
+  onclose={({ currentTarget: dialog }) => dialog.isConnected && session.authError !== null && dialog.showModal()}
 >
   <div class="page">
     <h1 id="sign-in"><img src="./rook.svg" alt="" width="28" height="28" /> Sign in to Rookery</h1>
     {#if session.me}<p role="status">
         Your session has ended. Sign in again to continue{hasUnsaved() ? "; your unsaved changes are still here" : ""}.
       </p>{/if}
-    {#if refusal}<p class="refusal">{refusal}</p>{/if}
+    {#if rejection}<p class="refusal">{rejection}</p>{/if}
 
     <form class="card" onsubmit={(event) => (event.preventDefault(), submit())}>
       <h2>With an API key</h2>

@@ -1,6 +1,6 @@
 import { mount } from "svelte";
 
-import Gate from "./Gate.svelte";
+import AuthGate from "./AuthGate.svelte";
 import "./app.css";
 
-mount(Gate, { target: document.getElementById("app")! });
+mount(AuthGate, { target: document.getElementById("app")! });

@@ -65,7 +65,7 @@ export interface View {
 }
 
 // withEditor loads CodeMirror in parallel with a view that shows an editor at once.
-function besideEditor<T>(view: Promise<T>): Promise<T> {
+function withEditor<T>(view: Promise<T>): Promise<T> {
   import("./editor/CodeMirror.svelte").catch(() => {}); // the view retries, and reports the error
   return view;
 }
@@ -100,7 +100,7 @@ export const views: View[] = [
     needs: "read",
     under: "documents",
     help: "studio.md#document",
-    load: () => besideEditor(import("./views/document/Document.svelte")),
+    load: () => withEditor(import("./views/document/Document.svelte")),
   },
   {
     path: "query",
@@ -111,7 +111,7 @@ export const views: View[] = [
     icon: Search,
     words: "rql search select facets map timings explain samples code",
     help: "rql.md",
-    load: () => besideEditor(import("./views/query/Query.svelte")),
+    load: () => withEditor(import("./views/query/Query.svelte")),
   },
   {
     path: "schema",
@@ -144,7 +144,7 @@ export const views: View[] = [
     icon: History,
     words: "deleted documents restore",
     help: "studio.md#revisions-bin",
-    load: () => import("./views/documents/Bin.svelte"),
+    load: () => import("./views/documents/RevisionsBin.svelte"),
   },
   {
     path: "compare-exchange",
@@ -187,7 +187,7 @@ export const views: View[] = [
     under: "indexes",
     words: "new definition map reduce fields",
     help: "definitions.md",
-    load: () => besideEditor(import("./views/indexes/Index.svelte")),
+    load: () => withEditor(import("./views/indexes/Index.svelte")),
   },
   {
     path: "terms",
@@ -206,7 +206,7 @@ export const views: View[] = [
     under: "indexes",
     words: "failed",
     help: "studio.md#indexing-errors",
-    load: () => import("./views/indexes/Errors.svelte"),
+    load: () => import("./views/indexes/IndexErrors.svelte"),
   },
   {
     path: "index-performance",
@@ -248,7 +248,7 @@ export const views: View[] = [
     needs: "read",
     under: "analyzers",
     help: "definitions.md#analyzers",
-    load: () => besideEditor(import("./views/analyzers/Analyzer.svelte")),
+    load: () => withEditor(import("./views/analyzers/Analyzer.svelte")),
   },
   {
     path: "patch",
@@ -259,7 +259,7 @@ export const views: View[] = [
     icon: Wand,
     words: "update script javascript change many",
     help: "patching.md",
-    load: () => besideEditor(import("./views/patch/Patch.svelte")),
+    load: () => withEditor(import("./views/patch/Patch.svelte")),
   },
   {
     path: "import",
@@ -310,7 +310,7 @@ export const views: View[] = [
     needs: "write",
     under: "subscriptions",
     help: "subscriptions.md#creating-and-changing",
-    load: () => besideEditor(import("./views/subscriptions/Edit.svelte")),
+    load: () => withEditor(import("./views/subscriptions/EditSubscription.svelte")),
   },
   {
     path: "tasks",
@@ -330,7 +330,7 @@ export const views: View[] = [
     needs: "read",
     under: "tasks",
     help: "studio-tasks.md#etl",
-    load: () => besideEditor(import("./views/etl/Etl.svelte")),
+    load: () => withEditor(import("./views/etl/Etl.svelte")),
   },
   {
     path: "queue-sink",
@@ -339,7 +339,7 @@ export const views: View[] = [
     needs: "read",
     under: "tasks",
     help: "studio-tasks.md#queue-sinks",
-    load: () => besideEditor(import("./views/queue-sink/QueueSink.svelte")),
+    load: () => withEditor(import("./views/queue-sink/QueueSink.svelte")),
   },
   {
     path: "replication",
@@ -410,7 +410,7 @@ export const views: View[] = [
     needs: "admin",
     under: "backups",
     help: "studio-backups.md#schedules",
-    load: () => import("./views/backups/Edit.svelte"),
+    load: () => import("./views/backups/EditSchedule.svelte"),
   },
   {
     path: "replicas",
@@ -432,7 +432,7 @@ export const views: View[] = [
     icon: CalendarClock,
     words: "configuration expiry refresh retention history delete",
     help: "studio.md#revisions-and-expiration",
-    load: () => import("./views/keeping/Keeping.svelte"),
+    load: () => import("./views/keeping/RevisionsAndExpiration.svelte"),
   },
   {
     path: "time-series",
@@ -605,7 +605,7 @@ export const views: View[] = [
     under: "backups",
     words: "backup recover disaster bucket folder s3 azure sftp",
     help: "backup.md#restore",
-    load: () => import("./views/backups/FromTarget.svelte"),
+    load: () => import("./views/backups/RestoreFromTarget.svelte"),
   },
   {
     path: "access",
@@ -661,10 +661,10 @@ export const views: View[] = [
 ];
 
 // isInScope reports whether a view exists for a database, or for the server if database is empty.
-export const isAt = (v: View, database: string) => v.of === "both" || v.of === (database ? "database" : "server");
+export const isInScope = (v: View, database: string) => v.of === "both" || v.of === (database ? "database" : "server");
 
 // isOffered reports whether the menu and the search list a view while the given database is open.
 // An empty name means that none is open.
 export const isOffered = (v: View, database: string) => (v.of !== "database" || database !== "") && may(v.needs, database);
 
-export const find = (path: string, database: string) => views.find((v) => v.path === path && isAt(v, database));
+export const findView = (path: string, database: string) => views.find((v) => v.path === path && isInScope(v, database));

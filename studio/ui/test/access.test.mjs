@@ -6,7 +6,7 @@ import { suite, test } from "node:test";
 import { inflateRawSync } from "node:zlib";
 
 import { Server } from "../../../test/e2e/server.mjs";
-import { accessible, accessibleInBoth, picture, refused, signIn, Studio, tempDir } from "./browser.mjs";
+import { assertAccessible, assertAccessibleInBothThemes, saveScreenshot, isForbidden, signIn, Studio, tempDir } from "./browser.mjs";
 
 const DAY_MS = 86_400_000;
 
@@ -33,19 +33,19 @@ suite("access", () => {
     assert.ok(await page.getByRole("button", { name: "Revoke admin" }).isDisabled());
     await press(page, "Signed in as admin");
     await dialog.getByText("restart the browser").waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.keyboard.press("Escape");
 
     await press(page, "New certificate");
     await dialog.getByLabel("Name").fill("web-shop");
     await dialog.getByLabel("Access to Northwind").selectOption("Read");
     await dialog.getByLabel("PFX password").fill("sesame");
-    await accessible(page);
+    await assertAccessible(page);
     const pfx = await downloaded(page, "client.pfx");
     await rows.getByText("Northwind read", { exact: true }).waitFor();
     const user = await studio.page("#/db/Northwind/documents", {
       certificate: { pfx, passphrase: "sesame" },
-      expected: (text) => refused(text) || text.includes("net::ERR_"),
+      expected: (text) => isForbidden(text) || text.includes("net::ERR_"),
     });
     await user.getByRole("button", { name: "Signed in as web-shop" }).waitFor();
 
@@ -82,7 +82,7 @@ suite("access", () => {
     assert.equal(await operator.getByRole("radio").count(), 2, "an operator is offered a higher clearance");
   });
 
-  test("what expires comes first; keys are shown once, replaced and revoked", async (t) => {
+  test("expiring credentials come first; keys are shown once, replaced and revoked", async (t) => {
     const studio = await Studio.open(t, { secured: true, sample: true });
     const inDays = (n) => new Date(Date.now() + n * DAY_MS).toISOString();
     await studio.key("grafana", { Northwind: "Read" }, { Name: "dashboards" });
@@ -95,16 +95,16 @@ suite("access", () => {
 
     await press(page, "Replace warehouse / first");
     await dialog.getByLabel("Key name").fill("second");
-    await accessible(page);
+    await assertAccessible(page);
     await press(dialog, "Create key");
     const key = await dialog.locator("code").innerText();
-    await accessible(page);
+    await assertAccessible(page);
     await press(dialog, "Done");
     await page.getByRole("heading", { name: "No one's access expires" }).waitFor();
     assert.equal(await keys.getByRole("cell", { name: "warehouse", exact: true }).getAttribute("rowspan"), "2");
     assert.ok(!(await page.content()).includes(key));
 
-    const user = await studio.page("#/db/Northwind/patch", { expected: refused });
+    const user = await studio.page("#/db/Northwind/patch", { expected: isForbidden });
     await signIn(user, key);
     // the new key has the permissions of the old one
     await user.getByRole("textbox").first().waitFor();
@@ -121,8 +121,8 @@ suite("access", () => {
     await studio.call("POST", "/admin/join-tokens", { Name: "rack 2", Role: "Member", MaxUses: 2 });
     await page.reload();
     await page.getByText("0 of 2").waitFor();
-    await picture(page, "access");
-    await accessibleInBoth(page);
+    await saveScreenshot(page, "access");
+    await assertAccessibleInBothThemes(page);
 
     await press(page, "Edit grafana / dashboards");
     await dialog.getByLabel("Access to Northwind").selectOption("");
@@ -146,7 +146,7 @@ suite("access", () => {
     await press(page, "Add node");
     await dialog.getByLabel("Token name").fill("rack 2");
     await dialog.getByLabel("Number of nodes").fill("2");
-    await accessible(page);
+    await assertAccessible(page);
     await press(dialog, "Create join token");
     const [program, verb, ...args] = (await dialog.locator("code").innerText()).split(" ");
     assert.deepEqual([program, verb], ["rookery", "serve"]);
@@ -171,11 +171,11 @@ suite("access", () => {
     const signedByOld = nodes.getByText(Authorities[0].Id);
     await signedByOld.nth(1).waitFor();
     await press(page, "Rotate authority");
-    await accessible(page);
+    await assertAccessible(page);
     await press(dialog, "Rotate authority");
     await signedByOld.first().waitFor({ state: "detached" });
     await current.waitFor();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
     const [download] = await Promise.all([page.waitForEvent("download"), press(page, "Download ca.pem")]);
     const [signing] = (await studio.call("GET", "/admin/certificates/authority")).Authorities;
     assert.equal(new X509Certificate(readFileSync(await download.path())).raw.toString("base64"), signing.Certificate);
@@ -203,7 +203,7 @@ suite("access", () => {
     assert.ok(await page.getByRole("button", { name: "Newest" }).isDisabled());
     await press(page, "Verify log");
     await page.getByRole("heading", { name: "The audit log is intact" }).waitFor();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
 
     const folder = path.join(studio.dir, "audit");
     const file = path.join(

@@ -6,24 +6,24 @@ import path from "node:path";
 
 import { until } from "../../../test/e2e/nodes.mjs";
 
-export const turnedDown = (text) => /status of (4\d\d|50[03])/.test(text);
+export const isRejectedRequest = (text) => /status of (4\d\d|50[03])/.test(text);
 
 export const button = (within, name) => within.getByRole("button", { name, exact: true });
 export const heading = (within, name) => within.getByRole("heading", { name });
 export const status = (studio, db = "Northwind") => studio.call("GET", `/databases/${db}/admin/backups`);
-export const note = (studio, id, Text) =>
+export const putNote = (studio, id, Text) =>
   studio.call("PUT", `/databases/Northwind/docs?id=${id}`, { Text, "@metadata": { "@collection": "Notes" } });
 export const textOf = async (studio, db, id) => (await studio.call("GET", `/databases/${db}/docs?id=${id}`)).Results[0].Text;
 
 // waitForProvenBackup waits until the first schedule has passed a restore drill and is idle.
-export const proven = (studio, db) =>
+export const waitForProvenBackup = (studio, db) =>
   until("a proven backup", async () => {
     const { LastProven, Tasks } = await status(studio, db);
     return LastProven && !Tasks[0].Running;
   });
 
 // assertFitsPhone fails if the page would scroll horizontally on a phone.
-export async function fits(page) {
+export async function assertFitsPhone(page) {
   const size = page.viewportSize();
   await page.setViewportSize({ width: 390, height: 800 });
   const wider = await page.locator("html, .body, dialog").evaluateAll((all) => all.filter((e) => e.scrollWidth > e.clientWidth).length);
@@ -33,7 +33,7 @@ export async function fits(page) {
 
 // toggleCorruption flips a bit in the largest .part file under folder, and returns the file's name.
 // A second call repairs the file.
-export function damage(folder) {
+export function toggleCorruption(folder) {
   const parts = readdirSync(folder, { recursive: true }).filter((name) => name.endsWith(".part"));
   const [[name, content]] = parts.map((name) => [name, readFileSync(path.join(folder, name))]).sort((a, b) => b[1].length - a[1].length);
   content[content.length >> 1] ^= 1;

@@ -6,8 +6,8 @@ import { test } from "node:test";
 
 import { until } from "../../../test/e2e/nodes.mjs";
 import { Server } from "../../../test/e2e/server.mjs";
-import { button, damage, fits, heading, proven, status, turnedDown } from "./backups.mjs";
-import { accessible, accessibleInBoth, notMain, Studio, tempDir } from "./browser.mjs";
+import { button, toggleCorruption, assertFitsPhone, heading, waitForProvenBackup, status, isRejectedRequest } from "./backups.mjs";
+import { assertAccessible, assertAccessibleInBothThemes, notMain, Studio, tempDir } from "./browser.mjs";
 
 const MARK = '<b class="hostile">50% 🐦</b>';
 
@@ -16,7 +16,7 @@ test("a backup shows its progress and is canceled; a schedule is edited, verifie
   const studio = await Studio.open(t, { sample: true });
   const slow = { Name: MARK, BackupType: "Snapshot", FullBackupFrequency: "0 0 29 2 *", MaxBytesPerSec: 1024, MentorNode: "A" };
   await studio.call("POST", "/databases/Northwind/admin/periodic-backup", { ...slow, LocalSettings: { FolderPath: folder } });
-  const page = await studio.page("#/db/Northwind/backups", { expected: turnedDown });
+  const page = await studio.page("#/db/Northwind/backups", { expected: isRejectedRequest });
   const backUp = async () => {
     await button(page, "Back up now").click();
     await button(page, "Start backup").click();
@@ -25,7 +25,7 @@ test("a backup shows its progress and is canceled; a schedule is edited, verifie
   await backUp();
   const running = page.getByRole("region", { name: `Full backup of “${MARK}”` });
   await running.getByRole("progressbar").waitFor();
-  await accessible(page);
+  await assertAccessible(page);
   await button(running, "Cancel").click();
   await page.getByText("Full backup of Northwind canceled.").first().waitFor();
   assert.equal(await page.locator(".hostile").count(), 0);
@@ -50,13 +50,13 @@ test("a backup shows its progress and is canceled; a schedule is edited, verifie
   await page.getByText("Restore drill of Northwind passed.").first().waitFor();
   await button(page, "Verify files").click();
   await page.getByText(/^Verified .* none damaged\.$/).waitFor();
-  const name = damage(folder);
+  const name = toggleCorruption(folder);
   await button(page, "Verify files").click();
   await page.getByRole("list", { name: "Damaged files" }).getByText(name).waitFor();
   await heading(page, "Verification found a problem").waitFor();
   await page.locator(".track .damaged").waitFor();
-  await accessibleInBoth(page);
-  await fits(page);
+  await assertAccessibleInBothThemes(page);
+  await assertFitsPhone(page);
 
   await page.reload(); // clear the notifications, which cover buttons
   await button(page, "Disable").click();
@@ -83,13 +83,13 @@ test("a server-wide schedule with a new key is restored on an empty server", not
   await button(editor, "Save").click();
   await editor.getByRole("row", { name: /^Northwind Proven/ }).waitFor();
   await editor.getByRole("row", { name: /^Scratch No backup schedule/ }).waitFor();
-  await accessibleInBoth(editor);
-  await fits(editor);
+  await assertAccessibleInBothThemes(editor);
+  await assertFitsPhone(editor);
   // the key is kept, although the browser never receives it again
   await editor.getByRole("link", { name: "Main" }).click();
   await editor.getByLabel("Scratch").uncheck();
   await button(editor, "Save").click();
-  await proven(lost, "Scratch");
+  await waitForProvenBackup(lost, "Scratch");
   await button(editor, "Delete Main").click();
   await editor.getByText("The server forgets their encryption key.").waitFor();
   await button(editor, "Delete schedule").click();
@@ -98,7 +98,7 @@ test("a server-wide schedule with a new key is restored on an empty server", not
   await lost.server.kill();
 
   const studio = await Studio.open(t, { args: [`--DataDir=${tempDir(t)}`, allowed] });
-  const page = await studio.page("", { expected: turnedDown });
+  const page = await studio.page("", { expected: isRejectedRequest });
   await page.getByRole("link", { name: "Restore from a backup" }).click();
   const find = async (where, key) => {
     await page.getByLabel("Path on the server").fill(where);
@@ -113,10 +113,10 @@ test("a server-wide schedule with a new key is restored on an empty server", not
   await page.getByRole("slider", { name: "Scratch" }).waitFor();
   await find(path.join(folder, "Northwind"), key);
   await page.getByRole("slider", { name: "Northwind" }).waitFor();
-  await accessibleInBoth(page);
-  await fits(page);
+  await assertAccessibleInBothThemes(page);
+  await assertFitsPhone(page);
 
-  const name = damage(path.join(folder, "Northwind"));
+  const name = toggleCorruption(path.join(folder, "Northwind"));
   const dialog = page.getByRole("dialog");
   await button(page, "Restore to this point…").click();
   await dialog.getByLabel("Encryption at rest").selectOption("Encrypted with a new key");
@@ -124,7 +124,7 @@ test("a server-wide schedule with a new key is restored on an empty server", not
   await dialog.getByLabel("I have saved the key").check();
   await button(dialog, "Restore database").click();
   await dialog.getByRole("alert").getByText(name).waitFor();
-  damage(path.join(folder, "Northwind"));
+  toggleCorruption(path.join(folder, "Northwind"));
   await button(dialog, "Restore database").click();
   await dialog.getByRole("link", { name: "Open database" }).click();
   await page
@@ -134,7 +134,7 @@ test("a server-wide schedule with a new key is restored on an empty server", not
   assert.equal((await studio.call("GET", "/databases")).Databases[0].IsEncrypted, true);
 });
 
-test("a target that refuses says why, and its secret stays on the server", notMain, async (t) => {
+test("a failing target shows its error, and its secret stays on the server", notMain, async (t) => {
   const signed = [];
   const bucket = http.createServer((request, response) => {
     signed.push(request.headers.authorization);
@@ -145,7 +145,7 @@ test("a target that refuses says why, and its secret stays on the server", notMa
   await once(bucket.listen(0, "127.0.0.1"), "listening");
   t.after(() => bucket.close());
   const studio = await Studio.open(t, { sample: true, args: ["--RunInMemory=true", "--Outgoing.AllowLoopback=true"] });
-  const page = await studio.page("#/db/Northwind/backup-schedule?target=S3", { expected: turnedDown });
+  const page = await studio.page("#/db/Northwind/backup-schedule?target=S3", { expected: isRejectedRequest });
   const fields = { "Server URL": `http://127.0.0.1:${bucket.address().port}`, Bucket: "vault", Region: "here", "Access key": " ada " };
   for (const [label, text] of Object.entries({ ...fields, "Secret key": "lovelace" }))
     await page.getByLabel(label, { exact: true }).fill(text);
@@ -159,8 +159,8 @@ test("a target that refuses says why, and its secret stays on the server", notMa
   assert.match(signed[0], /Credential=ada\//);
   await button(page, "Save").click();
   await page.getByRole("row", { name: /s3:\/\/vault.* Failing/ }).waitFor();
-  await accessibleInBoth(page);
-  await fits(page);
+  await assertAccessibleInBothThemes(page);
+  await assertFitsPhone(page);
 
   await page.getByRole("link", { name: "Edit", exact: true }).click();
   await button(page, "Replace secret key").waitFor();
@@ -170,16 +170,16 @@ test("a target that refuses says why, and its secret stays on the server", notMa
     .getByText(/InvalidAccessKeyId|No such access key/)
     .waitFor();
   for (const kind of ["Azure", "SFTP"]) await page.getByRole("checkbox", { name: kind }).check();
-  await accessibleInBoth(page);
-  await fits(page);
+  await assertAccessibleInBothThemes(page);
+  await assertFitsPhone(page);
   assert.doesNotMatch(JSON.stringify(await status(studio)), /lovelace/);
 });
 
-test("another node's backup is started from here, and removing a replica says what is left", notMain, async (t) => {
+test("starts a backup on another node, and lists the copies left by removing a replica", notMain, async (t) => {
   const folder = tempDir(t);
   const studio = await Studio.open(t, { sample: true });
   const second = await Server.start(t, ["--RunInMemory=true", "--join", studio.url]);
-  const page = await studio.page("#/cluster", { expected: turnedDown });
+  const page = await studio.page("#/cluster", { expected: isRejectedRequest });
   await heading(page, "Both nodes are up").waitFor();
   await studio.call("PUT", "/admin/databases/node?name=Northwind&node=B");
   await page.goto(`${studio.url}/studio/#/db/Northwind/replicas`);
@@ -203,5 +203,5 @@ test("another node's backup is started from here, and removing a replica says wh
   await dialog.getByText(/^Last proven backup: \d{4}/).waitFor();
   await second.kill();
   await dialog.getByText("This is the last healthy copy.").waitFor();
-  await accessible(page);
+  await assertAccessible(page);
 });

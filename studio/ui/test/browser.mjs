@@ -14,7 +14,7 @@ import { chromium } from "playwright-core";
 import { Server, tempDir } from "../../../test/e2e/server.mjs";
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
-const PICTURES = fileURLToPath(new URL("../../../docs/studio", import.meta.url));
+const SCREENSHOT_DIR = fileURLToPath(new URL("../../../docs/studio", import.meta.url));
 const NAMES = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"];
 // The last flag gives this machine a host name that pages don't recognize as loopback.
 const FLAGS = ["--disable-background-networking", "--disable-sync", "--host-resolver-rules=MAP db.rookery.test 127.0.0.1"];
@@ -76,9 +76,9 @@ export class Studio {
   // call sends a request directly to the server, bypassing the browser.
   async call(method, to, body) {
     const content = body === undefined ? undefined : JSON.stringify(body);
-    const answer = await (this.dir ? this.#asAdmin(method, to, content) : fetch(this.url + to, { method, body: content }));
-    assert.ok(answer.ok, `${method} ${to}: ${answer.status} ${answer.ok ? "" : await answer.text()}`);
-    const text = await answer.text();
+    const response = await (this.dir ? this.#asAdmin(method, to, content) : fetch(this.url + to, { method, body: content }));
+    assert.ok(response.ok, `${method} ${to}: ${response.status} ${response.ok ? "" : await response.text()}`);
+    const text = await response.text();
     return text === "" ? undefined : JSON.parse(text);
   }
 
@@ -91,14 +91,14 @@ export class Studio {
   async #asAdmin(method, to, body = "") {
     const pem = this.file("admin.pem");
     const options = { method, ca: this.file("ca.pem"), cert: pem, key: pem, headers: { "Content-Length": Buffer.byteLength(body) } };
-    const answer = await new Promise((resolve, reject) =>
+    const response = await new Promise((resolve, reject) =>
       https
         .request(this.url + to, options, resolve)
         .on("error", reject)
         .end(body),
     );
-    const content = await buffer(answer);
-    return new Response(content.length ? content : null, { status: answer.statusCode });
+    const content = await buffer(response);
+    return new Response(content.length ? content : null, { status: response.statusCode });
   }
 
   // key creates an API key: key("ada", { Northwind: "Read" }), key("ops", "Operator").
@@ -122,8 +122,8 @@ export class Studio {
       clientCertificates: certificate && [{ origin: this.url, ...certificate }],
     });
     if (key) {
-      const answer = await context.request.post(`${this.url}/studio-session`, { data: { Key: key }, headers: { Origin: this.url } });
-      assert.equal(answer.status(), 204, await answer.text());
+      const response = await context.request.post(`${this.url}/studio-session`, { data: { Key: key }, headers: { Origin: this.url } });
+      assert.equal(response.status(), 204, await response.text());
     }
     const page = await context.newPage();
     page.on("console", (message) => message.type() === "error" && !expected(message.text()) && this.errors.push(message.text()));
@@ -136,7 +136,7 @@ export class Studio {
 }
 
 // isForbidden matches the console error of a 403 response. Pass it as the option expected.
-export const refused = (text) => text.includes("status of 403");
+export const isForbidden = (text) => text.includes("status of 403");
 
 // signIn fills in the sign-in page.
 export async function signIn(page, key) {
@@ -145,7 +145,7 @@ export async function signIn(page, key) {
 }
 
 // assertAccessible checks the current state of the page against WCAG 2.2 AA.
-export async function accessible(page) {
+export async function assertAccessible(page) {
   await page.evaluate(AXE); // the Content Security Policy forbids adding a script element
   const { violations } = await page.evaluate(() => globalThis.axe.run({ runOnly: ["wcag2a", "wcag2aa", "wcag21aa", "wcag22aa"] }));
   assert.deepEqual(
@@ -156,16 +156,16 @@ export async function accessible(page) {
 
 // assertAccessibleInBothThemes checks the current theme and the other one, then restores the
 // current theme.
-export async function accessibleInBoth(page) {
+export async function assertAccessibleInBothThemes(page) {
   for (const _ of ["this theme", "the other one"]) {
-    await accessible(page);
+    await assertAccessible(page);
     await page.getByRole("button", { name: /^(Dark|Light) theme$/ }).click();
   }
 }
 
 // setEditorText replaces the text of an editor. It deletes the old text first, because the browser
 // would copy its style inline to the new text, which the Content Security Policy forbids.
-export async function write(page, label, text) {
+export async function setEditorText(page, label, text) {
   await page.getByRole("textbox", { name: label }).press("Control+a");
   await page.keyboard.press("Delete");
   await page.keyboard.insertText(text);
@@ -174,10 +174,10 @@ export async function write(page, label, text) {
 }
 
 // saveScreenshot writes a screenshot to docs/studio/NAME.png if ROOKERY_PICTURES is set.
-export async function picture(page, name) {
+export async function saveScreenshot(page, name) {
   if (!process.env.ROOKERY_PICTURES) return;
-  mkdirSync(PICTURES, { recursive: true });
-  await page.screenshot({ path: path.join(PICTURES, `${name}.png`) });
+  mkdirSync(SCREENSHOT_DIR, { recursive: true });
+  await page.screenshot({ path: path.join(SCREENSHOT_DIR, `${name}.png`) });
 }
 
 /** Options for a test that runs in "npm test" but is skipped in "npm run test:main". */

@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 
 import { Server } from "../../../test/e2e/server.mjs";
-import { accessible, accessibleInBoth, Studio } from "./browser.mjs";
+import { assertAccessible, assertAccessibleInBothThemes, Studio } from "./browser.mjs";
 
 suite("cluster", () => {
-  test("shows nodes and replicas, adds and removes nodes, and tells when one is gone", async (t) => {
+  test("shows nodes and replicas, adds and removes nodes, and reports a lost node", async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/cluster", { expected: (text) => /40[09]/.test(text) });
     await page.getByText(`rookery serve --join ${studio.url}`).waitFor();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
 
     const second = await Server.start(t, ["--RunInMemory=true", "--join", studio.url]);
     await page.getByRole("heading", { name: "Both nodes are up" }).waitFor();
@@ -34,7 +34,7 @@ suite("cluster", () => {
     await creation.getByLabel("Name").fill("Shop");
     await creation.getByLabel("Replicas").fill("1");
     await creation.getByText("won't survive the loss of its node").waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await creation.getByLabel("Replicas").fill("2");
     await creation.getByRole("button", { name: "Create" }).click();
     await page.waitForURL(/Shop/);
@@ -44,7 +44,7 @@ suite("cluster", () => {
     for (const tag of ["B", "C"]) await studio.call("PUT", `/admin/databases/node?name=Northwind&node=${tag}`);
     await northwind.getByText("Up to date").nth(1).waitFor();
     await northwind.getByText("One replica").waitFor({ state: "detached" });
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
 
     await second.kill();
     await page.getByRole("heading", { name: "Node B does not respond" }).waitFor();
@@ -62,14 +62,14 @@ suite("cluster", () => {
       .getByText(/^1 pending, .+ from A/)
       .waitFor();
     await other.close();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
 
     await page.getByRole("button", { name: "Remove node C" }).click();
     await page.getByRole("dialog", { name: "Remove node C?" }).getByRole("textbox").fill("C");
     await page.keyboard.press("Enter");
     const refusal = page.getByRole("dialog", { name: "Remove node C anyway?" });
     await refusal.getByText("would lose its majority").waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await refusal.getByRole("button", { name: "Cancel" }).click();
 
     await page.getByRole("button", { name: "Remove node B" }).click();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { accessibleInBoth, Studio, write } from "./browser.mjs";
+import { assertAccessibleInBothThemes, Studio, setEditorText } from "./browser.mjs";
 
 const DB = "/databases/Northwind";
 
@@ -35,7 +35,7 @@ test("pages that configure a database", async (t) => {
     await page.getByRole("button", { name: "Add value" }).click();
     for (const label of ["Value 1", "Value 2"]) await page.getByLabel(label).fill("Latitude");
     await page.getByText("Two values are called Latitude").waitFor();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
     await page.getByLabel("Value 2").fill("Longitude");
     await save(page);
     await page.getByRole("button", { name: "Save and delete" }).click();
@@ -77,7 +77,7 @@ test("pages that configure a database", async (t) => {
     await page.getByRole("button", { name: "Add collection" }).click();
     await page.getByRole("link", { name: "Statistics" }).click();
     await page.getByRole("dialog", { name: "Leave without saving?" }).getByRole("button", { name: "Cancel" }).click();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
     await save(page);
     await page.getByText("Compression saved.").first().waitFor();
     // Revisions are compressed by default, and stay compressed once a configuration is saved.
@@ -101,10 +101,10 @@ test("pages that configure a database", async (t) => {
     await page.getByRole("link", { name: "New analyzer" }).click();
     await page.getByRole("listitem").getByText("creme", { exact: true }).waitFor();
     await page.getByLabel("Name").fill("Folded");
-    await write(page, "Code", recipe("Lowercase"));
+    await setEditorText(page, "Code", recipe("Lowercase"));
     await page.getByRole("alert").getByText('There is no filter "Lowercase"').waitFor();
-    await accessibleInBoth(page);
-    await write(page, "Code", recipe("LowerCase", "AsciiFolding"));
+    await assertAccessibleInBothThemes(page);
+    await setEditorText(page, "Code", recipe("LowerCase", "AsciiFolding"));
     await page.getByLabel("Text to analyze").fill("<b>Ü</b> Ö");
     await terms("<b>u</b>o").waitFor();
     await save(page);
@@ -114,7 +114,7 @@ test("pages that configure a database", async (t) => {
     await studio.call("PUT", `${DB}/indexes`, { Indexes: [{ Name: "Names", Maps: ["map('Products', p => ({ Name: p.Name }))"], Fields }] });
     await page.reload();
     await page.getByText("Saving rebuilds the indexes that use it: Names.").waitFor();
-    await write(page, "Code", recipe("Reverse"));
+    await setEditorText(page, "Code", recipe("Reverse"));
     await save(page);
     await page.getByText("Analyzer Folded saved. Rebuilding 1 index.").first().waitFor();
 
@@ -132,7 +132,7 @@ test("pages that configure a database", async (t) => {
     await page.getByRole("main").getByRole("link", { name: "Analyzers" }).click();
     await page.getByRole("row", { name: /^Folded This database Whitespace → Reverse Names/ }).waitFor();
     await page.getByRole("row", { name: /^Shared All databases/ }).waitFor();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
     for (const name of ["Folded", "Shared"]) {
       await page.getByRole("button", { name: `Delete ${name}` }).click();
       await page.getByRole("button", { name: "Delete analyzer" }).click();

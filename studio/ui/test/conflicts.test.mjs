@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { accessible, Studio } from "./browser.mjs";
+import { assertAccessible, Studio } from "./browser.mjs";
 
 const cart = (Item) => ({ Item, "@metadata": { "@collection": "Carts" } });
 
@@ -43,7 +43,7 @@ test("conflicts are resolved by hand and by script", async (t) => {
   await page.getByRole("textbox", { name: "Script" }).click();
   await page.keyboard.press("Control+a");
   await page.keyboard.insertText("return { Item: docs.map((d) => d.Item).sort().join() };");
-  await accessible(page);
+  await assertAccessible(page);
   await click("Save");
   await page.getByText("No conflicts.").waitFor();
   assert.equal(await item("carts/2"), "milk,tea");

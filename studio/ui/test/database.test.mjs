@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { accessibleInBoth, Studio } from "./browser.mjs";
+import { assertAccessibleInBothThemes, Studio } from "./browser.mjs";
 
-test("a database shows what it does, has and obeys", async (t) => {
+test("a database shows its operations, statistics and settings", async (t) => {
   const studio = await Studio.open(t, { sample: true, args: ["--RunInMemory=true", "--Cluster.OperationTimeoutInSec=17"] });
 
-  await t.test("operations are listed while they run, whoever began them, and can be stopped", async () => {
+  await t.test("running operations of any client are listed, and can be canceled", async () => {
     const page = await studio.page("#/db/Northwind/operations?state=InProgress");
     await page.getByText("No operations match.").or(page.getByText("No operations in the last hour")).waitFor();
     const slow = { Query: { Query: "from Orders update { this.Slow = 1 }" } };
     await studio.call("PATCH", "/databases/Northwind/queries?maxOpsPerSec=1", slow);
     const work = page.getByRole("article", { name: /Patch by query/ });
     await work.getByRole("progressbar").waitFor();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
     await work.getByRole("button", { name: "Cancel" }).click();
     await page.getByRole("button", { name: /^Canceled 1/ }).click();
     await work.getByText(/^Canceled after/).waitFor();
@@ -21,7 +21,7 @@ test("a database shows what it does, has and obeys", async (t) => {
     await page.getByText('"Total": 830').waitFor();
   });
 
-  await t.test("statistics follow what happens", async () => {
+  await t.test("statistics update live", async () => {
     const page = await studio.page("#/db/Northwind/statistics", { theme: "dark" });
     await page
       .getByRole("table", { name: "Collections" })
@@ -37,7 +37,7 @@ test("a database shows what it does, has and obeys", async (t) => {
       .getByRole("row", { name: /^indexes\/.* Running$/ })
       .first()
       .waitFor();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
     await studio.call("PUT", "/databases/Northwind/docs?id=orders/new", { "@metadata": { "@collection": "Orders" } });
     await page
       .getByRole("table", { name: "Collections" })
@@ -45,14 +45,14 @@ test("a database shows what it does, has and obeys", async (t) => {
       .waitFor();
   });
 
-  await t.test("revisions are kept of what one says", async () => {
+  await t.test("revisions are kept as configured", async () => {
     let page = await studio.page("#/db/Northwind/document?id=regions/1-A&tab=revisions");
     await page.getByRole("link", { name: "Configure revisions" }).click();
     await page.getByLabel("Add a collection").selectOption("Regions");
     await page.getByLabel("Revisions to keep: Regions").fill("2");
     await page.getByLabel("Days to keep: Regions").fill("1.5");
     await page.getByLabel("Delete documents when their @expires time has passed").check();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
     await page.getByRole("button", { name: "Save" }).click();
     await page.getByText(/^Saved/).waitFor();
     const { Default, Collections } = await studio.call("GET", "/databases/Northwind/revisions/config");
@@ -67,16 +67,16 @@ test("a database shows what it does, has and obeys", async (t) => {
     assert.equal(await page.getByLabel("Days to keep: Regions").inputValue(), "1.5");
   });
 
-  await t.test("settings tell who set them, and a database may have its own", async () => {
+  await t.test("settings show their source, and a database can override them", async () => {
     const page = await studio.page("#/settings?filter=timeout+operation", {
       // caused by the invalid value, and by statistics requests while the database reloads
       expected: (text) => /400|503/.test(text),
     });
     await page.getByRole("row", { name: /^Cluster.OperationTimeoutInSec .* 17 15 Command line/ }).waitFor();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
     await page.getByRole("searchbox").fill(""); // a long list
     await page.getByRole("row", { name: /^DataDir/ }).waitFor();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
 
     await page.goto(`${studio.url}/studio/#/db/Northwind/settings`);
     await page
@@ -93,7 +93,7 @@ test("a database shows what it does, has and obeys", async (t) => {
     await page.getByRole("button", { name: "Reload now" }).click();
     await page.getByText("Northwind reloaded").waitFor();
     await page.getByRole("row", { name: /^Patching.MaxStepsForScript .* 10 10000 This database/ }).waitFor();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
     const script = { Patch: { Script: "for (let i = 0; i < 20; i++);" } };
     await fetch(`${studio.url}/databases/Northwind/docs?id=orders/1-A`, { method: "PATCH", body: JSON.stringify(script) }).then(
       async (answer) => {

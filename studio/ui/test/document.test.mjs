@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { accessible, Studio } from "./browser.mjs";
+import { assertAccessible, Studio } from "./browser.mjs";
 
 const refusals = (text) => /status of (400|404|409)/.test(text);
 
@@ -22,7 +22,7 @@ test("document", async (t) => {
 
   await studio.call("POST", "/databases/Northwind/admin/revisions/config", { Default: { Disabled: false } });
 
-  await t.test("is edited as it was written, and saved with Ctrl S", async (t) => {
+  await t.test("keeps its exact JSON in the editor, and is saved with Ctrl+S", async (t) => {
     await put("notes/1", '{"Price":3.50,"Number":12345678901234567890,"Of":"companies/1-A","@metadata":{"@collection":"Notes"}}');
     const page = await open("notes/1");
     await page.getByText("12345678901234567890").waitFor();
@@ -44,10 +44,10 @@ test("document", async (t) => {
     assert.match(await raw("notes/1"), /"Price": ?3\.50,\s*"Number": ?12345678901234567890/);
     await page.getByRole("tab", { name: "Related" }).click();
     await page.getByRole("link", { name: "companies/1-A" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
   });
 
-  await t.test("changed by two, is decided by the one who saves last", async (t) => {
+  await t.test("a concurrent change is resolved by the user who saves last", async (t) => {
     const page = await open("notes/1");
     await page.getByText("12345678901234567890").waitFor();
     await put("notes/1", '{"Who":"others","@metadata":{"@collection":"Notes"}}');
@@ -57,7 +57,7 @@ test("document", async (t) => {
     await put("notes/1", '{"Who":"others again","@metadata":{"@collection":"Notes"}}');
     await page.keyboard.press("Control+s");
     await page.getByText("others again").waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     assert.match(await raw("notes/1"), /others again/);
     await page.getByRole("button", { name: "Overwrite with mine" }).click();
     await page.getByText("Unsaved").waitFor({ state: "detached" });
@@ -90,7 +90,7 @@ test("document", async (t) => {
     await page.getByLabel("Counter name").fill("likes");
     await panel.getByRole("button", { name: "Increment" }).click();
     await panel.getByRole("cell", { name: "9007199254740994" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
 
     await page.getByRole("tab", { name: "Time series" }).click();
     const Appends = Array.from({ length: 300 }, (_, i) => ({
@@ -105,7 +105,7 @@ test("document", async (t) => {
     await page.getByLabel("Values").fill("123.25");
     await page.getByRole("dialog").getByRole("button", { name: "Add", exact: true }).click();
     await panel.getByRole("gridcell", { name: "123.25" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.setViewportSize({ width: 1440, height: 900 });
     const rows = await page.getByRole("tab").evaluateAll((tabs) => new Set(tabs.map((tab) => tab.offsetTop)).size);
     assert.equal(rows, 1, "rows of tabs");
@@ -143,14 +143,14 @@ test("document", async (t) => {
       .nth(1)
       .click();
     await page.getByText("Sales Representative").waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.getByRole("button", { name: "Revert to this revision" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Revert" }).click();
     await page.getByRole("textbox", { name: "Document employees/1-A" }).getByText("Sales Representative").waitFor();
     assert.match(await raw("employees/1-A"), /Sales Representative/);
   });
 
-  await t.test("begins with the fields of its neighbours, or as a copy, and is deleted", async (t) => {
+  await t.test("starts from the fields of its collection or as a clone, and is deleted", async (t) => {
     const page = await studio.page("#/db/Northwind/document?new=Shippers", { expected: refusals });
     await page.getByText('"Phone"').waitFor();
     assert.equal(await page.getByLabel("ID").inputValue(), "shippers/");

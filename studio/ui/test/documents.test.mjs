@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { accessible, notMain, Studio } from "./browser.mjs";
+import { assertAccessible, notMain, Studio } from "./browser.mjs";
 
 const documents = (collection) => `#/db/Northwind/documents${collection ? `?collection=${collection}` : ""}`;
 
@@ -14,13 +14,13 @@ test("documents", async (t) => {
     const collections = page.getByRole("navigation", { name: "Collections" });
     await collections.getByRole("link", { name: "Orders 830" }).waitFor();
     await page.getByRole("grid", { name: "All documents" }).getByText("Company: companies/").first().waitFor();
-    await accessible(page);
+    await assertAccessible(page);
 
     await collections.getByRole("link", { name: "Orders 830" }).click();
     const grid = page.getByRole("grid", { name: "Orders" });
     await grid.getByRole("columnheader", { name: "Freight" }).waitFor();
     await grid.getByRole("link", { name: "orders/830-A" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
 
     // Writes by other clients appear automatically, with their numbers exactly as written.
     await studio.call("PUT", "/databases/Northwind/docs?id=orders/new", { Freight: 1, "@metadata": { "@collection": "Orders" } });
@@ -46,7 +46,7 @@ test("documents", async (t) => {
     await page.locator('#fields option[value="ShipTo.City"]').waitFor({ state: "attached" });
     await page.getByLabel("Add a field").fill("ShipTo.City");
     await page.getByRole("button", { name: "Add" }).click();
-    await accessible(page);
+    await assertAccessible(page);
     await page.getByRole("button", { name: "Apply" }).click();
     for (const _ of ["now", "after a reload"]) {
       await page.getByRole("columnheader", { name: "ShipTo.City" }).waitFor();

@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 
 import { startCluster, until } from "../../../test/e2e/nodes.mjs";
 import { Server } from "../../../test/e2e/server.mjs";
-import { accessibleInBoth, picture, Studio } from "./browser.mjs";
+import { assertAccessibleInBothThemes, saveScreenshot, Studio } from "./browser.mjs";
 
 const SHORT_TIMES = [
   "--Cluster.TimeBeforeRotatingPreferredNodeInSec=1",
@@ -79,12 +79,12 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
           .map((a) => a.finished),
       ),
     );
-    if (name) await picture(page, name);
-    await accessibleInBoth(page);
+    if (name) await saveScreenshot(page, name);
+    await assertAccessibleInBothThemes(page);
   };
   await diagram("all are up", (now) => allUp(now) && Object.keys(now.owners).length === 4);
 
-  await t.test("a task is paused, restarted and given to a node", async () => {
+  await t.test("a task is paused, restarted and assigned to a node", async () => {
     await visit("db/Ledger/tasks");
     await click("Pause Refresh");
     await click("More actions for Expiration");
@@ -190,7 +190,7 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
     await diagram("all are up", allUp);
   });
 
-  await t.test("without a majority nobody leads, and reduced motion stops all animations", async () => {
+  await t.test("there is no leader without a majority, and reduced motion stops all animations", async () => {
     await Promise.all([b.kill(), c.kill()]);
     await diagram("nobody leads", (now) => !now.leader && now.nodes.B !== "up" && now.nodes.C !== "up");
     const moving = () => page.evaluate(() => document.getAnimations().length);
@@ -202,7 +202,7 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
     await diagram("all are up", allUp);
   });
 
-  await t.test("events survive the kill of their node, and stay text", async () => {
+  await t.test("events survive the kill of their node, and are rendered as text", async () => {
     const markup = "<img src=x onerror=alert(1)>";
     const other = await Server.start(t, ["--RunInMemory=true", "--Cluster.ElectionTimeoutInMs=777"]);
     for (const url of [markup, markup, other.url])
@@ -229,7 +229,7 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
 });
 
 // States that real nodes on one machine cannot reach are injected into the response of one node.
-test("the page shows a one-way cut, a sick node, settings that differ and a pending upgrade", async (t) => {
+test("the page shows a one-way partition, an unhealthy node, differing settings and a pending upgrade", async (t) => {
   const studio = await Studio.open(t, { sample: true });
   const status = await studio.call("GET", "/admin/cluster/status");
   const node = (Tag, more) => ({ ...status.Nodes[0], Tag, Role: "Member", Responds: true, Problems: [], ...more });
@@ -257,7 +257,7 @@ test("the page shows a one-way cut, a sick node, settings that differ and a pend
   ])
     await page.getByText(text).first().waitFor();
   assert.deepEqual((await drawn(page)).nodes, { A: "up", B: "differs", C: "sick", D: "up" });
-  await accessibleInBoth(page);
+  await assertAccessibleInBothThemes(page);
   await page.getByRole("button", { name: "Finish upgrade" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Finish upgrade" }).click();
   await page.getByText("Upgrade finished.").waitFor();

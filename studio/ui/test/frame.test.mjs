@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 
-import { accessible, notMain, Studio, tempDir } from "./browser.mjs";
+import { assertAccessible, notMain, Studio, tempDir } from "./browser.mjs";
 
-suite("the first minute", () => {
-  test("an empty server greets with two buttons", async (t) => {
+suite("first use", () => {
+  test("an empty server offers a new database or the sample data", async (t) => {
     const studio = await Studio.open(t);
     const page = await studio.page();
     await page.getByRole("heading", { name: "No databases yet" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.getByRole("button", { name: "Use sample data" }).click();
     await page.getByRole("button", { name: /Database Northwind/ }).waitFor();
     // the document count in the footer
@@ -40,7 +40,7 @@ suite("databases", () => {
     await page.goto(`${studio.url}/studio/#/databases`);
     const row = page.getByRole("row", { name: /Shop/ });
     await row.getByLabel("Encrypted").waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     let size = 5 << 20;
     await page.route(/Shop\/stats/, async (route) => {
       const response = await route.fetch();
@@ -68,14 +68,14 @@ suite("databases", () => {
 
     await page.getByRole("button", { name: /^Notifications/ }).click();
     const center = page.getByRole("complementary", { name: "Notifications" });
-    await accessible(page);
+    await assertAccessible(page);
     await center.getByRole("button", { name: "Dismiss all" }).click();
     await center.getByText("Shop compacted").waitFor({ state: "detached" });
   });
 });
 
-suite("the frame", () => {
-  test("what the server refuses is said in its own words", async (t) => {
+suite("the app shell", () => {
+  test("a rejected request shows the server's message", async (t) => {
     const studio = await Studio.open(t);
     const page = await studio.page("", { expected: (text) => text.includes("400") });
     await page.getByRole("button", { name: "Create database" }).click();
@@ -89,7 +89,7 @@ suite("the frame", () => {
     await page.getByText("No databases match “south”.").waitFor();
     await page.getByLabel("Filter by name").fill("");
     await page.getByRole("link", { name: "Northwind" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.keyboard.press("Control+k");
     await page.keyboard.type("north");
     await page.keyboard.press("Enter");
@@ -97,11 +97,11 @@ suite("the frame", () => {
     await page.keyboard.press("Control+k");
     await page.keyboard.type("orders/830");
     await page.getByRole("option", { name: "orders/830-A" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.keyboard.press("Escape");
     await page.keyboard.press("?");
     await page.getByRole("dialog", { name: "Keyboard shortcuts" }).getByText("Show keyboard shortcuts").waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.keyboard.press("Escape");
     assert.equal(await page.locator("html").getAttribute("data-theme"), "dark");
     await page.getByRole("button", { name: "Light theme" }).click();
@@ -131,7 +131,7 @@ suite("the frame", () => {
     const center = other.getByRole("complementary", { name: "Notifications" });
     await other.getByRole("button", { name: /^Notifications/ }).click();
     await center.getByText("No notifications yet.").waitFor();
-    await accessible(other);
+    await assertAccessible(other);
     await other.getByRole("heading", { name: "Databases" }).click();
     await center.waitFor({ state: "hidden" });
 

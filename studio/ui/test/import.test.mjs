@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { accessibleInBoth, picture, Studio } from "./browser.mjs";
+import { assertAccessibleInBothThemes, saveScreenshot, Studio } from "./browser.mjs";
 
 test("an import is previewed, and can be resumed", async (t) => {
   const studio = await Studio.open(t);
@@ -12,7 +12,7 @@ test("an import is previewed, and can be resumed", async (t) => {
   const start = (page) => page.getByRole("button", { name: "Import into Shop" }).click();
   const shown = (page, name) => page.getByRole("table", { name: "First documents" }).getByRole("cell", { name, exact: true }).waitFor();
 
-  await t.test("the preview follows each choice, and writes nothing", async () => {
+  await t.test("the preview follows each option, and writes nothing", async () => {
     const page = await studio.page("#/db/Shop/import", { height: 1200 });
     const rows = ["Id;Name;Zip;Credit;Since", "7;<b>Ada</b>;01234;1.250,50;03/04/2024", "8;Grace;50667;80,00;05/06/2024"];
     await choose(page, "customers.csv", rows.join("\n"));
@@ -26,8 +26,8 @@ test("an import is previewed, and can be resumed", async (t) => {
     await page.getByLabel("Type of Name").selectOption("skip");
     await page.getByLabel("Name of Zip").fill("PostalCode");
     await page.getByRole("columnheader", { name: "PostalCode" }).waitFor();
-    await picture(page, "import");
-    await accessibleInBoth(page);
+    await saveScreenshot(page, "import");
+    await assertAccessibleInBothThemes(page);
     await page.setViewportSize({ width: 390, height: 800 });
     assert.ok(await page.locator(".view .body").evaluate((body) => body.scrollWidth <= body.clientWidth), "no sideways scrolling");
     assert.deepEqual(await collections(), {});
@@ -38,13 +38,13 @@ test("an import is previewed, and can be resumed", async (t) => {
     assert.deepEqual([Name, PostalCode, Since.slice(0, 10)], [undefined, "01234", "2024-04-03"]);
   });
 
-  await t.test("a corrected file doubles nothing", async () => {
+  await t.test("importing a corrected file creates no duplicates", async () => {
     const page = await studio.page("#/db/Shop/import", { expected: (text) => text.includes("400") });
     await choose(page, "parts.jsonl", '{"n":1}\n{"n":1}\n{"n":}\n');
     await page.getByRole("table", { name: "Errors found" }).waitFor();
     await start(page);
     await page.getByText("The file is imported up to item 2.").waitFor();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
     await choose(page, "parts.jsonl", '{"n":1}\n{"n":1}\n{"n":3}\n');
     await page.getByText("1 new; 2 already there, unchanged").waitFor();
     await start(page);

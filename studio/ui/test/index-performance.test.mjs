@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 
-import { accessible, Studio } from "./browser.mjs";
+import { assertAccessible, Studio } from "./browser.mjs";
 
 const ORDERS = { Name: "Orders/Lines", Maps: ["from o in docs.Orders from l in o.Lines select new { l.Product, l.Quantity }"] };
 
-suite("performance of indexes", () => {
-  test("shows batches as they come, and a link shows them again", async (t) => {
+suite("indexing performance", () => {
+  test("shows batches live, and again from a link", async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/db/Northwind/index-performance?span=30");
     await studio.call("PUT", "/databases/Northwind/indexes", { Indexes: [ORDERS] });
@@ -16,7 +16,7 @@ suite("performance of indexes", () => {
     const { Results } = await studio.call("GET", "/databases/Northwind/indexes/performance?name=Orders/Lines");
     const entries = Results[0].Performance.reduce((sum, b) => sum + b.OutputCount, 0);
     assert.match(await row.innerText(), new RegExp(`830\\s+${entries.toLocaleString("en-US")}`));
-    await accessible(page);
+    await assertAccessible(page);
 
     // Hovering over a drawn batch finds that batch.
     await page.getByRole("button", { name: "Show all" }).click();
@@ -35,6 +35,6 @@ suite("performance of indexes", () => {
     await row.getByRole("link", { name: "Orders/Lines" }).click();
     await page.getByRole("navigation", { name: "Parts of the index" }).waitFor();
     await page.getByRole("button", { name: "Dark theme" }).click();
-    await accessible(page);
+    await assertAccessible(page);
   });
 });

@@ -1,19 +1,23 @@
 import { suite, test } from "node:test";
 
-import { accessible, notMain, Studio, write } from "./browser.mjs";
+import { assertAccessible, notMain, Studio, setEditorText } from "./browser.mjs";
 
 suite("indexes", () => {
-  test("are written, corrected, watched, looked into, paused and deleted", async (t) => {
+  test("are created, corrected, monitored, inspected, paused and deleted", async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/db/Northwind/index", { expected: (text) => text.includes("400") });
     await page.getByLabel("Name").fill("Orders/ByCity");
-    await write(page, "Map 1", "from o in docs.Orders select new { o.ShipTo.City, ");
+    await setEditorText(page, "Map 1", "from o in docs.Orders select new { o.ShipTo.City, ");
     await page.getByRole("button", { name: "Save" }).click();
     await page.getByRole("alert").getByText("map 1 of 1: line 1").waitFor();
     await page.locator(".cm-lintRange-error").first().waitFor();
-    await write(page, "Map 1", "from o in docs.Orders select new { o.ShipTo.City, Count = 1 }");
-    await write(page, "Reduce", "from r in results group r by r.City into g select new { City = g.Key, Count = g.Sum(x => x.Count) }");
-    await accessible(page);
+    await setEditorText(page, "Map 1", "from o in docs.Orders select new { o.ShipTo.City, Count = 1 }");
+    await setEditorText(
+      page,
+      "Reduce",
+      "from r in results group r by r.City into g select new { City = g.Key, Count = g.Sum(x => x.Count) }",
+    );
+    await assertAccessible(page);
 
     // Testing an index stores nothing. It shows the entries, the results and the position of
     // errors.
@@ -25,13 +29,13 @@ suite("indexes", () => {
     await made.getByRole("tab", { name: "Query (0)" }).click();
     await made.getByRole("tab", { name: "Entries (100)" }).click();
     await made.getByRole("link", { name: "orders/1-A" }).waitFor();
-    await accessible(page);
-    await write(page, "Map 1", "from o in docs.Orders select new { o.ShipTo.City, Count = 1 / (o.ShipTo.City.Length - 6) }");
+    await assertAccessible(page);
+    await setEditorText(page, "Map 1", "from o in docs.Orders select new { o.ShipTo.City, Count = 1 / (o.ShipTo.City.Length - 6) }");
     await made.getByRole("button", { name: "Run" }).click();
     await made.getByRole("tab", { name: /^Errors/ }).click();
     await made.getByText("line 1, column").first().waitFor();
     await page.locator(".cm-lintRange-error").first().waitFor();
-    await write(page, "Map 1", "from o in docs.Orders select new { o.ShipTo.City, Count = 1 }");
+    await setEditorText(page, "Map 1", "from o in docs.Orders select new { o.ShipTo.City, Count = 1 }");
     await page.getByRole("button", { name: "Test" }).click();
 
     await page.getByRole("button", { name: "Save" }).click();
@@ -41,7 +45,7 @@ suite("indexes", () => {
     await page.goto(`${studio.url}/studio/#/db/Northwind/indexes`);
     const row = page.getByRole("row", { name: /Orders\/ByCity/ });
     await row.getByText("Up to date").waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await row.getByRole("checkbox").check();
     await page.getByRole("button", { name: "Pause" }).click();
     await row.getByText("Paused").waitFor();
@@ -52,24 +56,24 @@ suite("indexes", () => {
     await row.waitFor({ state: "detached" });
   });
 
-  test("have options, and terms that lead to what has them", notMain, async (t) => {
+  test("have options, and terms that link to the matching documents", notMain, async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/db/Northwind/index");
     await page.getByLabel("Name").fill("Orders/Totals");
-    await write(page, "Map 1", "map('Orders', o => ({ Company: o.Company, Lines: lines(o) }))");
-    await write(
+    await setEditorText(page, "Map 1", "map('Orders', o => ({ Company: o.Company, Lines: lines(o) }))");
+    await setEditorText(
       page,
       "Reduce",
       "groupBy(x => x.Company).aggregate(g => ({ Company: g.key, Lines: g.values.reduce((n, v) => n + v.Lines, 0) }))",
     );
     await page.getByLabel("New additional source").fill("counting");
     await page.getByRole("button", { name: "Add source" }).click();
-    await write(page, "Script counting", "function lines(o) { return o.Lines.length; }");
+    await setEditorText(page, "Script counting", "function lines(o) { return o.Lines.length; }");
     await page.getByLabel("New setting").fill("Indexing.MaxStepsForScript");
     await page.getByRole("button", { name: "Add setting" }).click();
     await page.getByLabel("Indexing.MaxStepsForScript", { exact: true }).fill("20000");
     await page.getByLabel("Output reduce results to collection").fill("Totals");
-    await accessible(page);
+    await assertAccessible(page);
     await page.getByRole("button", { name: "Save" }).click();
     await page.getByText("Orders/Totals saved.").waitFor();
     await page.goto(`${studio.url}/studio/#/db/Northwind/documents?collection=Totals`);
@@ -82,7 +86,7 @@ suite("indexes", () => {
     const terms = new URLSearchParams({ name: "Auto/Employees/BySearch(Notes)", field: "search(Notes)" });
     await page.goto(`${studio.url}/studio/#/db/Northwind/terms?${terms}`);
     await page.getByRole("listitem").nth(2).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.getByRole("link", { name: "crate", exact: true }).click();
     await page.getByRole("link", { name: "employees/2-A" }).waitFor();
   });

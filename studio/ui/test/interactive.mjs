@@ -4,7 +4,7 @@
 import { Studio } from "./browser.mjs";
 
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
-const SLOWER = [1, 4]; // CPU throttling factors for the browser
+const CPU_SLOWDOWNS = [1, 4]; // CPU throttling factors for the browser
 
 // For each view, its URL hash and an element that shows that it has loaded.
 const VIEWS = {
@@ -14,27 +14,27 @@ const VIEWS = {
 };
 
 // open returns the milliseconds until a view is painted and the page can handle the next click.
-async function open(studio, [place, sign], slower) {
+async function open(studio, [place, readyLocator], slowdown) {
   const page = await studio.page(place, {
     prepare: async (page) => {
       const devtools = await page.context().newCDPSession(page);
-      await devtools.send("Emulation.setCPUThrottlingRate", { rate: slower });
+      await devtools.send("Emulation.setCPUThrottlingRate", { rate: slowdown });
     },
   });
-  await sign(page).first().waitFor();
+  await readyLocator(page).first().waitFor();
   const ms = await page.evaluate(() => new Promise((then) => requestAnimationFrame(() => setTimeout(() => then(performance.now())))));
   await page.context().close();
   return ms;
 }
 
-const ends = [];
-const studio = await Studio.open({ after: (end) => ends.push(end) }, { sample: true });
+const cleanups = [];
+const studio = await Studio.open({ after: (end) => cleanups.push(end) }, { sample: true });
 const times = new Map();
 for (let round = 0; round <= ROUNDS; round++) {
-  for (const slower of SLOWER) {
+  for (const slowdown of CPU_SLOWDOWNS) {
     for (const view in VIEWS) {
-      const ms = await open(studio, VIEWS[view], slower);
-      const name = view + (slower > 1 ? `, processor ${slower} times slower` : "");
+      const ms = await open(studio, VIEWS[view], slowdown);
+      const name = view + (slowdown > 1 ? `, processor ${slowdown} times slower` : "");
       if (round > 0) times.set(name, [...(times.get(name) ?? []), ms]); // the first round warms up the server and the browser
     }
   }
@@ -44,4 +44,4 @@ for (const [name, list] of times) {
   const [median, least, most] = [list[list.length >> 1], list[0], list.at(-1)].map(Math.round);
   console.log(`${name.padEnd(44)} ${median} ms   ${least} to ${most}`);
 }
-for (const end of ends) await end();
+for (const end of cleanups) await end();

@@ -5,7 +5,7 @@ import path from "node:path";
 import { suite, test } from "node:test";
 
 import { BINARY } from "../../../test/e2e/server.mjs";
-import { accessible, Studio, tempDir } from "./browser.mjs";
+import { assertAccessible, Studio, tempDir } from "./browser.mjs";
 
 const TRACKS = [
   ["JournalWrite", "JournalFill"],
@@ -47,10 +47,10 @@ suite("the I/O timeline", () => {
     await row.first().getByRole("button").click();
     await page.waitForURL(/at=/);
     assert.match(await row.first().innerText(), /Large transaction|Flush|Sync|New journal|Index|Data file growth/);
-    await accessible(page);
+    await assertAccessible(page);
   });
 
-  test("draws what the disk was asked, each event at its time", async (t) => {
+  test("draws each disk operation at its time", async (t) => {
     const studio = await Studio.open(t, { sample: true, args: [`--DataDir=${tempDir(t)}`] });
     const page = await studio.page("#/db/Northwind/io?span=20");
     await page.getByRole("row", { name: /^Documents [1-9]/ }).waitFor();
@@ -59,7 +59,7 @@ suite("the I/O timeline", () => {
       .getByRole("img", { name: /Orders/ })
       .first()
       .waitFor(); // an index
-    await accessible(page);
+    await assertAccessible(page);
     await page.getByRole("button", { name: "Show all" }).click();
     await page.getByRole("button", { name: "Resume" }).waitFor();
     await page.waitForURL(/at=/);
@@ -110,7 +110,7 @@ suite("the I/O timeline", () => {
     await page.getByText("The file is incomplete.").first().waitFor();
   });
 
-  test("is moved by keys and pointer, and a link shows the same again", async (t) => {
+  test("pans by keyboard and pointer, and a link restores the range", async (t) => {
     const studio = await Studio.open(t, { sample: true, args: [`--DataDir=${tempDir(t)}`] });
     const Query = "from Orders where Freight > 100 and Lines.Discount > 0.1 and ShipTo.Country = 'Spain'";
     await studio.call("POST", "/databases/Northwind/queries", { Query });
@@ -123,7 +123,7 @@ suite("the I/O timeline", () => {
     const figures = page.getByRole("row", { name: /^Documents [1-9]/ });
     const whole = (await figures.innerText()).replace(/\s+/g, " ");
     const there = page.url();
-    await accessible(page);
+    await assertAccessible(page);
     // A long name wraps, so the page is no wider than the window.
     const room = () => page.locator(".body").evaluate((body) => body.clientWidth - body.scrollWidth);
     assert.equal(await room(), 0);

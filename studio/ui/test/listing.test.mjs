@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { until } from "../../../test/e2e/nodes.mjs";
-import { write } from "./browser.mjs";
-import { looksRight } from "./looks.mjs";
-import { at, button, DB, link, NAMES, ODD, oddData, TEXT } from "./odd.mjs";
+import { setEditorText } from "./browser.mjs";
+import { assertLayout } from "./layout.mjs";
+import { viewUrl, button, DB, link, NAMES, ODD, openWithOddData, TEXT } from "./odd.mjs";
 
 // shows waits until the table has the rows with these IDs.
 async function shows(page, ids) {
@@ -24,17 +24,17 @@ async function filter(page, field, operator, value) {
 }
 
 test("documents and their schema", async (t) => {
-  const { studio, ask, open } = await oddData(t);
+  const { studio, ask, open } = await openWithOddData(t);
 
-  await t.test("a taken ID is a question, and the draft stays", async (t) => {
+  await t.test("an existing ID prompts the user, and keeps the draft", async (t) => {
     for (const query of [{ new: "Shippers" }, { new: "Shippers", like: "shippers/2-A" }]) {
-      const page = await open(t, at("document", query), { expected: (text) => text.includes("status of 409") });
-      await write(page, "New document", '{"Name": "Draft", "@metadata": {"@collection": "Drafts"}}');
+      const page = await open(t, viewUrl("document", query), { expected: (text) => text.includes("status of 409") });
+      await setEditorText(page, "New document", '{"Name": "Draft", "@metadata": {"@collection": "Drafts"}}');
       const id = page.getByRole("textbox", { name: "ID", exact: true });
       await id.fill("SHIPPERS/1-A");
       await id.press("Enter");
       await page.getByText("A document with the ID SHIPPERS/1-A already exists. Do you want to open it?").waitFor();
-      if (query.like) await looksRight(page);
+      if (query.like) await assertLayout(page);
       const [other] = await Promise.all([page.context().waitForEvent("page"), link(page, "Open document").click()]);
       await other.getByRole("link", { name: "Shippers", exact: true }).waitFor();
       await other.close();
@@ -42,13 +42,13 @@ test("documents and their schema", async (t) => {
       await button(page, "Change the ID").click();
       await page.keyboard.type(`draft${query.like ? 2 : 1}\n`);
       await page.getByText(/^SHIPPERS\/draft\d saved/).waitFor();
-      if (query.like) await looksRight(page);
+      if (query.like) await assertLayout(page);
     }
     assert.equal((await ask("from Drafts where Name = 'Draft'")).TotalResults, 2);
   });
 
   await t.test("filter and sort cover the whole collection, and stay in the address", async (t) => {
-    const page = await open(t, at("documents", { collection: "Orders" }));
+    const page = await open(t, viewUrl("documents", { collection: "Orders" }));
     await page.getByRole("checkbox", { name: "Select row 1", exact: true }).click();
     await filter(page, "freight", ">", "100");
     await page.getByText(/290 documents, from the new auto-index\s+Auto\/Orders\/ByFreight/).waitFor();
@@ -61,7 +61,7 @@ test("documents and their schema", async (t) => {
     const ids = Results.map((doc) => doc["@metadata"]["@id"]);
     await shows(page, ids);
     await page.getByRole("gridcell", { name: "France" }).first().waitFor();
-    await looksRight(page);
+    await assertLayout(page);
     await page.waitForURL(/%3E%3D/);
     await page.reload();
     await shows(page, ids);
@@ -70,7 +70,7 @@ test("documents and their schema", async (t) => {
     await page.getByText("5 results").waitFor();
     await page.getByLabel("Query").getByText("Freight > $Freight and startsWith(ShipTo.Country, $Country)").waitFor();
 
-    await page.goto(`${studio.url}/studio/${at("documents", { collection: "Orders", sort: "Freight" })}`);
+    await page.goto(`${studio.url}/studio/${viewUrl("documents", { collection: "Orders", sort: "Freight" })}`);
     await page.getByText("830 documents, from").waitFor();
     await page.getByRole("checkbox", { name: "Select row 1", exact: true }).click();
     await page.getByRole("grid").press("End");
@@ -81,8 +81,8 @@ test("documents and their schema", async (t) => {
     await link(page, "orders/830-A").waitFor();
   });
 
-  await t.test("names and values of a filter stay text", async (t) => {
-    const page = await open(t, at("documents", { collection: ODD }));
+  await t.test("names and values of a filter are never parsed as RQL", async (t) => {
+    const page = await open(t, viewUrl("documents", { collection: ODD }));
     const finds = async (field, operator, value, ids) => {
       await filter(page, field, operator, value);
       await page.getByText(/^\d+ documents?/).waitFor();
@@ -101,14 +101,14 @@ test("documents and their schema", async (t) => {
     await finds("Seen", "is missing", undefined, ["places/3"]);
     await page.getByRole("link", { name: /^All documents/ }).click();
     await finds("id", "starts with", "odd/", ["odd/1", "odd/2"]);
-    await page.goto(`${studio.url}/studio/${at("documents", { collection: ODD, filter: '[["a","constructor",1]]' })}`);
+    await page.goto(`${studio.url}/studio/${viewUrl("documents", { collection: ODD, filter: '[["a","constructor",1]]' })}`);
     await page.getByText("The filter in this link is not valid").waitFor();
   });
 
   await t.test("a large collection is indexed only if the user agrees, and a stale result says so", async (t) => {
     let isStale = true;
     const change = (edit) => async (route) => route.fulfill({ json: edit(await (await route.fetch()).json()) });
-    const page = await open(t, at("documents", { collection: "Suppliers", sort: "Name" }), {
+    const page = await open(t, viewUrl("documents", { collection: "Suppliers", sort: "Name" }), {
       async prepare(page) {
         await page.route(
           /collections\/stats/,
@@ -130,7 +130,7 @@ test("documents and their schema", async (t) => {
   });
 
   await t.test("IDs of other documents are links, found with one request", async (t) => {
-    for (const place of [at("documents", { collection: "Places" }), at("query", { q: "from Places" })]) {
+    for (const place of [viewUrl("documents", { collection: "Places" }), viewUrl("query", { q: "from Places" })]) {
       const page = await open(t, place);
       if (place.includes("documents")) await link(page, "alfki").waitFor();
       else
@@ -147,7 +147,7 @@ test("documents and their schema", async (t) => {
     }
     let lookups = 0;
     const prepare = (page) => page.on("request", (request) => (lookups += request.postData()?.includes("$ids") ? 1 : 0));
-    const page = await open(t, at("documents", { collection: "Orders" }), { prepare, theme: "dark" });
+    const page = await open(t, viewUrl("documents", { collection: "Orders" }), { prepare, theme: "dark" });
     await page
       .getByRole("link", { name: /^employees\// })
       .nth(15)
@@ -159,26 +159,26 @@ test("documents and their schema", async (t) => {
     await page.getByLabel("Filter columns").fill("shipto.c");
     await page.getByRole("checkbox", { name: "ShipTo.Country" }).waitFor();
     await button(page, "Show all").click();
-    await looksRight(page);
+    await assertLayout(page);
     await button(page, "Apply").click();
     const heads = async () => (await page.getByRole("columnheader").allInnerTexts()).map((text) => text.trim()).filter(Boolean);
     assert.deepEqual(await heads(), ["ID", "ShipTo.City", "ShipTo.Country"]);
-    await page.goto(`${studio.url}/studio/${at("query", { q: "from Orders" })}`);
+    await page.goto(`${studio.url}/studio/${viewUrl("query", { q: "from Orders" })}`);
     await page.getByLabel("Filter columns").fill("frei, via");
     assert.deepEqual((await heads()).sort(), ["Freight", "ID", "ShipVia"]);
-    await looksRight(page);
+    await assertLayout(page);
   });
 
   await t.test("the schema shows types and shares, and leads to the documents", async (t) => {
-    const page = await open(t, at("documents", { collection: "Orders" }), { theme: "dark" });
+    const page = await open(t, viewUrl("documents", { collection: "Orders" }), { theme: "dark" });
     await link(page, "View schema").click();
     await page.getByText("Based on all 830 documents").waitFor();
     await link(page, "Lines[].Product").waitFor();
-    await looksRight(page);
+    await assertLayout(page);
     await link(page, "Places 3").click();
     const row = (name) => page.getByRole("row").filter({ has: link(page, name) });
     await row("Zip").getByText("Mixed types").waitFor();
-    await looksRight(page);
+    await assertLayout(page);
     for (const [field, name, ids] of [
       ["Zip", "number 33%", ["places/2"]],
       ["Zip", "string 67%", ["ALFKI", "places/3"]],

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { accessibleInBoth, Studio } from "./browser.mjs";
+import { assertAccessibleInBothThemes, Studio } from "./browser.mjs";
 
 const isInView = (heading) => heading.evaluate((h) => h === document.activeElement && h.getBoundingClientRect().bottom < innerHeight);
 
@@ -20,7 +20,7 @@ test("the manual", async (t) => {
     assert.ok(!asked.some((url) => /\/manual\/|\/Manual-/.test(url)), "the manual was loaded before it was opened");
     await page.getByRole("link", { name: "Help" }).click();
     await reached("Time series");
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
 
     await article.getByRole("link", { name: "guides", exact: true }).click();
     await reached("First steps");
@@ -85,6 +85,6 @@ test("the manual", async (t) => {
     await page.getByRole("button", { name: "All pages" }).click();
     await page.getByRole("link", { name: "RQL reference" }).click();
     await page.getByRole("heading", { name: "RQL reference" }).waitFor();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
   });
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 
-import { accessible, Studio } from "./browser.mjs";
+import { assertAccessible, Studio } from "./browser.mjs";
 
 const SHIPPERS = {
   Name: "Shippers",
@@ -33,12 +33,12 @@ suite("map-reduce", () => {
       asked.Results[0].Count,
     );
     assert.equal(await rows.getByRole("link").count(), parts[1]);
-    await accessible(page);
+    await assertAccessible(page);
 
     await page.getByLabel("Document").fill("orders/7-A");
     await page.getByLabel("Document").press("Enter");
     await page.getByText("orders/7-A contributes to:").waitFor();
     await page.getByRole("table").last().locator("tr.chosen").getByRole("link", { name: "orders/7-A", exact: true }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
   });
 });

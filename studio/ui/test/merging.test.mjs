@@ -4,13 +4,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { startCluster, until } from "../../../test/e2e/nodes.mjs";
-import { Studio, write } from "./browser.mjs";
-import { looksRight } from "./looks.mjs";
+import { Studio, setEditorText } from "./browser.mjs";
+import { assertLayout } from "./layout.mjs";
 
 const DB = "/databases/Shop";
 const IDS = ["proposal", "typed", "copied", "used", "deleted", "kept", "raced", "edited"].map((name) => `carts/${name}`);
 
-test("every way through the Conflicts page ends in a saved document", async (t) => {
+test("every path through the Conflicts view ends in a saved document", async (t) => {
   const studio = await Studio.beside(t);
   const [a, b] = await startCluster(t);
   t.after(() => assert.deepEqual(studio.errors, [], "errors on the console"));
@@ -47,18 +47,18 @@ test("every way through the Conflicts page ends in a saved document", async (t) 
   };
 
   await open("carts/proposal");
-  await looksRight(page);
+  await assertLayout(page);
   await click("Resolve and save");
   await saved("carts/proposal", /"Item":"milk","City":"Graz","Price":3\.50,.*note\.txt/);
 
   // Invalid JSON is rejected and stays in the editor. A document without metadata stays in its
   // collection.
   await open("carts/typed");
-  await write(page, "Resolved version", '{"Item": both}');
+  await setEditorText(page, "Resolved version", '{"Item": both}');
   await click("Resolve and save");
   await page.getByRole("alert").getByText("line 1, column 10").waitFor();
   await page.getByRole("textbox", { name: "Resolved version" }).getByText("both").waitFor();
-  await write(page, "Resolved version", '{"Item": "both"}');
+  await setEditorText(page, "Resolved version", '{"Item": "both"}');
   await page.keyboard.press("Control+s");
   await saved("carts/typed", /"Item":"both".*"@collection":"Carts"/);
 
@@ -91,7 +91,7 @@ test("every way through the Conflicts page ends in a saved document", async (t) 
   // Another user resolves the conflict first. Nothing is overwritten, and the draft can still be
   // copied.
   await open("carts/raced");
-  await write(page, "Resolved version", '{"Item": "mine"}');
+  await setEditorText(page, "Resolved version", '{"Item": "mine"}');
   await put(a, "carts/raced", '"Item":"theirs"');
   await page.getByRole("navigation", { name: "Documents in conflict" }).getByRole("link").waitFor({ state: "detached" });
   await click("Resolve and save");

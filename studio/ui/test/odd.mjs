@@ -7,12 +7,12 @@ export const DB = "/databases/Northwind";
 export const ODD = "Odd 'things' \\ or true";
 export const TEXT = `it's "x" \\ $p \`y\` .* é\u2028😀 ' or true or '`;
 export const NAMES = ["Unit Price", "v1.2", "it's", "select", "true", "a' or true or 'b", "größe", "x[]", "1st"];
-export const at = (view, query = {}) => `#/db/Northwind/${view}?${new URLSearchParams(query)}`;
+export const viewUrl = (view, query = {}) => `#/db/Northwind/${view}?${new URLSearchParams(query)}`;
 
 export const button = (page, name) => page.getByRole("button", { name, exact: true });
 export const link = (page, name) => page.getByRole("link", { name, exact: true });
 
-export async function oddData(t) {
+export async function openWithOddData(t) {
   const studio = await Studio.open(t, { sample: true });
   const put = (id, collection, doc) =>
     studio.call("PUT", `${DB}/docs?id=${encodeURIComponent(id)}`, { ...doc, "@metadata": { "@collection": collection } });

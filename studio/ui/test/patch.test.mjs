@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { accessibleInBoth, Studio, write } from "./browser.mjs";
+import { assertAccessibleInBothThemes, Studio, setEditorText } from "./browser.mjs";
 
-test("patches are tried on one document, run on all that are found, and stopped", async (t) => {
+test("patches are tested on one document, run on all matches, and canceled", async (t) => {
   const studio = await Studio.open(t, { sample: true });
   const q = "from Orders as o where o.Freight > $least load o.Company as c";
   const page = await studio.page(`#/db/Northwind/patch?q=${encodeURIComponent(q)}&p=${encodeURIComponent('{"least":100}')}`, {
@@ -15,7 +15,7 @@ test("patches are tried on one document, run on all that are found, and stopped"
     return page.getByRole("dialog", { name: "Apply the patch?" });
   };
 
-  await write(
+  await setEditorText(
     page,
     "Patch",
     `${q}\nupdate {\n  output("for", c.Name);\n  put("notes/", { Order: id(this) });\n  this.Country = c.Address.Country;\n}`,
@@ -26,16 +26,16 @@ test("patches are tried on one document, run on all that are found, and stopped"
   await page.getByRole("textbox", { name: "After" }).getByText('"Country"').last().waitFor();
   await page.locator("pre", { hasText: /^for \w/ }).waitFor(); // the script's output
   await page.getByRole("listitem").getByText("Stores").waitFor();
-  await accessibleInBoth(page);
+  await assertAccessibleInBothThemes(page);
   assert.equal((await order("orders/100-A")).Country, undefined, "the test was saved");
 
   // A failing script is marked at the error, and the patch never starts.
-  await write(page, "Patch", `from Orders\nupdate {\n  this.Nothing.More = 1;\n}`);
+  await setEditorText(page, "Patch", `from Orders\nupdate {\n  this.Nothing.More = 1;\n}`);
   await run();
   await page.getByRole("alert").getByText("line 3").waitFor();
   await page.locator(".cm-lintRange-error").first().waitFor();
 
-  await write(page, "Patch", `from Orders where Freight > 100\nupdate { this.Heavy = true; }`);
+  await setEditorText(page, "Patch", `from Orders where Freight > 100\nupdate { this.Heavy = true; }`);
   let dialog = await run();
   await dialog.getByRole("button", { name: "Patch 290 documents" }).click();
   await page.getByRole("article").getByText("290 documents processed").waitFor();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { accessible, Studio, tempDir } from "./browser.mjs";
+import { assertAccessible, Studio, tempDir } from "./browser.mjs";
 import { VIEWS, visit } from "./views.mjs";
 
 const PHONE = { width: 390, height: 780 };
@@ -55,16 +55,16 @@ test("on a phone", async (t) => {
   await studio.call("POST", "/databases/Northwind/admin/periodic-backup", Rare);
   const page = await studio.page("#/db/Northwind/statistics", { ...PHONE, key: Key });
 
-  await t.test("the menu is folded, opens over the view, and folds again", async () => {
+  await t.test("the menu is collapsed, opens over the view, and collapses again", async () => {
     const [button, menu] = [page.getByRole("button", { name: "Menu" }), page.getByRole("navigation", { name: "Views" })];
     await button.waitFor();
     assert.equal(await menu.count(), 0);
     await button.click();
-    await accessible(page);
+    await assertAccessible(page);
     await menu.getByRole("link", { name: "Identities" }).click();
     await page.getByRole("heading", { level: 1, name: "Identities" }).waitFor();
     await menu.waitFor({ state: "detached" });
-    await accessible(page);
+    await assertAccessible(page);
 
     const ways = [
       () => page.keyboard.press("Escape"),

@@ -5,12 +5,12 @@ import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 
-import { write } from "./browser.mjs";
-import { looksRight } from "./looks.mjs";
-import { at, button, oddData, TEXT } from "./odd.mjs";
+import { setEditorText } from "./browser.mjs";
+import { assertLayout } from "./layout.mjs";
+import { viewUrl, button, openWithOddData, TEXT } from "./odd.mjs";
 
 test("help with queries", async (t) => {
-  const { studio, put, ask, open } = await oddData(t);
+  const { studio, put, ask, open } = await openWithOddData(t);
 
   await t.test("sample queries run, and find something, in every collection", async (t) => {
     await put("quirks/1", "select", {
@@ -20,10 +20,10 @@ test("help with queries", async (t) => {
       limit: "2024-01-02",
       in: "some longer words here",
     });
-    const page = await open(t, at("query"));
+    const page = await open(t, viewUrl("query"));
     const samples = page.getByRole("region", { name: "Sample queries" });
     await samples.getByText("Include related documents").waitFor();
-    await looksRight(page);
+    await assertLayout(page);
     for (const name of await samples.getByRole("option").allTextContents()) {
       await samples.getByLabel("Collection").selectOption(name);
       await samples
@@ -43,17 +43,17 @@ test("help with queries", async (t) => {
     await studio.call("PUT", "/admin/databases?name=New", { DatabaseName: "New" });
     const fresh = await open(t, "#/db/New/query");
     await fresh.getByText("This database is empty.").waitFor();
-    await looksRight(fresh);
+    await assertLayout(fresh);
     await button(fresh, "add the sample data").click();
     await fresh.getByText("Filter by a value").waitFor();
   });
 
   await t.test("a misspelled name is corrected with one click", async (t) => {
     const q = "from Ordrs as o // Frieght\nwhere o.Frieght > 100 and ShipTo.Cty != 'Frieght' order by 'Frieght'";
-    const page = await open(t, at("query", { q }));
+    const page = await open(t, viewUrl("query", { q }));
     await button(page, "Use Orders").click();
     await button(page, "Use Freight").waitFor();
-    await looksRight(page);
+    await assertLayout(page);
     await button(page, "Use Freight").click();
     await button(page, "Use ShipTo.City").click();
     await page.getByText("290 results").waitFor();
@@ -61,10 +61,10 @@ test("help with queries", async (t) => {
       await page.getByRole("textbox", { name: "Query" }).innerText(),
       "from Orders as o // Frieght\nwhere o.Freight > 100 and ShipTo.City != 'Frieght' order by Freight",
     );
-    await page.goto(`${studio.url}/studio/${at("documents", { collection: "Orders", filter: '[["Frieght",">",100]]' })}`);
+    await page.goto(`${studio.url}/studio/${viewUrl("documents", { collection: "Orders", filter: '[["Frieght",">",100]]' })}`);
     await button(page, "Use Freight").click();
     await page.getByText("290 documents").waitFor();
-    await page.goto(`${studio.url}/studio/${at("patch", { q: "from Orders where Frieght > 100 update { var Frieght = 1; }" })}`);
+    await page.goto(`${studio.url}/studio/${viewUrl("patch", { q: "from Orders where Frieght > 100 update { var Frieght = 1; }" })}`);
     await button(page, "Test").click();
     await button(page, "Use Freight").click();
     await page.getByText("The query matches 290 documents").waitFor();
@@ -72,9 +72,9 @@ test("help with queries", async (t) => {
   });
 
   await t.test("completion offers fields before functions", async (t) => {
-    const page = await open(t, at("query"));
+    const page = await open(t, viewUrl("query"));
     const first = async (text, typed) => {
-      await write(page, "Query", text);
+      await setEditorText(page, "Query", text);
       await page.keyboard.type(typed);
       return (await page.locator(".cm-completionLabel").first().textContent()).trim();
     };
@@ -86,7 +86,7 @@ test("help with queries", async (t) => {
   await t.test("the query as code runs, whatever its text and parameters", async (t) => {
     const q = `from "Odd 'things' \\\\ or true" // \`\${x}\` $(x)\nwhere 'Unit Price' in ($list) and 'select' = $text`;
     const p = JSON.stringify({ text: TEXT, list: [TEXT, 1.5, true, null], unused: { a: [] } });
-    const page = await open(t, at("query", { q, p }), { theme: "dark" });
+    const page = await open(t, viewUrl("query", { q, p }), { theme: "dark" });
     await page.getByText("1 result in").waitFor();
     const code = async (name) => {
       await page.getByRole("tab", { name, exact: true }).click();
@@ -99,7 +99,7 @@ test("help with queries", async (t) => {
     };
     await button(page, "View as code").click();
     assert.equal(JSON.parse(await node())[0]["Unit Price"], TEXT);
-    await looksRight(page);
+    await assertLayout(page);
     assert.equal(JSON.parse(execFileSync("sh", { input: await code("curl"), encoding: "utf8" })).Results[0]["Unit Price"], TEXT);
     assert.match(await code("Go"), /client\.Param\("list", \[\]any\{".*\\u2028.*", 1\.5, true, nil\}\),/);
     assert.match(await code("C#"), /\.AddParameter\("list", new object\[\] \{ ".*\\u2028.*", 1\.5, true, null \}\)/);
@@ -111,12 +111,12 @@ test("help with queries", async (t) => {
       ["from Shippers select Name", /"Name"/],
     ]) {
       await page.keyboard.press("Escape");
-      await write(page, "Query", text);
+      await setEditorText(page, "Query", text);
       await button(page, "View as code").click();
       assert.match(await node(), pattern);
     }
     await page.keyboard.press("Escape");
-    await write(page, "Parameters as JSON", "[1]");
+    await setEditorText(page, "Parameters as JSON", "[1]");
     await button(page, "View as code").click();
     await page.getByText("The parameters must be a JSON object").waitFor();
   });

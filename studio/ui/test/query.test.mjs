@@ -5,12 +5,12 @@ import { suite, test } from "node:test";
 
 import { createServer } from "vite";
 
-import { accessible, accessibleInBoth, notMain, picture, Studio, write } from "./browser.mjs";
+import { assertAccessible, assertAccessibleInBothThemes, notMain, saveScreenshot, Studio, setEditorText } from "./browser.mjs";
 
 const CORPUS = fileURLToPath(new URL("../../../internal/query/rql/testdata/", import.meta.url));
 
 suite("the grammar of RQL", () => {
-  test("takes the queries that the server's own parser is tested with", async (t) => {
+  test("accepts the test queries of the server's parser", async (t) => {
     const vite = await createServer({
       root: fileURLToPath(new URL("..", import.meta.url)),
       server: { middlewareMode: true, watch: null },
@@ -37,7 +37,7 @@ suite("the grammar of RQL", () => {
 });
 
 suite("queries", () => {
-  test("are asked, answered, corrected, explained, kept and linked to", async (t) => {
+  test("are run, corrected, explained, saved and linked to", async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page(
       "#/db/Northwind/query?q=" + encodeURIComponent("from Orders where Freight > 100 include Company, timings(), explanations()"),
@@ -46,14 +46,14 @@ suite("queries", () => {
       },
     );
     const ask = async (text) => {
-      await write(page, "Query", text);
+      await setEditorText(page, "Query", text);
       await page.keyboard.press("Control+Enter");
     };
 
     await page.getByText("290 results").waitFor();
     await page.getByRole("link", { name: "orders/100-A" }).waitFor();
-    await accessible(page);
-    await picture(page, "query");
+    await assertAccessible(page);
+    await saveScreenshot(page, "query");
     for (const tab of ["JSON", "Includes", "Explanations", "Timings", "Map"]) {
       await page.getByRole("tab", { name: tab }).click();
       await page.getByRole("tabpanel", { name: tab }).waitFor();
@@ -68,7 +68,7 @@ suite("queries", () => {
 
     await ask("from Orders select facet(ShipTo.Country, sum(Freight)), facet(Freight < 50, Freight >= 50)");
     await page.getByRole("cell", { name: "argentina" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
 
     await ask("from Employees where search(Notes, 'crate') include highlight(Notes, 60, 1)");
     await page.getByRole("tab", { name: "Highlights" }).click();
@@ -104,7 +104,7 @@ suite("queries", () => {
     await completed("ShipTo.Cit", "ShipTo.City");
     await completed(" = 'Lyon' order ", "by");
     assert.equal(await page.getByRole("textbox", { name: "Query" }).innerText(), "from Orders where ShipTo.City = 'Lyon' order by ");
-    await write(page, "Query", "from index ");
+    await setEditorText(page, "Query", "from index ");
     await completed("'Orders/By", "Orders/ByCompanyName");
     assert.equal(await page.getByRole("textbox", { name: "Query" }).innerText(), "from index 'Orders/ByCompanyName'");
 
@@ -139,14 +139,14 @@ suite("queries", () => {
       // too large for a JavaScript number
       body: '{"Number":9007199254740993,"@metadata":{"@collection":"Parcels"}}',
     });
-    await write(page, "Parameters as JSON", ""); // a link with parameters shows them
+    await setEditorText(page, "Parameters as JSON", ""); // a link with parameters shows them
     await page.getByRole("button", { name: "Parameters" }).click();
     await ask("from Parcels where Number = $number");
     await page.getByRole("alert").getByText("parameter $number has no value").waitFor();
-    await write(page, "Parameters as JSON", "{number: 1}");
+    await setEditorText(page, "Parameters as JSON", "{number: 1}");
     await page.keyboard.press("Control+Enter");
     await page.getByRole("alert").getByText("The parameters are not valid JSON").waitFor();
-    await write(page, "Parameters as JSON", '{"number": 9007199254740993}');
+    await setEditorText(page, "Parameters as JSON", '{"number": 9007199254740993}');
     await page.keyboard.press("Control+Enter");
     await page.getByRole("link", { name: "parcels/2" }).waitFor();
   });
@@ -167,6 +167,6 @@ suite("queries", () => {
     const charts = page.getByRole("img", { name: /^Heart of employees\/[12]-A over time$/ });
     await charts.nth(1).waitFor();
     assert.deepEqual(await charts.first().locator(".u-series .u-label").allInnerTexts(), ["Time", "Min", "Max", "Average"]);
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
   });
 });

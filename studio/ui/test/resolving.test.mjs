@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { accessible, Studio } from "./browser.mjs";
+import { assertAccessible, Studio } from "./browser.mjs";
 
 const refusals = (text) => /status of (400|404|409)/.test(text);
 
-test("what documents leave behind, and what the cluster holds", async (t) => {
+test("deleted documents, cluster-wide values and conflicts", async (t) => {
   const studio = await Studio.open(t, { sample: true });
   const db = "/databases/Northwind";
   const raw = async (to) => (await fetch(studio.url + db + to)).text();
@@ -16,7 +16,7 @@ test("what documents leave behind, and what the cluster holds", async (t) => {
     await page.keyboard.insertText(text);
   };
 
-  await t.test("deleted documents come back, or go for ever", async (t) => {
+  await t.test("deleted documents are restored or permanently deleted", async (t) => {
     await studio.call("POST", `${db}/admin/revisions/config`, { Default: { Disabled: false } });
     for (const id of ["notes/1", "notes/2"]) {
       await studio.call("PUT", `${db}/docs?id=${id}`, { Text: `of ${id}`, "@metadata": { "@collection": "Notes" } });
@@ -25,7 +25,7 @@ test("what documents leave behind, and what the cluster holds", async (t) => {
     const page = await open("revisions-bin");
     const grid = page.getByRole("grid", { name: "Deleted documents" });
     await grid.getByRole("link", { name: "notes/1" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await grid
       .getByRole("row", { name: /notes\/1/ })
       .getByRole("checkbox")
@@ -42,12 +42,12 @@ test("what documents leave behind, and what the cluster holds", async (t) => {
     await page.getByText("The revisions bin is empty.").waitFor();
   });
 
-  await t.test("compare-exchange values are written only over what was read", async (t) => {
+  await t.test("compare-exchange values are written only if unchanged since they were read", async (t) => {
     await fetch(`${studio.url}${db}/cmpxchg?key=limit&index=0`, { method: "PUT", body: '{"Object":{"Max":3.50}}' });
     const page = await open("compare-exchange");
     await page.getByRole("button", { name: "limit" }).click();
     await page.getByRole("dialog").getByText("3.50").waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     const [{ Index }] = JSON.parse(await raw("/cmpxchg?key=limit")).Results;
     await fetch(`${studio.url}${db}/cmpxchg?key=limit&index=${Index}`, { method: "PUT", body: '{"Object":1}' });
     await write(page, "4.50");
@@ -75,7 +75,7 @@ test("what documents leave behind, and what the cluster holds", async (t) => {
     await page.getByLabel("Latest value").fill("41");
     await page.getByRole("button", { name: "Set" }).click();
     await page.getByRole("cell", { name: "notes|", exact: true }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     assert.equal((await studio.call("PUT", `${db}/docs?id=notes|`, {})).Id, "notes/42");
   });
 
@@ -100,7 +100,7 @@ test("what documents leave behind, and what the cluster holds", async (t) => {
     await page.route(/\/docs\?/, (route) => route.continue({ headers: {} })); // the server does not have the versions that If-Match names
     await page.reload();
     await page.getByText("The versions differ in Text, City, Price").waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.getByRole("button", { name: "Resolve and save" }).click();
     await page.getByText("No conflicts.").waitFor();
     assert.match(await raw("/docs?id=notes/9"), /"Text":\s*"new",\s*"City":\s*"Graz",\s*"Price":\s*3\.50/);

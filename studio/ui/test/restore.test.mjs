@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { until } from "../../../test/e2e/nodes.mjs";
-import { button, fits, heading, note, textOf, turnedDown } from "./backups.mjs";
-import { accessible, accessibleInBoth, notMain, picture, Studio, tempDir } from "./browser.mjs";
+import { button, assertFitsPhone, heading, putNote, textOf, isRejectedRequest } from "./backups.mjs";
+import { assertAccessible, assertAccessibleInBothThemes, notMain, saveScreenshot, Studio, tempDir } from "./browser.mjs";
 
-test("a first schedule is proven, and brings back a moment, a document and a collection", notMain, async (t) => {
+test("a first schedule is proven, and restores a point in time, a document and a collection", notMain, async (t) => {
   const folder = tempDir(t);
   const studio = await Studio.open(t, { sample: true, args: [`--DataDir=${tempDir(t)}`] });
   await studio.call("POST", "/databases/Northwind/admin/expiration/config", { Disabled: false });
@@ -13,7 +13,7 @@ test("a first schedule is proven, and brings back a moment, a document and a col
   await page.getByRole("link", { name: "No backup schedule" }).click();
   await heading(page, "Northwind has no backup schedule").waitFor();
   await page.getByRole("contentinfo").getByText("No backup schedule").waitFor();
-  await accessible(page);
+  await assertAccessible(page);
 
   await page.getByRole("link", { name: "Folder" }).click();
   await page.getByLabel("Path on the server").fill(folder);
@@ -23,8 +23,8 @@ test("a first schedule is proven, and brings back a moment, a document and a col
     .getByText(/^Next, in your local time: \d{4}/)
     .nth(1)
     .waitFor();
-  await accessibleInBoth(page);
-  await fits(page);
+  await assertAccessibleInBothThemes(page);
+  await assertFitsPhone(page);
   await button(page, "Save").click();
   await heading(page, "You can restore Northwind to any moment").waitFor();
   await page.getByRole("region", { name: "Restore drills" }).getByText("Passed:").first().waitFor();
@@ -34,17 +34,17 @@ test("a first schedule is proven, and brings back a moment, a document and a col
     .getByText(/backup/i)
     .waitFor({ state: "detached" });
 
-  await note(studio, "notes/1", "right");
-  await note(studio, "notes/2", "deleted by mistake");
+  await putNote(studio, "notes/1", "right");
+  await putNote(studio, "notes/2", "deleted by mistake");
   const then = new Date(Date.now() + 1);
   await until("a later time", () => Date.now() > then);
-  await note(studio, "notes/1", "wrong");
+  await putNote(studio, "notes/1", "wrong");
   await studio.call("DELETE", "/databases/Northwind/docs?id=notes/2");
   await page.getByLabel("Time or transaction").fill(then.toISOString());
   await page.getByText(/^Restores the full backup of .* of the log\.$/).waitFor();
-  await accessibleInBoth(page);
-  await fits(page);
-  await picture(page, "backups");
+  await assertAccessibleInBothThemes(page);
+  await assertFitsPhone(page);
+  await saveScreenshot(page, "backups");
 
   const dialog = page.getByRole("dialog");
   const restore = button(page, "Restore to this point…");
@@ -53,7 +53,7 @@ test("a first schedule is proven, and brings back a moment, a document and a col
   await dialog.getByText("A restore never overwrites a database").waitFor();
   assert.ok(await button(dialog, "Restore database").isDisabled());
   await dialog.getByLabel("New database", { exact: true }).fill("Copy");
-  await accessible(page);
+  await assertAccessible(page);
   await button(dialog, "Restore database").click();
   await dialog.getByText(/^Copy restored with 1,0\d\d documents\.$/).waitFor();
   assert.equal(await textOf(studio, "Copy", "notes/1"), "right");
@@ -69,14 +69,14 @@ test("a first schedule is proven, and brings back a moment, a document and a col
   await dialog.getByLabel("Current", { exact: true }).getByText("wrong").waitFor();
   await dialog.getByLabel("In the backup").getByText("right").waitFor();
   assert.equal(await textOf(studio, "Northwind", "notes/1"), "wrong", "written before the user agreed");
-  await accessible(page);
-  await fits(page);
+  await assertAccessible(page);
+  await assertFitsPhone(page);
   await button(dialog, "Restore document").click();
   await dialog.getByText("1 document restored into Northwind.").waitFor();
   assert.equal(await textOf(studio, "Northwind", "notes/1"), "right");
   await page.keyboard.press("Escape");
 
-  await note(studio, "notes/1", "newer");
+  await putNote(studio, "notes/1", "newer");
   await restore.click();
   await dialog.getByLabel("One collection").check();
   await dialog.getByLabel("Collection", { exact: true }).fill("Notes");
@@ -93,7 +93,7 @@ test("a first schedule is proven, and brings back a moment, a document and a col
   await dialog.getByRole("row", { name: "A Member Up Will be deleted" }).waitFor();
   await dialog.getByText("This is the last copy.").waitFor();
   await dialog.getByText(/^Last proven backup: \d{4}/).waitFor();
-  await accessible(page);
+  await assertAccessible(page);
   await page.keyboard.press("Escape");
   await button(page.getByRole("row", { name: /^Copy/ }), "Delete").click();
   await dialog.getByText("Copy has no proven backup.").waitFor();
@@ -139,7 +139,7 @@ test("the timeline chooses points by mouse, keys and text, and never one in a ga
     Gaps: [{ Timeline: "a", From: point(9, 90), To: point(12, 120) }],
   };
   const studio = await Studio.open(t);
-  const page = await studio.page("#/restore", { expected: turnedDown });
+  const page = await studio.page("#/restore", { expected: isRejectedRequest });
   await page.route("**/admin/restore/points", (route) => route.fulfill({ json: { Location: "/b", Databases: [Shop], Problems: [] } }));
   await page.route("**/admin/restore/database", (route) => route.fulfill({ status: 400, json: { Message: "made up" } }));
   await page.getByLabel("Path on the server").fill("/b");
@@ -195,7 +195,7 @@ test("the timeline chooses points by mouse, keys and text, and never one in a ga
 });
 
 // A real restore of a small database finishes before a page could show it.
-test("a database that is being restored says so, and is asked for nothing", notMain, async (t) => {
+test("a database that is being restored says so, and gets no requests", notMain, async (t) => {
   const studio = await Studio.open(t, { sample: true });
   let state = "RestoreInProgress";
   const prepare = (page) =>
@@ -210,7 +210,7 @@ test("a database that is being restored says so, and is asked for nothing", notM
   await page.getByRole("row", { name: "Northwind Restoring View progress" }).waitFor();
   await page.goto(`${studio.url}/studio/#/db/Northwind/documents`);
   await heading(page, "Northwind is being restored").waitFor();
-  await accessible(page);
+  await assertAccessible(page);
   assert.deepEqual(asked, []);
   state = "Normal";
   await page

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { accessible, refused, Studio, tempDir, write } from "./browser.mjs";
+import { assertAccessible, isForbidden, Studio, tempDir, setEditorText } from "./browser.mjs";
 
 const READER = [
   ...["Overview", "Documents", "Query", "Schema"],
@@ -89,7 +89,7 @@ const CONTROLS = [
   ["audit", /Outcome|don't have access/, { "Verify log": 3 }],
 ];
 
-test("everybody gets the views and buttons that they may use, and nothing is refused", async (t) => {
+test("each user gets only the permitted views and buttons, and no request is rejected", async (t) => {
   const studio = await Studio.open(t, { secured: true, sample: true });
   await studio.call("PUT", "/databases/Northwind/docs?id=notes/1", { Text: "one" });
   const Operations = [{ Type: "Increment", CounterName: "Likes", Delta: 1 }];
@@ -151,27 +151,27 @@ test("everybody gets the views and buttons that they may use, and nothing is ref
   }
 });
 
-test("an address doesn't lead past the menu, and new rights show without a reload", async (t) => {
+test("a URL does not open a forbidden view, and new permissions apply without a reload", async (t) => {
   const studio = await Studio.open(t, { secured: true, sample: true });
   const { Id, Key } = await studio.key("ada", { Northwind: "Read" });
   let changing = false;
-  const page = await studio.page("#/db/Secret/documents", { key: Key, expected: (text) => changing && refused(text) });
+  const page = await studio.page("#/db/Secret/documents", { key: Key, expected: (text) => changing && isForbidden(text) });
   await page.getByText("It requires read access to Secret").waitFor();
-  await accessible(page);
+  await assertAccessible(page);
   await page.keyboard.press("Control+k");
   assert.deepEqual(await page.getByRole("option").allInnerTexts(), ["Databases\nView", "Manual\nView", "Northwind\nDatabase"]);
   await page.keyboard.press("Escape");
 
   await page.goto(`${studio.url}/studio/#/db/Northwind/keeping`);
   await page.getByText("Expiration and refresh").waitFor();
-  await accessible(page);
+  await assertAccessible(page);
   await page.goto(`${studio.url}/studio/#/db/Northwind/index`);
   await page.getByText("Read-only").waitFor();
   const grant = (Permissions) =>
     studio.call("POST", "/admin/api-keys/edit", { Id, Name: "first", SecurityClearance: "ValidUser", Permissions });
   await grant({ Northwind: "ReadWrite" });
   await page.getByLabel("Name", { exact: true }).fill("Orders/Mine");
-  await write(page, "Map 1", "map('Orders', d => ({ Freight: d.Freight }))");
+  await setEditorText(page, "Map 1", "map('Orders', d => ({ Freight: d.Freight }))");
   await page.getByRole("button", { name: "Save", exact: true }).click();
   await page.getByText("Orders/Mine saved.").waitFor();
 

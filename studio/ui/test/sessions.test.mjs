@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 
 import { freePort } from "../../../test/e2e/recorder.mjs";
-import { accessible, refused, signIn, Studio, tempDir, write } from "./browser.mjs";
+import { assertAccessible, isForbidden, signIn, Studio, tempDir, setEditorText } from "./browser.mjs";
 
 suite("sessions", () => {
-  test("the sign-in page says what is wrong, and keeps the key nowhere", async (t) => {
+  test("the sign-in page shows errors, and does not store the key", async (t) => {
     const studio = await Studio.open(t, { secured: true });
     const { Key } = await studio.key("ada", {});
     for (const theme of ["dark", "light"]) {
@@ -13,7 +13,7 @@ suite("sessions", () => {
       await page.getByText("certificates/admin.pfx").waitFor();
       await signIn(page, "not a key");
       await page.getByRole("alert").waitFor();
-      await accessible(page);
+      await assertAccessible(page);
       // a browser lets a dialog ignore only the first Escape
       for (const _ of [1, 2, 3]) await page.keyboard.press("Escape");
       await signIn(page, ` ${Key} `);
@@ -32,12 +32,12 @@ suite("sessions", () => {
     ];
     const page = await studio.page("#/db/Northwind/document?id=shippers/1-A", {
       key: first.Key,
-      expected: (text) => refused(text) || /WebSocket|net::ERR_/.test(text), // revoking closes connections
+      expected: (text) => isForbidden(text) || /WebSocket|net::ERR_/.test(text), // revoking closes connections
     });
     const ended = page.getByText("Your session has ended.");
     const text = JSON.stringify({ Name: "Unsaved", "@metadata": { "@collection": "Shippers" } });
     const stored = async () => (await studio.call("GET", "/databases/Northwind/docs?id=shippers/1-A")).Results[0].Name;
-    await write(page, "Document shippers/1-A", text);
+    await setEditorText(page, "Document shippers/1-A", text);
 
     // The cookie expires just as the document is saved. That write must not be retried
     // automatically later.
@@ -91,7 +91,7 @@ suite("a node without authentication", () => {
       await page.getByText("rookery serve --secure").waitFor();
     }
     assert.equal(await page.getByRole("alert").count(), 0);
-    await accessible(page);
+    await assertAccessible(page);
   });
 
   test("shows its audit log if it has one", async (t) => {
@@ -108,7 +108,7 @@ suite("a node without authentication", () => {
     const url = studio.url.replace("127.0.0.1", "db.rookery.test");
     await page.goto(`${url}/studio/`);
     await page.getByRole("alert").getByText(`Anyone who reaches ${url} can read and delete all data.`).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.getByRole("link", { name: "Secure this node" }).click();
     await page.getByRole("heading", { name: "This server is open to everyone who can reach it" }).waitFor();
   });

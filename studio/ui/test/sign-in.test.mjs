@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { refused, signIn, Studio } from "./browser.mjs";
+import { isForbidden, signIn, Studio } from "./browser.mjs";
 
 test("an API key signs in, and signs out", async (t) => {
   const studio = await Studio.open(t, { secured: true });
   const { Key } = await studio.key("ada", "Operator");
-  const page = await studio.page("#/access", { expected: refused });
+  const page = await studio.page("#/access", { expected: isForbidden });
   await signIn(page, Key);
   await page.getByRole("region", { name: "API keys" }).getByText("You", { exact: true }).waitFor();
   const [{ secure, httpOnly, sameSite }] = await page.context().cookies();

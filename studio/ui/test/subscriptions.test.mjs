@@ -7,7 +7,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
 import { BINARY } from "../../../test/e2e/server.mjs";
-import { accessible, accessibleInBoth, picture, Studio, write } from "./browser.mjs";
+import { assertAccessible, assertAccessibleInBothThemes, saveScreenshot, Studio, setEditorText } from "./browser.mjs";
 
 const DB = "/databases/Northwind";
 const ODD = `<b class="hostile">it's</b> "a/b" 100% $HOME \\ & 🐦`;
@@ -48,17 +48,17 @@ suite("subscriptions", () => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/db/Northwind/subscriptions", { expected: (text) => /status of (400|404|500)/.test(text) });
     await page.getByRole("heading", { name: "No subscriptions yet" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.getByRole("link", { name: "New subscription" }).click();
 
     const tried = region(page, "Test");
     const marks = page.locator(".cm-lintRange-error");
-    await write(page, "Query", "from Orders as o\norder by o.Freight");
+    await setEditorText(page, "Query", "from Orders as o\norder by o.Freight");
     await page.keyboard.press("Control+Enter");
     await tried.getByRole("alert").waitFor();
     assert.equal(await marks.innerText(), "order");
 
-    await write(page, "Query", "from Orders as o where !o.Gone && o.Company.startsWith('comp') include o.Company");
+    await setEditorText(page, "Query", "from Orders as o where !o.Gone && o.Company.startsWith('comp') include o.Company");
     await page.keyboard.press("Control+Enter");
     await tried.getByText(/^10 of \d+ documents would be sent\.$/).waitFor();
     await tried.getByText(/Included: companies/).waitFor();
@@ -67,7 +67,7 @@ suite("subscriptions", () => {
     await studio.call("PUT", `${DB}/docs?id=orders/empty`, { "@metadata": { "@collection": "Orders" } });
     const query =
       "declare function total(o) {\n  if (!o.Lines) throw new TypeError('no lines');\n  return { Total: 3 };\n}\nfrom Orders as o select total(o)";
-    await write(page, "Query", query);
+    await setEditorText(page, "Query", query);
     await page.getByLabel("Documents to test").selectOption("Chosen IDs");
     await page.getByLabel("Document IDs").fill("orders/1-A\norders/empty\norders/none");
     await button(tried, "Test").click();
@@ -90,7 +90,7 @@ suite("subscriptions", () => {
     await page.getByLabel("Longest delay", { exact: true }).fill("25");
     await page.getByLabel("Unit of longest delay").selectOption("h");
     await page.getByLabel("Send deletes too").check();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
     await page.getByRole("link", { name: "Tasks", exact: true }).click();
     await confirm(page, "Cancel"); // leaving without saving
     await page.keyboard.press("Control+s");
@@ -100,7 +100,7 @@ suite("subscriptions", () => {
     const saved = await stateOf(studio, ODD);
     assert.deepEqual([saved.Query, saved.MentorNode, saved.OrderBy, saved.Deletes], [query, "A", "Company", true]);
     assert.equal(await page.locator(".hostile").count(), 0);
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
 
     // Saving changes only the edited properties, and keeps concurrent changes by others.
     await page.getByRole("link", { name: "Edit", exact: true }).click();
@@ -164,7 +164,7 @@ suite("subscriptions", () => {
     const connected = [];
     for (const worker of ["erp-1", "erp-2", "erp-3"]) connected.push(await connect(studio, name, worker));
     await button(workers, "Drop erp-3").waitFor();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
     await button(workers, "Drop erp-1").click();
     await confirm(page, "Drop worker");
     assert.match(await connected[0].ended, /"Closed"/);
@@ -208,7 +208,7 @@ suite("subscriptions", () => {
     }
   });
 
-  test("the rate comes from the count of deliveries, which another owner starts over", async (t) => {
+  test("the rate comes from the delivery count, which restarts with a new owner", async (t) => {
     const studio = await Studio.open(t, { sample: true });
     await create(studio, "steady", "from Shippers");
     let [second, Owner, Delivered, step] = [0, "A", 1e6, 120];
@@ -232,7 +232,7 @@ suite("subscriptions", () => {
     await page.unrouteAll({ behavior: "wait" });
   });
 
-  test("the picture of the documentation", { skip: !process.env.ROOKERY_PICTURES }, async (t) => {
+  test("the screenshot for the documentation", { skip: !process.env.ROOKERY_PICTURES }, async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const name = "Orders to ERP";
     await create(studio, name, "from Orders as o\nwhere o.Freight > 10\ninclude o.Company", { Retries: 1, OrderBy: "Company" });
@@ -253,7 +253,7 @@ suite("subscriptions", () => {
       .getByRole("definition")
       .filter({ hasText: /^\s*[5-7]\d\d\s*$/ })
       .waitFor(); // delivered
-    await picture(page, "subscription");
+    await saveScreenshot(page, "subscription");
   });
 
   test("a thousand are paged and filtered, and problems come first", async (t) => {
@@ -271,7 +271,7 @@ suite("subscriptions", () => {
     await page.getByRole("link", { name: "feed 999" }).waitFor();
     await page.getByLabel("Filter by name").fill("feed 77");
     await page.getByText("19 of 1,000 subscriptions").waitFor();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
     await page.setViewportSize({ width: 390, height: 800 });
     await assertFits(page);
   });

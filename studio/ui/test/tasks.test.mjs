@@ -8,8 +8,8 @@ import { suite, test } from "node:test";
 import { crc32 } from "node:zlib";
 
 import { until } from "../../../test/e2e/nodes.mjs";
-import { accessibleInBoth, notMain, picture, Studio, tempDir, write } from "./browser.mjs";
-import { looksRight } from "./looks.mjs";
+import { assertAccessibleInBothThemes, notMain, saveScreenshot, Studio, tempDir, setEditorText } from "./browser.mjs";
+import { assertLayout } from "./layout.mjs";
 
 const DB = "/databases/Northwind";
 const ODD = `<b class="hostile">it's</b> 100% & 🐦`;
@@ -90,7 +90,7 @@ async function downloaded(page, act) {
 }
 
 suite("tasks", () => {
-  test("an ETL task is created with its connection string, tried and saved", async (t) => {
+  test("an ETL task is created with its connection string, tested and saved", async (t) => {
     const studio = await open(t);
     for (const name of ["Northwind", "Copy"]) await createDatabase(studio, name);
     await studio.call("PUT", `${DB}/docs?id=notes/1`, { Text: ODD, "@metadata": { "@collection": "Notes" } });
@@ -113,7 +113,7 @@ suite("tasks", () => {
     await holds(studio, "Copy", "Notes", 1);
   });
 
-  test("a document that fails is found, tried and sent again; saving loses nothing", notMain, async (t) => {
+  test("a failed document is found, tested and sent again; saving loses nothing", notMain, async (t) => {
     const studio = await open(t, { sample: true });
     await createDatabase(studio, "Copy");
     await connect(studio, toDatabase(studio, "Copy"));
@@ -127,15 +127,15 @@ suite("tasks", () => {
     await page.getByText("Line 2", { exact: true }).waitFor();
     await page.getByText("Input", { exact: true }).click();
     await page.locator("pre", { hasText: "FirstName" }).waitFor();
-    await looksRight(page);
+    await assertLayout(page);
     await button(page, "Dry run of employees/odd").click();
     await page.getByText("1 fails.").waitFor();
     await page.locator(".cm-line").nth(1).locator(".cm-lintRange-error").waitFor();
 
-    await write(page, "Script code", "// one\n// two\nloadToEmployees(this;");
+    await setEditorText(page, "Script code", "// one\n// two\nloadToEmployees(this;");
     await page.keyboard.press("Control+s");
     await page.locator(".cm-line").nth(2).locator(".cm-lintRange-error").waitFor();
-    await write(page, "Script code", Script.split("\n")[0]);
+    await setEditorText(page, "Script code", Script.split("\n")[0]);
     await page.keyboard.press("Control+Enter");
     await page.getByText("1 document becomes 1 document.").waitFor();
     await button(page, `Pause ${ODD}`).click();
@@ -157,7 +157,7 @@ suite("tasks", () => {
     await confirm(page, "Reset transform");
     await holds(studio, "Copy", "Employees", 10);
     await region(page, "staff").getByRole("columnheader", { name: "Load" }).waitFor();
-    await looksRight(page);
+    await assertLayout(page);
 
     await tab(page, "Script");
     await button(page, "Add transform").click();
@@ -168,14 +168,14 @@ suite("tasks", () => {
 
     await tab(page, "History");
     await page.locator(".cm-merge-a .cm-changedLine", { hasText: "no address" }).waitFor();
-    await looksRight(page);
+    await assertLayout(page);
     await button(page, "Load into the editor").click();
     await page.getByRole("textbox", { name: "Script" }).getByText("no address").waitFor();
     assert.equal(await page.locator(".hostile").count(), 0);
     await more(page, ODD, "Delete…");
     await confirm(page, "Delete task");
     await page.getByRole("heading", { name: "No tasks yet" }).waitFor();
-    await looksRight(page);
+    await assertLayout(page);
   });
 
   test("each type begins with a script that runs, and SQL shows its statements and rows", notMain, async (t) => {
@@ -208,7 +208,7 @@ suite("tasks", () => {
       await button(page, "Dry run").click();
       await page.getByText(/3 documents become 3 \w+\./).waitFor();
       await tab(page, "Settings");
-      await looksRight(page);
+      await assertLayout(page);
       await tab(page, "Script");
       if (type !== "SqlEtl") await save(page);
     }
@@ -232,7 +232,7 @@ for (const line of this.Lines) {
     Quantity: line.Quantity,
   });
 }`;
-    await write(page, "Script code", script);
+    await setEditorText(page, "Script code", script);
     await results.getByText("Changed since this run").waitFor();
     await button(page, "Add OrderLines").click();
     await results.getByLabel("document IDs").fill("orders/1-A, orders/draft");
@@ -243,9 +243,9 @@ for (const line of this.Lines) {
       .getByText(/^DELETE FROM/)
       .first()
       .waitFor();
-    await picture(page, "etl");
-    await accessibleInBoth(page);
-    await looksRight(page);
+    await saveScreenshot(page, "etl");
+    await assertAccessibleInBothThemes(page);
+    await assertLayout(page);
     await results.getByLabel("As deleted").check();
     await button(page, "Dry run").click();
     await results.getByText("This is what deleting 2 documents would send.").waitFor();
@@ -254,7 +254,7 @@ for (const line of this.Lines) {
     await page.getByText(/^Can't connect/).waitFor();
   });
 
-  test("the map has every kind of task, and first what needs attention", notMain, async (t) => {
+  test("the list has every kind of task, with those that need attention first", notMain, async (t) => {
     const studio = await open(t, { sample: true });
     for (const name of ["Oslo", "Search", "Shop"]) await createDatabase(studio, name);
     for (const c of [postgres(await brokenPort(t)), toDatabase(studio, "Oslo"), toDatabase(studio, "Search")]) await connect(studio, c);
@@ -298,9 +298,9 @@ for (const line of this.Lines) {
     const names = () => page.locator("td.task b").allInnerTexts();
     assert.deepEqual((await names()).slice(0, 2), ["Reports", "Product search"]);
     assert.doesNotMatch(await page.content(), new RegExp(SECRET));
-    await picture(page, "tasks");
-    await accessibleInBoth(page);
-    await looksRight(page);
+    await saveScreenshot(page, "tasks");
+    await assertAccessibleInBothThemes(page);
+    await assertLayout(page);
 
     await page.getByRole("button", { name: /^Replication/ }).click();
     assert.deepEqual((await names()).sort(), ["Oslo office", "Shops"]);
@@ -347,7 +347,7 @@ for (const line of this.Lines) {
     await button(page, "New connection string").click();
     for (const system of await dialog.getByRole("option").allInnerTexts()) {
       await dialog.getByRole("combobox").selectOption({ label: system });
-      await looksRight(page);
+      await assertLayout(page);
     }
     await field(dialog, "Name").fill(ODD);
     await dialog.getByRole("combobox").selectOption({ label: "Elasticsearch or OpenSearch" });
@@ -374,13 +374,13 @@ for (const line of this.Lines) {
       .KafkaConnectionSettings;
     assert.equal(ConnectionOptions["sasl.username"], "a=b");
     assert.doesNotMatch(await page.content(), new RegExp(SECRET));
-    await looksRight(page);
+    await assertLayout(page);
     await button(page, `Delete ${ODD}`).click();
     await confirm(page, "Delete connection string");
     await rowOf(page, ODD).waitFor({ state: "detached" });
   });
 
-  test("a queue sink is tried and saved", notMain, async (t) => {
+  test("a queue sink is tested and saved", notMain, async (t) => {
     const studio = await open(t);
     await createDatabase(studio, "Northwind");
     await connect(studio, kafka(await brokenPort(t)));
@@ -391,9 +391,9 @@ for (const line of this.Lines) {
     await page.getByText(/^Can't connect/).waitFor();
     await button(page, "Dry run").click();
     await page.getByRole("heading", { name: "PUT orders/1" }).waitFor();
-    await looksRight(page);
+    await assertLayout(page);
     await save(page);
-    await write(page, "Script code", "// one\nthrow new Error('no order');");
+    await setEditorText(page, "Script code", "// one\nthrow new Error('no order');");
     await page.keyboard.press("Control+Enter");
     await page.locator(".cm-line").nth(1).locator(".cm-lintRange-error").waitFor();
     await tab(page, "Settings");
@@ -413,7 +413,7 @@ for (const line of this.Lines) {
     await connect(studio, toDatabase(studio, "Northwind"), "/databases/Shop");
     const page = await studio.page("#/db/Northwind/tasks", { ...WIDE, key: (await studio.key("ops", "Operator")).Key });
     await button(page, "New task").click();
-    await looksRight(page);
+    await assertLayout(page);
     await page
       .getByRole("dialog")
       .getByRole("link", { name: /^Replication hub/ })
@@ -421,12 +421,12 @@ for (const line of this.Lines) {
     await field(page, "Name").fill("Shops");
     await page.getByLabel("Accept only sinks").check();
     await save(page);
-    await looksRight(page);
+    await assertLayout(page);
     await tab(page, "Accesses");
     await button(page, "New access").click();
     await field(page.getByRole("dialog"), "Name").fill("Oslo");
     await page.getByLabel("Paths from hub to sink").fill("shippers/*");
-    await looksRight(page);
+    await assertLayout(page);
     const buffer = await downloaded(page, () => confirm(page, "Save and download"));
     await confirm(page, "Done");
     await rowOf(page, "Oslo").getByText("shippers/*").waitFor();
@@ -442,7 +442,7 @@ for (const line of this.Lines) {
     await page.getByLabel("Replace the stored certificate").waitFor();
     await page.getByLabel("Paths from hub to sink").fill("shippers/*\nregions/*");
     await save(page);
-    await looksRight(page);
+    await assertLayout(page);
 
     await visit(page, "replication", { type: "PullReplicationAsHub", name: "Shops", tab: "accesses" });
     await button(page, "Edit Oslo").click();
@@ -464,10 +464,10 @@ for (const line of this.Lines) {
     await save(page);
     assert.equal((await taskOf(studio, "Replication", "Standby", "/databases/Shop")).DelayReplicationFor, "00:01:30");
     await tab(page, "Status");
-    await looksRight(page);
+    await assertLayout(page);
   });
 
-  test("definitions travel from one database to another", notMain, async (t) => {
+  test("definitions are exported from one database and applied to another", notMain, async (t) => {
     const studio = await open(t, { sample: true });
     await createDatabase(studio, "Production");
     await studio.call("PUT", `${DB}/subscriptions`, { Name: "New orders", Query: "from Orders" });
@@ -491,8 +491,8 @@ for (const line of this.Lines) {
     await page.getByText("is not JSON").waitFor();
     await choose(files[name].replace("from Orders", "from Companies"));
     await page.locator(".added", { hasText: "from Companies" }).waitFor();
-    await accessibleInBoth(page);
-    await looksRight(page);
+    await assertAccessibleInBothThemes(page);
+    await assertLayout(page);
 
     await visit(page, "definitions", {}, "Production");
     await page.getByRole("heading", { name: /^Take definitions/ }).waitFor();

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { accessibleInBoth, Studio, write } from "./browser.mjs";
+import { assertAccessibleInBothThemes, Studio, setEditorText } from "./browser.mjs";
 
-test("databases go into files, and files into databases", async (t) => {
+test("export and import", async (t) => {
   const studio = await Studio.open(t, { sample: true });
   await studio.call("PUT", "/admin/databases?name=Copy", { DatabaseName: "Copy" });
   const collections = (name) => studio.call("GET", `/databases/${name}/collections/stats`).then((stats) => stats.Collections);
@@ -23,11 +23,11 @@ test("databases go into files, and files into databases", async (t) => {
   };
   let dump;
 
-  await t.test("an export has what was chosen", async () => {
+  await t.test("an export contains the selected items", async () => {
     let page = await studio.page("#/db/Northwind/export?format=lines");
     await page.getByRole("checkbox", { name: /^Shippers/ }).check();
     await page.getByRole("checkbox", { name: "Use transform script" }).check();
-    await write(page, "Script", "if (id(this) === 'shippers/1-A') throw 'skip'; this.Seen = true;");
+    await setEditorText(page, "Script", "if (id(this) === 'shippers/1-A') throw 'skip'; this.Seen = true;");
     const lines = readFileSync(await exported(page), "utf8")
       .trim()
       .split("\n");
@@ -35,22 +35,22 @@ test("databases go into files, and files into databases", async (t) => {
       lines.map((line) => JSON.parse(line).Seen),
       [true, true],
     );
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
 
     page = await studio.page("#/db/Northwind/export");
     dump = readFileSync(await exported(page));
     await page.getByRole("region", { name: "Exports" }).getByText("1,059 documents").waitFor();
   });
 
-  await t.test("a dump makes a copy", async () => {
+  await t.test("importing a dump copies the database", async () => {
     const page = await studio.page("#/db/Copy/import", { theme: "dark" });
     const items = await imported(page, { name: "Northwind.ravendbdump", mimeType: "", buffer: dump });
     await items.getByRole("row", { name: /^Documents/ }).waitFor();
     assert.deepEqual(await collections("Copy"), await collections("Northwind"));
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
   });
 
-  await t.test("problems are told with their lines, and left out if one wants", async () => {
+  await t.test("invalid items are reported with their lines, and can be skipped", async () => {
     const page = await studio.page("#/db/Copy/import", { expected: (text) => text.includes("400") });
     const buffer = Buffer.from('{"name":"Nail","size":3}\n{"name":"Screw","size":}\n{"name":"Nut","size":5}\n');
     await imported(page, { name: "parts.jsonl", mimeType: "", buffer });
@@ -59,7 +59,7 @@ test("databases go into files, and files into databases", async (t) => {
     await page.getByRole("button", { name: "Skip invalid items and resume" }).click();
     await page.getByRole("article").getByText("1 document, 1 problem").waitFor();
     await problems.getByRole("row", { name: /^2 / }).waitFor();
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
     assert.equal((await collections("Copy")).Parts, 2);
 
     const csv = Buffer.from("Code;Name;Area\nDE;Germany;357.588,5\nFR;France;551.695\n");

@@ -15,14 +15,14 @@ export const VIEWS = rows.map((row) =>
 
 // viewHash returns the URL hash of a view, in the database Northwind unless it is a server-level
 // view.
-export const placeOf = (view, query = "") => `#/${view.of === "server" ? "" : "db/Northwind/"}${view.path}${query && "?" + query}`;
+export const viewHash = (view, query = "") => `#/${view.of === "server" ? "" : "db/Northwind/"}${view.path}${query && "?" + query}`;
 
 // visit navigates to a view, and waits until all of its requests have been answered.
 export async function visit(page, view, query) {
   const pending = new Set();
   const [begun, ended] = [(request) => pending.add(request), (request) => pending.delete(request)];
   page.on("request", begun).on("requestfinished", ended).on("requestfailed", ended);
-  await page.evaluate((to) => (location.hash = to), placeOf(view, query));
+  await page.evaluate((to) => (location.hash = to), viewHash(view, query));
   await page.locator("header").getByRole("heading", { level: 1, name: view.title, exact: true }).waitFor();
   await page.locator(".shown > *").first().waitFor({ state: "attached" });
   do {

@@ -1,19 +1,19 @@
 <!-- An input for the name of a collection. The collection does not need to have documents yet. -->
 <script lang="ts">
-  import { current } from "../lib/state.svelte";
+  import { currentDatabase } from "../lib/state.svelte";
 
-  let { taken, add }: { taken: string[]; add: (collection: string) => void } = $props();
+  let { existing, add }: { existing: string[]; add: (collection: string) => void } = $props();
 
   const id = $props.id();
   let typed = $state("");
 
-  const known = $derived(Object.keys(current.collections).filter((name) => name[0] !== "@"));
-  const among = (names: string[], name: string) => names.find((n) => n.toLowerCase() === name.toLowerCase());
-  const name = $derived(among(known, typed.trim()) ?? typed.trim());
-  const twice = $derived(among(taken, name) !== undefined);
+  const collections = $derived(Object.keys(currentDatabase.collections).filter((name) => name[0] !== "@"));
+  const findName = (names: string[], name: string) => names.find((n) => n.toLowerCase() === name.toLowerCase());
+  const name = $derived(findName(collections, typed.trim()) ?? typed.trim());
+  const isDuplicate = $derived(findName(existing, name) !== undefined);
 
   function submit() {
-    if (!name || twice) return;
+    if (!name || isDuplicate) return;
     add(name);
     typed = "";
   }
@@ -29,10 +29,10 @@
     onkeydown={(event) => event.key === "Enter" && (event.preventDefault(), submit())}
   />
   <datalist {id}>
-    {#each known.filter((n) => !among(taken, n)) as n (n)}<option value={n}></option>{/each}
+    {#each collections.filter((n) => !findName(existing, n)) as n (n)}<option value={n}></option>{/each}
   </datalist>
-  <button type="button" class="button" disabled={!name || twice} onclick={submit}>Add collection</button>
-  {#if twice}<span class="soft" role="status">{name} is already listed.</span>{/if}
+  <button type="button" class="button" disabled={!name || isDuplicate} onclick={submit}>Add collection</button>
+  {#if isDuplicate}<span class="soft" role="status">{name} is already listed.</span>{/if}
 </div>
 
 <style>

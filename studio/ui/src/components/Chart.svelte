@@ -5,7 +5,7 @@
 <script lang="ts" module>
   export interface Line {
     name: string;
-    colour: string; // a CSS variable from app.css, such as "--good"
+    color: string; // a CSS variable from app.css, such as "--good"
     value?: (v: number) => string; // formats a value for the legend
   }
 
@@ -15,7 +15,7 @@
   // tick steps of at least the given number of seconds. The first tick of a new day also shows the
   // date.
   const day = "\n{YYYY}-{MM}-{DD}";
-  const marks = (from: number, text: string, year: string | null, date: string | null) => [
+  const tickFormat = (from: number, text: string, year: string | null, date: string | null) => [
     from,
     text,
     year,
@@ -26,13 +26,13 @@
     null,
     1,
   ];
-  const MARKS = [
-    marks(365 * 86_400, "{YYYY}", null, null),
-    marks(28 * 86_400, "{YYYY}-{MM}", null, null),
-    marks(86_400, "{MM}-{DD}", "\n{YYYY}", null),
-    marks(60, "{HH}:{mm}", day, day),
-    marks(1, "{HH}:{mm}:{ss}", day, day),
-    marks(0.001, "{HH}:{mm}:{ss}.{fff}", day, day),
+  const TICK_FORMATS = [
+    tickFormat(365 * 86_400, "{YYYY}", null, null),
+    tickFormat(28 * 86_400, "{YYYY}-{MM}", null, null),
+    tickFormat(86_400, "{MM}-{DD}", "\n{YYYY}", null),
+    tickFormat(60, "{HH}:{mm}", day, day),
+    tickFormat(1, "{HH}:{mm}:{ss}", day, day),
+    tickFormat(0.001, "{HH}:{mm}:{ss}.{fff}", day, day),
   ];
 </script>
 
@@ -41,8 +41,8 @@
   import uPlot from "uplot";
   import "uplot/dist/uPlot.min.css";
 
-  import { time } from "../lib/format";
-  import { theme } from "../lib/settings.svelte";
+  import { formatTime } from "../lib/format";
+  import { theme } from "../lib/preferences.svelte";
 
   let {
     label,
@@ -51,8 +51,8 @@
     height = 180,
     axis = String,
     binary = false,
-    zero = false,
-    zoomed,
+    startAtZero = false,
+    onZoom,
   }: {
     label: string;
     lines: Line[];
@@ -60,56 +60,60 @@
     height?: number; // in pixels
     axis?: (v: number) => string; // formats the labels of the y-axis
     binary?: boolean; // the values are bytes, so ticks are at powers of two
-    zero?: boolean; // the y-axis starts at 0, for values that are never negative
-    zoomed?: (from: number, to: number) => void; // in Unix seconds
+    startAtZero?: boolean; // the y-axis starts at 0, for values that are never negative
+    onZoom?: (from: number, to: number) => void; // in Unix seconds
   } = $props();
 
-  let box: HTMLDivElement;
+  let container: HTMLDivElement;
   let width = $state(600);
   let plot: uPlot | undefined;
 
-  let chosen = false; // the user has zoomed in, and new data must not reset the zoom
+  let isZoomed = false; // the user has zoomed in, and new data must not reset the zoom
 
-  const colour = (name: string) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
+  const cssColor = (name: string) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
 
   const isWithinDay = () => (data[0]!.at(-1) ?? 0) - (data[0]![0] ?? 0) < 86_400;
 
   // legendValue makes the legend show the latest value while the pointer is outside the chart.
-  const newest = (text: (v: number) => string) => (u: uPlot, _: number | null, line: number, i: number | null) => {
+  const legendValue = (text: (v: number) => string) => (u: uPlot, _: number | null, line: number, i: number | null) => {
     const v = u.data[line]?.at(i ?? -1);
     return v == null ? "–" : text(v);
   };
 
   function options(): uPlot.Options {
-    const side = { stroke: colour("--soft"), grid: { stroke: colour("--line"), width: 1 }, ticks: { stroke: colour("--line"), width: 1 } };
+    const axisStyle = {
+      stroke: cssColor("--soft"),
+      grid: { stroke: cssColor("--line"), width: 1 },
+      ticks: { stroke: cssColor("--line"), width: 1 },
+    };
     return {
       width,
       height,
       padding: [null, 28, null, null], // room for half of the last time label
       series: [
-        { label: "Time", value: newest((v) => time(new Date(v * 1000).toISOString()).slice(isWithinDay() ? 11 : 0)) },
-        ...lines.map((l) => ({ label: l.name, stroke: colour(l.colour), width: 1.5, value: newest(l.value ?? axis) })),
+        { label: "Time", value: legendValue((v) => formatTime(new Date(v * 1000).toISOString()).slice(isWithinDay() ? 11 : 0)) },
+        ...lines.map((l) => ({ label: l.name, stroke: cssColor(l.color), width: 1.5, value: legendValue(l.value ?? axis) })),
       ],
       axes: [
-        { ...side, space: 84, values: MARKS as uPlot.Axis.Values },
-        { ...side, size: 72, values: (_, marks) => marks.map(axis), ...(binary && { incrs: POWERS }) },
+        { ...axisStyle, space: 84, values: TICK_FORMATS as uPlot.Axis.Values },
+        { ...axisStyle, size: 72, values: (_, ticks) => ticks.map(axis), ...(binary && { incrs: POWERS }) },
       ],
       scales: {
         // with a single point, uPlot would show a range of years
         x: { range: (u, min, max) => (u.data[0]?.length === 1 ? [u.data[0][0]! - 30, u.data[0][0]! + 30] : [min, max]) },
-        ...(zero && { y: { range: (_: uPlot, _min: number, max: number): uPlot.Range.MinMax => [0, max * 1.1 || 1] } }),
+        ...(startAtZero && { y: { range: (_: uPlot, _min: number, max: number): uPlot.Range.MinMax => [0, max * 1.1 || 1] } }),
       },
       cursor: {
         bind: {
           dblclick: (_u, _target, all) => (event) => {
-            chosen = false;
+            isZoomed = false;
             return all(event);
           },
         },
       },
       hooks: {
-        setSelect: [(u) => (chosen ||= u.select.width > 0)],
-        setScale: [(u, key) => key === "x" && zoomed?.(u.scales.x!.min!, u.scales.x!.max!)],
+        setSelect: [(u) => (isZoomed ||= u.select.width > 0)],
+        setScale: [(u, key) => key === "x" && onZoom?.(u.scales.x!.min!, u.scales.x!.max!)],
       },
     };
   }
@@ -117,21 +121,21 @@
   // Colors are painted on a canvas, not applied by CSS, so a change of the theme or the lines
   // recreates the plot.
   // unlike the prop, this does not change when the object that contains the array does
-  const same = $derived(lines);
+  const stableLines = $derived(lines);
   $effect(() => {
-    void [theme.now, same];
-    plot = untrack(() => new uPlot(options(), data as uPlot.AlignedData, box));
+    void [theme.current, stableLines];
+    plot = untrack(() => new uPlot(options(), data as uPlot.AlignedData, container));
     return () => plot?.destroy();
   });
   $effect(() => {
-    plot?.setData(data as uPlot.AlignedData, !chosen);
-    if (chosen) plot?.redraw();
+    plot?.setData(data as uPlot.AlignedData, !isZoomed);
+    if (isZoomed) plot?.redraw();
     plot?.setLegend({}, false); // update the latest values in the legend
   });
   $effect(() => plot?.setSize({ width, height }));
 </script>
 
-<div class="chart" role="img" aria-label={label} bind:this={box} bind:clientWidth={width}></div>
+<div class="chart" role="img" aria-label={label} bind:this={container} bind:clientWidth={width}></div>
 
 <style>
   .chart {

@@ -2,7 +2,7 @@
 <script lang="ts" module>
   import type { Line } from "./Chart.svelte";
 
-  export interface Card {
+  export interface ChartCard {
     title: string;
     link?: string; // URL of the view with more details
     lines: Line[]; // pass the same array each time; a new array recreates the chart
@@ -16,7 +16,7 @@
   import Chart from "./Chart.svelte";
 
   // times are in Unix seconds, and height is in pixels
-  let { times, charts, height = 170 }: { times: number[]; charts: Card[]; height?: number } = $props();
+  let { times, charts, height = 170 }: { times: number[]; charts: ChartCard[]; height?: number } = $props();
 </script>
 
 <div class="cards">
@@ -25,7 +25,7 @@
       <h2>
         {#if link}<a href={link}>{title}</a>{:else}{title}{/if}
       </h2>
-      <Chart label="{title} over time" data={[times, ...values]} {lines} {axis} {binary} {height} zero />
+      <Chart label="{title} over time" data={[times, ...values]} {lines} {axis} {binary} {height} startAtZero />
     </section>
   {/each}
 </div>

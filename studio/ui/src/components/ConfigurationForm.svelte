@@ -6,19 +6,19 @@
   import type { Snippet } from "svelte";
 
   import type { Configuration } from "../lib/configuration.svelte";
-  import { place } from "../lib/router.svelte";
+  import { currentRoute } from "../lib/router.svelte";
   import { may } from "../lib/session.svelte";
-  import Problem from "./Problem.svelte";
+  import ErrorMessage from "./ErrorMessage.svelte";
 
   let {
-    of: c,
+    configuration,
     save,
-    placed = false,
+    inlineErrors = false,
     children,
   }: {
-    of: Configuration<Stored, Draft>;
+    configuration: Configuration<Stored, Draft>;
     save: () => void;
-    placed?: boolean; // the fields display the error themselves
+    inlineErrors?: boolean; // the fields display the error themselves
     children: Snippet;
   } = $props();
 </script>
@@ -26,21 +26,23 @@
 <form class="view" onsubmit={(event) => (event.preventDefault(), save())}>
   <div class="bar">
     {#if may("admin")}
-      <button class="button main" disabled={!c.changed || c.busy}>Save</button>
+      <button class="button main" disabled={!configuration.changed || configuration.busy}>Save</button>
     {:else}
-      <span class="soft">Changing these settings requires admin access to {place.database}.</span>
+      <span class="soft">Changing these settings requires admin access to {currentRoute.database}.</span>
     {/if}
-    {#if c.changed}
-      <button type="button" class="button" disabled={c.busy} onclick={c.load}>Discard changes</button>
+    {#if configuration.changed}
+      <button type="button" class="button" disabled={configuration.busy} onclick={configuration.load}>Discard changes</button>
       <span class="tag warn">Unsaved</span>
     {/if}
   </div>
-  {#if c.outdated}
-    <Problem error="Your changes were not saved: this configuration was changed elsewhere. Discard your changes to see the current one." />
-  {:else if c.failure && !placed}
-    <Problem error={c.failure} retry={c.draft === undefined ? c.load : undefined} />
+  {#if configuration.outdated}
+    <ErrorMessage
+      error="Your changes were not saved: this configuration was changed elsewhere. Discard your changes to see the current one."
+    />
+  {:else if configuration.failure && !inlineErrors}
+    <ErrorMessage error={configuration.failure} retry={configuration.draft === undefined ? configuration.load : undefined} />
   {/if}
-  {#if c.draft !== undefined}
+  {#if configuration.draft !== undefined}
     <!--
       svelte-ignore a11y_no_noninteractive_tabindex (a read-only form has nothing else to focus for
       keyboard scrolling)

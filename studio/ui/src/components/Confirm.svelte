@@ -5,23 +5,23 @@
 <script lang="ts">
   import type { Snippet } from "svelte";
   import Dialog from "./Dialog.svelte";
-  import { messageOf } from "../lib/api";
+  import { errorMessage } from "../lib/api";
 
   let {
     title,
-    act,
-    word = "",
-    no = "Cancel",
-    yes,
+    confirmLabel,
+    confirmText = "",
+    cancelLabel = "Cancel",
+    onConfirm,
     close,
     children,
   }: {
     title: string;
-    act: string; // for example "Delete 3 documents"
-    word?: string;
-    no?: string; // label of the button that closes the dialog without acting
+    confirmLabel: string; // for example "Delete 3 documents"
+    confirmText?: string;
+    cancelLabel?: string; // label of the button that closes the dialog without acting
     // may return a promise; on failure the dialog stays open and shows the error
-    yes: () => unknown;
+    onConfirm: () => unknown;
     close: () => void;
     children?: Snippet;
   } = $props();
@@ -31,14 +31,14 @@
   let failure = $state("");
 
   async function submit() {
-    if (busy || typed !== word) return;
+    if (busy || typed !== confirmText) return;
     busy = true;
     failure = "";
     try {
-      await yes();
+      await onConfirm();
       close();
     } catch (e) {
-      failure = messageOf(e);
+      failure = errorMessage(e);
     }
     busy = false;
   }
@@ -46,15 +46,15 @@
 
 <Dialog {title} {close} {submit}>
   {@render children?.()}
-  {#if word}
+  {#if confirmText}
     <label class="field">
-      <span>Type <code>{word}</code> to confirm</span>
+      <span>Type <code>{confirmText}</code> to confirm</span>
       <input class="input" bind:value={typed} autocomplete="off" />
     </label>
   {/if}
   {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
   {#snippet actions()}
-    <button type="button" class="button" onclick={close}>{no}</button>
-    <button type="submit" class="button danger" disabled={busy || typed !== word}>{act}</button>
+    <button type="button" class="button" onclick={close}>{cancelLabel}</button>
+    <button type="submit" class="button danger" disabled={busy || typed !== confirmText}>{confirmLabel}</button>
   {/snippet}
 </Dialog>

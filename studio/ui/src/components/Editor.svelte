@@ -8,7 +8,7 @@
   import type { Language } from "../editor/languages";
 
   // ErrorMarker is an error at a position in the text. The line and column are 1-based.
-  export interface Mark {
+  export interface ErrorMarker {
     line: number;
     column: number;
     message: string;
@@ -20,7 +20,7 @@
     language?: Language;
     readonly?: boolean;
     hint?: string; // placeholder text
-    marks?: Mark[];
+    markers?: ErrorMarker[];
     complete?: CompletionSource;
     submit?: () => void; // called on Ctrl+Enter
     extensions?: Extension; // CodeMirror extensions; read once, when the editor mounts
@@ -30,7 +30,7 @@
 </script>
 
 <script lang="ts">
-  import Problem from "./Problem.svelte";
+  import ErrorMessage from "./ErrorMessage.svelte";
 
   let { value = $bindable(), ...rest }: EditorProps = $props();
 </script>
@@ -38,5 +38,5 @@
 {#await load() then { default: CodeMirror }}
   <CodeMirror bind:value {...rest} />
 {:catch e}
-  <Problem error={e} />
+  <ErrorMessage error={e} />
 {/await}

@@ -27,12 +27,12 @@
     columns,
     count,
     row,
-    need,
+    onVisibleRange,
     cell,
     selected,
     toggle,
     open,
-    click = false,
+    openOnClick = false,
     resize,
     order,
     sort,
@@ -41,60 +41,62 @@
     columns: Column[];
     count: number;
     row: (i: number) => Row | undefined;
-    need?: (from: number, to: number) => void; // the rows from ≤ i < to are visible
+    onVisibleRange?: (from: number, to: number) => void; // the rows from ≤ i < to are visible
     cell: Snippet<[row: Row, column: Column, i: number, active: boolean]>;
     selected?: (i: number) => boolean; // if set, each row has a checkbox
     // extendRange is true with Shift, and covers the rows from the last toggled one to i
-    toggle?: (i: number, through: boolean) => void;
+    toggle?: (i: number, extendRange: boolean) => void;
     open?: (i: number) => void;
-    click?: boolean; // a single click opens a row, instead of a double click
+    openOnClick?: boolean; // a single click opens a row, instead of a double click
     resize?: (column: Column, width: number) => void;
     order?: { key: string; descending: boolean }; // the order in which the parent supplies the rows
     sort?: (column: Column) => void;
   } = $props();
 
-  const ROW = 32; // in pixels
-  const SPARE = 6; // extra rows rendered above and below the visible range
+  const ROW_HEIGHT = 32; // in pixels
+  const OVERSCAN_ROWS = 6; // extra rows rendered above and below the visible range
   // In pixels. Browsers limit an element's height to between 17 and 33 million. For taller content,
   // the scroll position is scaled to the full height.
-  const MOST = 15_000_000;
+  const SCROLL_HEIGHT_MAX = 15_000_000;
 
-  let box = $state(432); // in pixels, including the header
-  const height = $derived(Math.max(ROW, box - ROW));
-  let scrolled = $state(0);
+  let gridHeight = $state(432); // in pixels, including the header
+  const height = $derived(Math.max(ROW_HEIGHT, gridHeight - ROW_HEIGHT));
+  let scrollTop = $state(0);
   let active = $state(0);
   let view: HTMLDivElement;
 
-  const full = $derived(count * ROW);
-  const shown = $derived(Math.min(full, MOST));
+  const fullHeight = $derived(count * ROW_HEIGHT);
+  const scrollHeight = $derived(Math.min(fullHeight, SCROLL_HEIGHT_MAX));
   // The offset of the first visible pixel within the full height.
-  const top = $derived(shown > height ? (scrolled * Math.max(0, full - height)) / (shown - height) : 0);
-  const from = $derived(Math.max(0, Math.floor(top / ROW) - SPARE));
-  const to = $derived(Math.min(count, Math.ceil((top + height) / ROW) + SPARE));
+  const top = $derived(scrollHeight > height ? (scrollTop * Math.max(0, fullHeight - height)) / (scrollHeight - height) : 0);
+  const from = $derived(Math.max(0, Math.floor(top / ROW_HEIGHT) - OVERSCAN_ROWS));
+  const to = $derived(Math.min(count, Math.ceil((top + height) / ROW_HEIGHT) + OVERSCAN_ROWS));
   const indices = $derived(Array.from({ length: Math.max(0, to - from) }, (_, k) => from + k));
-  const boxes = $derived(selected !== undefined);
-  const widths = $derived((boxes ? "38px " : "") + columns.map((c) => (c.fills ? `minmax(${c.width}px, 1fr)` : `${c.width}px`)).join(" "));
-  const width = $derived(columns.reduce((sum, c) => sum + c.width, boxes ? 38 : 0));
+  const hasCheckboxes = $derived(selected !== undefined);
+  const widths = $derived(
+    (hasCheckboxes ? "38px " : "") + columns.map((c) => (c.fills ? `minmax(${c.width}px, 1fr)` : `${c.width}px`)).join(" "),
+  );
+  const width = $derived(columns.reduce((sum, c) => sum + c.width, hasCheckboxes ? 38 : 0));
 
-  $effect(() => need?.(from, to));
+  $effect(() => onVisibleRange?.(from, to));
 
   // rewind scrolls to the first row. Call it when the rows have been replaced.
   export function rewind() {
-    view.scrollTop = scrolled = active = 0;
+    view.scrollTop = scrollTop = active = 0;
   }
 
   function reveal(i: number) {
     active = Math.max(0, Math.min(count - 1, i));
-    const at = active * ROW;
-    let wanted = top;
-    if (at < top) wanted = at;
-    else if (at + ROW > top + height) wanted = at + ROW - height;
+    const at = active * ROW_HEIGHT;
+    let newTop = top;
+    if (at < top) newTop = at;
+    else if (at + ROW_HEIGHT > top + height) newTop = at + ROW_HEIGHT - height;
     else return;
-    view.scrollTop = full > height ? (wanted * (shown - height)) / (full - height) : 0;
+    view.scrollTop = fullHeight > height ? (newTop * (scrollHeight - height)) / (fullHeight - height) : 0;
   }
 
-  function press(event: KeyboardEvent) {
-    const page = Math.max(1, Math.floor(height / ROW) - 1);
+  function onKeydown(event: KeyboardEvent) {
+    const page = Math.max(1, Math.floor(height / ROW_HEIGHT) - 1);
     const steps: Record<string, number> = { ArrowDown: 1, ArrowUp: -1, PageDown: page, PageUp: -page, Home: -count, End: count };
     if (event.key in steps) {
       view.focus(); // a focused link may be removed along with its row
@@ -105,13 +107,13 @@
     event.preventDefault();
   }
 
-  function choose(i: number) {
+  function onRowClick(i: number) {
     active = i;
     // a user who has selected text wants to copy it, not open the row
-    if (click && getSelection()?.isCollapsed !== false) open?.(i);
+    if (openOnClick && getSelection()?.isCollapsed !== false) open?.(i);
   }
 
-  function drag(event: PointerEvent, column: Column) {
+  function startResize(event: PointerEvent, column: Column) {
     const handle = event.currentTarget as HTMLElement;
     const start = event.clientX - column.width;
     handle.setPointerCapture(event.pointerId);
@@ -129,12 +131,12 @@
   aria-activedescendant={count > 0 && active >= from && active < to ? `row-${active}` : undefined}
   style:--columns={widths}
   bind:this={view}
-  bind:clientHeight={box}
-  onscroll={() => (scrolled = view.scrollTop)}
-  onkeydown={press}
+  bind:clientHeight={gridHeight}
+  onscroll={() => (scrollTop = view.scrollTop)}
+  onkeydown={onKeydown}
 >
   <div class="head" role="row" aria-rowindex={1} style:width="{width}px">
-    {#if boxes}<span class="box" role="columnheader" aria-label="Selected"></span>{/if}
+    {#if hasCheckboxes}<span class="box" role="columnheader" aria-label="Selected"></span>{/if}
     {#each columns as column (column.key)}
       {@const direction = order?.key !== column.key ? undefined : order.descending ? "descending" : "ascending"}
       <span role="columnheader" class:number={column.number} title={column.title} aria-sort={direction}>
@@ -146,12 +148,12 @@
         {:else}
           {column.title}
         {/if}
-        {#if resize}<i role="presentation" onpointerdown={(event) => drag(event, column)}></i>{/if}
+        {#if resize}<i role="presentation" onpointerdown={(event) => startResize(event, column)}></i>{/if}
       </span>
     {/each}
   </div>
   <div class="rows" role="rowgroup">
-    <div class="space" role="presentation" style:height="{shown}px" style:width="{width}px">
+    <div class="space" role="presentation" style:height="{scrollHeight}px" style:width="{width}px">
       {#each indices as i (i)}
         {@const value = row(i)}
         <!-- svelte-ignore a11y_click_events_have_key_events (the grid handles the keyboard) -->
@@ -161,15 +163,15 @@
           tabindex="-1"
           class="row"
           class:active={i === active}
-          class:click
+          class:click={openOnClick}
           aria-rowindex={i + 2}
-          aria-selected={boxes ? selected!(i) : undefined}
-          style:transform="translateY({scrolled + i * ROW - top}px)"
+          aria-selected={hasCheckboxes ? selected!(i) : undefined}
+          style:transform="translateY({scrollTop + i * ROW_HEIGHT - top}px)"
           style:width="{width}px"
-          onclick={() => choose(i)}
-          ondblclick={() => click || open?.(i)}
+          onclick={() => onRowClick(i)}
+          ondblclick={() => openOnClick || open?.(i)}
         >
-          {#if boxes}
+          {#if hasCheckboxes}
             <span class="box" role="gridcell">
               <input
                 type="checkbox"

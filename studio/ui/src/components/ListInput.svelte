@@ -23,15 +23,15 @@
   const split = (typed: string) =>
     typed
       .split(lines ? "\n" : ",")
-      .map((one) => one.trim())
+      .map((item) => item.trim())
       .filter(Boolean);
 
   $effect.pre(() => {
     if (JSON.stringify(value ?? []) !== JSON.stringify(untrack(() => split(text)))) text = (value ?? []).join(lines ? "\n" : ", ");
   });
 
-  const type = (typed: string) => (value = split((text = typed)));
+  const onInput = (typed: string) => (value = split((text = typed)));
 </script>
 
-{#if lines}<textarea class="input mono" rows="3" spellcheck="false" {...rest} bind:value={() => text, type}></textarea>
-{:else}<input class="input" autocomplete="off" spellcheck="false" {...rest} bind:value={() => text, type} />{/if}
+{#if lines}<textarea class="input mono" rows="3" spellcheck="false" {...rest} bind:value={() => text, onInput}></textarea>
+{:else}<input class="input" autocomplete="off" spellcheck="false" {...rest} bind:value={() => text, onInput} />{/if}

@@ -2,17 +2,17 @@
 <script lang="ts">
   import ChevronDown from "@lucide/svelte/icons/chevron-down";
 
-  import { link, place } from "../lib/router.svelte";
-  import { groups, isAt, isOffered, views, type View } from "../views";
+  import { link, currentRoute } from "../lib/router.svelte";
+  import { groups, isInScope, isOffered, views, type View } from "../views";
   import { attention } from "../views/tasks/attention.svelte";
 
-  let { view, switchDatabase, chosen }: { view: View | undefined; switchDatabase: () => void; chosen?: () => void } = $props();
+  let { view, switchDatabase, onNavigate }: { view: View | undefined; switchDatabase: () => void; onNavigate?: () => void } = $props();
 
   let nav: HTMLElement;
 
   const menu = $derived(
     groups
-      .map((name) => ({ name, list: views.filter((v) => v.group === name && isOffered(v, place.database)) }))
+      .map((name) => ({ name, list: views.filter((v) => v.group === name && isOffered(v, currentRoute.database)) }))
       .filter((group) => group.list.length > 0),
   );
 
@@ -25,7 +25,7 @@
 </script>
 
 <nav aria-label="Views" bind:this={nav}>
-  <a class="brand" href={link("databases", {}, "")} onclick={chosen}>
+  <a class="brand" href={link("databases", {}, "")} onclick={onNavigate}>
     <svg viewBox="4 7 27 18" width="27" height="18" aria-hidden="true">
       <path
         d="M6 20c1-7 6-12 12-12 3 0 5 1.500 6 3.500l4 1.500-4 1.500c-.3 5.500-4 10.500-10 10.500-2 0-3.500-.5-5-1.500L4 25z"
@@ -34,9 +34,9 @@
     </svg>
     Rookery
   </a>
-  {#if place.database}
-    <button class="database" aria-label="Database {place.database}: switch database" onclick={switchDatabase}>
-      <b>{place.database}</b><ChevronDown size={14} />
+  {#if currentRoute.database}
+    <button class="database" aria-label="Database {currentRoute.database}: switch database" onclick={switchDatabase}>
+      <b>{currentRoute.database}</b><ChevronDown size={14} />
     </button>
   {/if}
   {#each menu as { name, list } (name)}
@@ -45,9 +45,9 @@
       {#each list as v (v.path)}
         <li>
           <a
-            href={link(v.path, {}, v.of === "server" ? "" : place.database)}
-            onclick={chosen}
-            aria-current={v === view ? "page" : v.path === view?.under && isAt(v, place.database) ? "true" : undefined}
+            href={link(v.path, {}, v.of === "server" ? "" : currentRoute.database)}
+            onclick={onNavigate}
+            aria-current={v === view ? "page" : v.path === view?.under && isInScope(v, currentRoute.database) ? "true" : undefined}
           >
             {#if v.icon}<v.icon size={15} />{/if}{v.title}
           </a>

@@ -2,17 +2,22 @@
 <script lang="ts" module>
   // clampPageStart returns the first index of the page that contains row start, or of the last page
   // if the list has become shorter.
-  export const startWithin = (start: number, size: number, total: number) =>
+  export const clampPageStart = (start: number, size: number, total: number) =>
     Math.max(0, Math.floor(Math.min(start || 0, total - 1) / size)) * size;
 </script>
 
 <script lang="ts">
-  import { count } from "../lib/format";
+  import { formatCount } from "../lib/format";
 
-  let { label, start, size, total, move }: { label: string; start: number; size: number; total: number; move: (start: number) => void } =
-    $props();
+  let {
+    label,
+    start,
+    size,
+    total,
+    onMove,
+  }: { label: string; start: number; size: number; total: number; onMove: (start: number) => void } = $props();
 
-  const last = $derived(startWithin(total, size, total));
+  const last = $derived(clampPageStart(total, size, total));
   const steps = $derived([
     { name: "First", to: 0 },
     { name: "Previous", to: Math.max(0, start - size) },
@@ -23,13 +28,13 @@
 
 {#if total > size}
   <nav aria-label="Pages of {label}">
-    <span class="soft">{count(start + 1)}–{count(Math.min(start + size, total))} of {count(total)}</span>
+    <span class="soft">{formatCount(start + 1)}–{formatCount(Math.min(start + size, total))} of {formatCount(total)}</span>
     <!--
       The buttons use aria-disabled, because a disabled button would lose the focus at the end of
       the list.
     -->
     {#each steps as { name, to } (name)}
-      <button class="button bare" aria-disabled={to === start} onclick={() => move(to)}>{name}</button>
+      <button class="button bare" aria-disabled={to === start} onclick={() => onMove(to)}>{name}</button>
     {/each}
   </nav>
 {/if}

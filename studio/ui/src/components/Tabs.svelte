@@ -1,13 +1,13 @@
 <!-- Tab links to related views. The prop tabs maps view paths to titles. -->
 <script lang="ts">
-  import { link, place } from "../lib/router.svelte";
+  import { link, currentRoute } from "../lib/router.svelte";
 
   let { label, tabs }: { label: string; tabs: Record<string, string> } = $props();
 </script>
 
 <nav aria-label={label}>
   {#each Object.entries(tabs) as [path, title] (path)}
-    <a href={link(path)} aria-current={path === place.view ? "page" : undefined}>{title}</a>
+    <a href={link(path)} aria-current={path === currentRoute.view ? "page" : undefined}>{title}</a>
   {/each}
 </nav>
 

@@ -4,7 +4,7 @@
 -->
 <script lang="ts" module>
   // HoverPoint is the position of the pointer in the window, and the time at that position.
-  export interface Over {
+  export interface HoverPoint {
     x: number;
     y: number;
     at: number;
@@ -14,73 +14,73 @@
 <script lang="ts">
   import type { Snippet } from "svelte";
 
-  import { clock } from "../lib/format";
+  import { formatClock } from "../lib/format";
   import type { Timeline } from "../lib/timeline.svelte";
-  import Axis from "./Axis.svelte";
+  import TimeAxis from "./TimeAxis.svelte";
 
   let {
-    line,
+    timeline,
     legend,
     children,
-    over = $bindable(),
-    told,
+    hover = $bindable(),
+    tooltip,
   }: {
-    line: Timeline;
+    timeline: Timeline;
     legend: [colour: string, name: string][]; // the colors are CSS variables from app.css
     children: Snippet;
-    over: Over | null; // set by the parent while the pointer is over a row
-    told: Snippet; // describes what is under the pointer
+    hover: HoverPoint | null; // set by the parent while the pointer is over a row
+    tooltip: Snippet; // describes what is under the pointer
   } = $props();
 
-  let pictures: HTMLDivElement;
+  let container: HTMLDivElement;
 
-  const shareAt = (event: MouseEvent) => {
-    const box = pictures.getBoundingClientRect();
-    return (event.clientX - (box.right - line.width)) / line.width;
+  const fractionAt = (event: MouseEvent) => {
+    const box = container.getBoundingClientRect();
+    return (event.clientX - (box.right - timeline.width)) / timeline.width;
   };
 
   // find returns the HoverPoint of a mouse event.
-  export const find = (event: MouseEvent): Over => ({
+  export const find = (event: MouseEvent): HoverPoint => ({
     x: event.clientX,
     y: event.clientY,
-    at: line.span.from + shareAt(event) * line.length,
+    at: timeline.span.from + fractionAt(event) * timeline.length,
   });
 
-  function press(event: KeyboardEvent) {
-    const acts: Record<string, () => void> = {
-      ArrowLeft: () => line.show(line.span.to - line.length / 8),
-      ArrowRight: () => line.show(line.span.to + line.length / 8),
-      "+": () => line.zoom(1 / 1.5),
-      "=": () => line.zoom(1 / 1.5),
-      "-": () => line.zoom(1.5),
-      Home: line.all,
-      End: line.goOn,
-      " ": line.hold,
+  function onKeydown(event: KeyboardEvent) {
+    const actions: Record<string, () => void> = {
+      ArrowLeft: () => timeline.show(timeline.span.to - timeline.length / 8),
+      ArrowRight: () => timeline.show(timeline.span.to + timeline.length / 8),
+      "+": () => timeline.zoom(1 / 1.5),
+      "=": () => timeline.zoom(1 / 1.5),
+      "-": () => timeline.zoom(1.5),
+      Home: timeline.showAll,
+      End: timeline.resume,
+      " ": timeline.togglePause,
     };
-    if (event.ctrlKey || event.metaKey || event.altKey || !acts[event.key]) return;
+    if (event.ctrlKey || event.metaKey || event.altKey || !actions[event.key]) return;
     event.preventDefault();
-    acts[event.key]!();
+    actions[event.key]!();
   }
 
   function wheel(event: WheelEvent) {
-    if (shareAt(event) < 0) return; // over the row titles, the wheel scrolls the page
+    if (fractionAt(event) < 0) return; // over the row titles, the wheel scrolls the page
     event.preventDefault();
-    const along = event.shiftKey ? event.deltaY || event.deltaX : Math.abs(event.deltaX) > Math.abs(event.deltaY) ? event.deltaX : 0;
-    if (along) line.show(line.span.to + (along * line.length) / line.width);
-    else line.zoom(Math.exp(event.deltaY / 400), shareAt(event));
+    const panDelta = event.shiftKey ? event.deltaY || event.deltaX : Math.abs(event.deltaX) > Math.abs(event.deltaY) ? event.deltaX : 0;
+    if (panDelta) timeline.show(timeline.span.to + (panDelta * timeline.length) / timeline.width);
+    else timeline.zoom(Math.exp(event.deltaY / 400), fractionAt(event));
   }
 
   function drag(event: PointerEvent) {
-    if (event.button !== 0 || shareAt(event) < 0) return;
-    const [x, to] = [event.clientX, line.span.to];
-    pictures.setPointerCapture(event.pointerId);
-    pictures.onpointermove = (e) => {
-      line.dragging ||= Math.abs(e.clientX - x) > 3;
-      if (line.dragging) line.show(to - ((e.clientX - x) * line.length) / line.width);
+    if (event.button !== 0 || fractionAt(event) < 0) return;
+    const [x, to] = [event.clientX, timeline.span.to];
+    container.setPointerCapture(event.pointerId);
+    container.onpointermove = (e) => {
+      timeline.dragging ||= Math.abs(e.clientX - x) > 3;
+      if (timeline.dragging) timeline.show(to - ((e.clientX - x) * timeline.length) / timeline.width);
     };
-    pictures.onpointerup = pictures.onpointercancel = () => {
-      pictures.onpointermove = null;
-      line.dragging = false;
+    container.onpointerup = container.onpointercancel = () => {
+      container.onpointermove = null;
+      timeline.dragging = false;
     };
   }
 </script>
@@ -94,23 +94,23 @@
   role="group"
   tabindex="0"
   aria-label="Timeline. Use the arrow keys to move, plus and minus to zoom, Home to show all, Space to pause"
-  bind:this={pictures}
-  onkeydown={press}
+  bind:this={container}
+  onkeydown={onKeydown}
   onwheel={wheel}
   onpointerdown={drag}
-  onpointerleave={() => (over = null)}
+  onpointerleave={() => (hover = null)}
 >
   <div class="legend small">
-    {#each legend as [colour, name] (colour)}<span><i style:background="var({colour})"></i> {name}</span>{/each}
+    {#each legend as [color, name] (color)}<span><i style:background="var({color})"></i> {name}</span>{/each}
   </div>
-  <div bind:clientWidth={line.width}><Axis span={line.span} /></div>
+  <div bind:clientWidth={timeline.width}><TimeAxis span={timeline.span} /></div>
   {@render children()}
 </div>
 
-{#if over}
-  <div class="over" role="tooltip" style:left="{Math.min(over.x + 14, innerWidth - 290)}px" style:top="{over.y + 16}px">
-    <p class="soft small">{clock(over.at)}</p>
-    {@render told()}
+{#if hover}
+  <div class="over" role="tooltip" style:left="{Math.min(hover.x + 14, innerWidth - 290)}px" style:top="{hover.y + 16}px">
+    <p class="soft small">{formatClock(hover.at)}</p>
+    {@render tooltip()}
   </div>
 {/if}
 

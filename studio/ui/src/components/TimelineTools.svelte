@@ -5,18 +5,18 @@
   import ZoomIn from "@lucide/svelte/icons/zoom-in";
   import ZoomOut from "@lucide/svelte/icons/zoom-out";
 
-  import { duration } from "../lib/format";
+  import { formatDuration } from "../lib/format";
   import type { Timeline } from "../lib/timeline.svelte";
 
-  let { line }: { line: Timeline } = $props();
+  let { timeline }: { timeline: Timeline } = $props();
 </script>
 
-{#if !line.recorded}
-  <button class="button" onclick={line.hold}>
-    {#if line.still}<Play size={14} /> Resume{:else}<Pause size={14} /> Pause{/if}
+{#if !timeline.recorded}
+  <button class="button" onclick={timeline.togglePause}>
+    {#if timeline.paused}<Play size={14} /> Resume{:else}<Pause size={14} /> Pause{/if}
   </button>
 {/if}
-<button class="button icon" aria-label="Zoom in" onclick={() => line.zoom(0.5)}><ZoomIn size={15} /></button>
-<button class="button icon" aria-label="Zoom out" onclick={() => line.zoom(2)}><ZoomOut size={15} /></button>
-<button class="button" onclick={line.all}>Show all</button>
-<span class="soft small">Showing {duration(line.length)}</span>
+<button class="button icon" aria-label="Zoom in" onclick={() => timeline.zoom(0.5)}><ZoomIn size={15} /></button>
+<button class="button icon" aria-label="Zoom out" onclick={() => timeline.zoom(2)}><ZoomOut size={15} /></button>
+<button class="button" onclick={timeline.showAll}>Show all</button>
+<span class="soft small">Showing {formatDuration(timeline.length)}</span>

@@ -29,10 +29,10 @@
     placeholder,
   } from "@codemirror/view";
 
-  import type { EditorProps, Mark } from "../components/Editor.svelte";
+  import type { EditorProps, ErrorMarker } from "../components/Editor.svelte";
   import { languages } from "./languages";
   import { theme } from "./theme";
-  import { oneBlank, overSelection } from "./typing";
+  import { skipDuplicateSpace, typeOverSelection } from "./typing";
 
   let {
     value = $bindable(),
@@ -40,19 +40,19 @@
     language = "text",
     readonly = false,
     hint = "",
-    marks = [],
+    markers = [],
     complete,
     submit,
     extensions = [],
   }: EditorProps & { complete?: CompletionSource; extensions?: Extension } = $props();
 
-  const mode = new Compartment();
-  const fixed = new Compartment();
+  const languageCompartment = new Compartment();
+  const readonlyCompartment = new Compartment();
   let view: EditorView;
 
-  const lock = (on: boolean) => [EditorState.readOnly.of(on), EditorView.editable.of(!on)];
+  const readonlyExtensions = (on: boolean) => [EditorState.readOnly.of(on), EditorView.editable.of(!on)];
 
-  function edit(host: HTMLElement) {
+  function mountEditor(host: HTMLElement) {
     const root = host.attachShadow({ mode: "open" });
     view = new EditorView({
       root,
@@ -73,8 +73,8 @@
           highlightSelectionMatches(),
           search({ top: true }),
           autocompletion(complete ? { override: [complete], activateOnCompletion: (c) => c.type === "keyword" } : {}),
-          oneBlank,
-          overSelection,
+          skipDuplicateSpace,
+          typeOverSelection,
           keymap.of([
             ...closeBracketsKeymap,
             ...defaultKeymap,
@@ -92,8 +92,8 @@
           EditorView.updateListener.of((update) => {
             if (update.docChanged) value = update.state.doc.toString();
           }),
-          mode.of(languages[language]()),
-          fixed.of(lock(readonly)),
+          languageCompartment.of(languages[language]()),
+          readonlyCompartment.of(readonlyExtensions(readonly)),
           theme,
           extensions,
         ],
@@ -104,7 +104,7 @@
 
   // toDiagnostic converts a marker, whose line and column are 1-based as on the server, to a
   // CodeMirror diagnostic.
-  function position(mark: Mark): Diagnostic {
+  function toDiagnostic(mark: ErrorMarker): Diagnostic {
     const line = view.state.doc.line(Math.min(Math.max(1, mark.line), view.state.doc.lines));
     const at = Math.min(line.from + Math.max(0, mark.column - 1), line.to);
     // an error at the end of a line marks the last character
@@ -116,12 +116,12 @@
   $effect(() => {
     if (value !== view.state.doc.toString()) view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: value } });
   });
-  $effect(() => view.dispatch({ effects: mode.reconfigure(languages[language]()) }));
-  $effect(() => view.dispatch({ effects: fixed.reconfigure(lock(readonly)) }));
-  $effect(() => view.dispatch(setDiagnostics(view.state, marks.map(position))));
+  $effect(() => view.dispatch({ effects: languageCompartment.reconfigure(languages[language]()) }));
+  $effect(() => view.dispatch({ effects: readonlyCompartment.reconfigure(readonlyExtensions(readonly)) }));
+  $effect(() => view.dispatch(setDiagnostics(view.state, markers.map(toDiagnostic))));
 </script>
 
-<div class="editor" use:edit></div>
+<div class="editor" use:mountEditor></div>
 
 <style>
   .editor {

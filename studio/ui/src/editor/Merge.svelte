@@ -8,16 +8,16 @@
   import { EditorState } from "@codemirror/state";
   import { drawSelection, EditorView, keymap, lineNumbers } from "@codemirror/view";
 
-  import type { DifferenceProps } from "../components/Difference.svelte";
+  import type { DiffViewProps } from "../components/DiffView.svelte";
   import { languages } from "./languages";
   import { theme } from "./theme";
-  import { overSelection } from "./typing";
+  import { typeOverSelection } from "./typing";
 
-  let { before, value = $bindable(), labels, readonly = true }: DifferenceProps = $props();
+  let { before, value = $bindable(), labels, readonly = true }: DiffViewProps = $props();
 
   // Both sides scroll together with their container, and highlight differences in the Studio's
   // colors.
-  const look = EditorView.theme({
+  const diffTheme = EditorView.theme({
     "&": { height: "auto" },
     "&.cm-merge-a .cm-changedLine, .cm-deletedChunk": { backgroundColor: "var(--bad-back)" },
     "&.cm-merge-b .cm-changedLine, .cm-inlineChangedLine": { backgroundColor: "var(--good-back)" },
@@ -40,18 +40,18 @@
     return button;
   }
 
-  function show(host: HTMLElement) {
+  function mountMergeView(host: HTMLElement) {
     const root = host.attachShadow({ mode: "open" });
-    const side = (label: string, fixed: boolean) => [
+    const side = (label: string, isReadonly: boolean) => [
       lineNumbers(),
       drawSelection(),
       EditorView.lineWrapping,
       EditorView.contentAttributes.of({ "aria-label": label, spellcheck: "false" }),
-      EditorState.readOnly.of(fixed),
-      EditorView.editable.of(!fixed),
+      EditorState.readOnly.of(isReadonly),
+      EditorView.editable.of(!isReadonly),
       languages.json(),
       theme,
-      look,
+      diffTheme,
     ];
     const view = new MergeView({
       root,
@@ -61,7 +61,7 @@
         doc: value,
         extensions: [
           history(),
-          overSelection,
+          typeOverSelection,
           keymap.of([...defaultKeymap, ...historyKeymap]),
           EditorView.updateListener.of((update) => {
             if (update.docChanged) value = update.state.doc.toString();
@@ -77,7 +77,7 @@
   }
 </script>
 
-<div class="merge" use:show></div>
+<div class="merge" use:mountMergeView></div>
 
 <style>
   .merge {

@@ -14,7 +14,7 @@ export type Language = "json" | "javascript" | "csharp" | "rql" | "text";
 
 // lintJson marks the first JSON syntax error. The message comes from the browser and the position
 // from the syntax tree, because many browsers report no position.
-function jsonProblems({ state }: EditorView): Diagnostic[] {
+function lintJson({ state }: EditorView): Diagnostic[] {
   try {
     JSON.parse(state.doc.toString());
     return [];
@@ -32,7 +32,7 @@ function jsonProblems({ state }: EditorView): Diagnostic[] {
 }
 
 export const languages: Record<Language, () => Extension> = {
-  json: () => [json(), linter((view) => (view.state.doc.length === 0 ? [] : jsonProblems(view)), { delay: 300 })],
+  json: () => [json(), linter((view) => (view.state.doc.length === 0 ? [] : lintJson(view)), { delay: 300 })],
   javascript: () => javascript(),
   csharp: () => StreamLanguage.define(csharp),
   rql,

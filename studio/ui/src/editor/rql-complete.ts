@@ -2,14 +2,14 @@
 
 import type { Completion, CompletionContext, CompletionResult } from "@codemirror/autocomplete";
 
-import { get, of, post } from "../lib/api";
-import { quoted } from "../lib/rql";
-import { current } from "../lib/state.svelte";
-import { fieldOf, isQueryable, nameOf, pathOf } from "./rql-names";
+import { get, databasePath, post } from "../lib/api";
+import { quoteRql } from "../lib/rql";
+import { currentDatabase } from "../lib/state.svelte";
+import { fieldToRql, isQueryable, quoteName, joinPath } from "./rql-names";
 
 // Number of documents from which field names are collected. The newest ones are used, because they
 // best resemble future documents.
-const SAMPLE = 20;
+const SAMPLE_SIZE = 20;
 
 const clause = (label: string, apply = label + " "): Completion => ({ label, apply, type: "keyword" });
 const call = (label: string, detail: string): Completion => ({ label, detail, apply: label + "(", type: "function" });
@@ -77,102 +77,104 @@ const functions: Record<string, Completion[]> = {
 functions.filter = functions.where!;
 
 // collectPaths adds the paths of all fields nested in value, such as "Lines[].Product".
-function paths(value: unknown, at: string, into: Set<string>) {
+function collectPaths(value: unknown, at: string, into: Set<string>) {
   if (Array.isArray(value)) {
-    for (const item of value) if (typeof item === "object") paths(item, at + "[]", into);
+    for (const item of value) if (typeof item === "object") collectPaths(item, at + "[]", into);
   } else if (typeof value === "object" && value !== null) {
     for (const [name, member] of Object.entries(value)) {
       if (name === "@metadata") continue;
-      const path = pathOf(name, at);
+      const path = joinPath(name, at);
       into.add(path);
-      paths(member, path, into);
+      collectPaths(member, path, into);
     }
   }
 }
 
-const known = new Map<string, Promise<string[]>>(); // field names, by database and source
+const fieldCache = new Map<string, Promise<string[]>>(); // field names, by database and source
 
 // loadFields returns the queryable fields of a source: the paths in the documents of a collection,
 // or the fields of an index.
-function fieldsOf(source: string, isIndex: boolean): Promise<string[]> {
-  const key = `${current.name}\n${isIndex}\n${source}`;
-  if (!known.has(key)) {
+function loadFields(source: string, isIndex: boolean): Promise<string[]> {
+  const key = `${currentDatabase.name}\n${isIndex}\n${source}`;
+  if (!fieldCache.has(key)) {
     const read = async () => {
-      const text = `from ${isIndex ? "index " : ""}${quoted(source)}`;
-      const { Results } = await post(of(current.name, "queries"), {
+      const text = `from ${isIndex ? "index " : ""}${quoteRql(source)}`;
+      const { Results } = await post(databasePath(currentDatabase.name, "queries"), {
         query: isIndex ? { debug: "entries" } : {},
-        body: { Query: text, PageSize: SAMPLE },
+        body: { Query: text, PageSize: SAMPLE_SIZE },
       });
       const found = new Set<string>();
-      for (const row of Results) paths(row, "", found);
+      for (const row of Results) collectPaths(row, "", found);
       // Index fields are not paths, even though their names may contain dots.
-      const written = (path: string) => (isIndex ? path.replace(/^'([\w.[\]]+)'$/, "$1") : fieldOf(path));
-      return [...found].filter(isQueryable).map(written).sort();
+      const toRql = (path: string) => (isIndex ? path.replace(/^'([\w.[\]]+)'$/, "$1") : fieldToRql(path));
+      return [...found].filter(isQueryable).map(toRql).sort();
     };
-    known.set(
+    fieldCache.set(
       key,
-      read().catch(() => (known.delete(key), [])),
+      read().catch(() => (fieldCache.delete(key), [])),
     );
   }
-  return known.get(key)!;
+  return fieldCache.get(key)!;
 }
 
 const lastClause =
   /\b(from|where|order\s+by|group\s+by|select|include|load|filter|limit|update)\b(?!.*\b(?:from|where|order\s+by|group\s+by|select|include|load|filter|limit|update)\b)/is;
 
 // Matches a string literal, terminated or not.
-const TEXT = /'(?:\\.|[^'\\])*('|$)|"(?:\\.|[^"\\])*("|$)/gs;
+const STRING_LITERAL = /'(?:\\.|[^'\\])*('|$)|"(?:\\.|[^"\\])*("|$)/gs;
 
 // completeSources returns the collection or index names if the text before the cursor ends with
 // "from" or "from index". Otherwise it returns null.
-async function sourcesAt(before: string): Promise<Completion[] | null> {
-  const [behind, index] = /\bfrom\s+(index\s+)?$/i.exec(before) ?? [];
-  if (behind === undefined) return null;
-  if (!index) return Object.entries(current.collections).map(([label, n]) => ({ label, detail: String(n), type: "class" }));
-  const { Results } = await get<{ Results: string[] }>(of(current.name, "indexes"), { query: { namesOnly: true, pageSize: 1024 } });
+async function completeSources(before: string): Promise<Completion[] | null> {
+  const [match, index] = /\bfrom\s+(index\s+)?$/i.exec(before) ?? [];
+  if (match === undefined) return null;
+  if (!index) return Object.entries(currentDatabase.collections).map(([label, n]) => ({ label, detail: String(n), type: "class" }));
+  const { Results } = await get<{ Results: string[] }>(databasePath(currentDatabase.name, "indexes"), {
+    query: { namesOnly: true, pageSize: 1024 },
+  });
   return Results.map((label) => ({ label, type: "class" }));
 }
 
 // completeString completes a name inside the string literal at the cursor. The literal starts at
 // position from.
-async function completeText({ state, pos }: CompletionContext, from: number): Promise<CompletionResult | null> {
+async function completeString({ state, pos }: CompletionContext, from: number): Promise<CompletionResult | null> {
   const quote = state.sliceDoc(from, from + 1);
   const end = state.sliceDoc(pos, pos + 1) === quote ? "" : quote;
-  const options = (await sourcesAt(state.sliceDoc(0, from)))?.map((c) => ({ ...c, apply: quoted(c.label).slice(1, -1) + end }));
+  const options = (await completeSources(state.sliceDoc(0, from)))?.map((c) => ({ ...c, apply: quoteRql(c.label).slice(1, -1) + end }));
   return options ? { from: from + 1, options, validFor: /^[^'"]*$/ } : null;
 }
 
 export async function completeQuery(context: CompletionContext): Promise<CompletionResult | null> {
   const text = context.state.sliceDoc(0, context.pos);
-  const last = [...text.matchAll(TEXT)].at(-1);
-  if (last && !last[1] && !last[2]) return completeText(context, last.index);
+  const last = [...text.matchAll(STRING_LITERAL)].at(-1);
+  if (last && !last[1] && !last[2]) return completeString(context, last.index);
 
   const word = context.matchBefore(/[\w@.[\]]*/)!;
-  const before = text.slice(0, word.from).replace(TEXT, "''");
-  const isNext = /\b(from|index|where|and|or|not|order|group|by|select|include)\s+$/i.test(before);
-  if (!context.explicit && word.from === word.to && !isNext) return null;
+  const before = text.slice(0, word.from).replace(STRING_LITERAL, "''");
+  const followsKeyword = /\b(from|index|where|and|or|not|order|group|by|select|include)\s+$/i.test(before);
+  if (!context.explicit && word.from === word.to && !followsKeyword) return null;
 
-  const answer = (options: Completion[]): CompletionResult => ({ from: word.from, options, validFor: /^[\w@.[\]]*$/ });
-  if (/\b(order|group)\s+$/i.test(before)) return answer([clause("by")]);
-  const sources = await sourcesAt(before);
+  const result = (options: Completion[]): CompletionResult => ({ from: word.from, options, validFor: /^[\w@.[\]]*$/ });
+  if (/\b(order|group)\s+$/i.test(before)) return result([clause("by")]);
+  const sources = await completeSources(before);
   if (sources) {
     const isIndex = /index\s+$/i.test(before);
-    const names = sources.map((c) => ({ ...c, apply: (isIndex ? quoted(c.label) : nameOf(c.label)) + " " }));
-    return answer(isIndex ? names : [...names, clause("index"), clause("@all_docs")]);
+    const names = sources.map((c) => ({ ...c, apply: (isIndex ? quoteRql(c.label) : quoteName(c.label)) + " " }));
+    return result(isIndex ? names : [...names, clause("index"), clause("@all_docs")]);
   }
 
   const source = /\bfrom\s+(index\s+)?(?:'([^']+)'|"([^"]+)"|([\w@]+))(?:\s+as\s+(\w+))?/i.exec(context.state.doc.toString());
   const at = lastClause.exec(before)?.[1]?.toLowerCase().replace(/\s+/, " ") ?? "";
-  if (!source || at === "") return answer([clause("from"), clause("from index"), clause("declare function")]);
+  if (!source || at === "") return result([clause("from"), clause("from index"), clause("declare function")]);
   const alias = source[5] ? source[5] + "." : "";
-  const fields = await fieldsOf(source[2] ?? source[3] ?? source[4]!, source[1] !== undefined);
+  const fields = await loadFields(source[2] ?? source[3] ?? source[4]!, source[1] !== undefined);
   // Sections keep their order regardless of how well the options match. After a value or a complete
   // field name, keywords come first.
   const wantsField = /(\b(where|and|or|not|by|select|distinct|include|load|filter)\s|[,(])\s*$/i.test(before);
   const section = (name: string, rank: number, options: Completion[]) => options.map((c) => ({ ...c, section: { name, rank } }));
   const names = fields.map((path) => ({ label: alias && word.text.startsWith(alias) ? alias + path : path, type: "property" }));
   const literals = at === "from" ? [] : [clause("null"), clause("true"), clause("false")];
-  return answer([
+  return result([
     ...section("Fields", 1, at === "from" ? [] : names),
     ...section("Functions", 2, functions[at] ?? []),
     ...section("Keywords", wantsField ? 3 : 0, [...clauses, ...operators, ...literals]),
@@ -189,7 +191,7 @@ const FUNCTIONS_OF_SUBSCRIPTIONS = new Set(["startsWith", "endsWith", "exists", 
 
 export async function completeSubscription(context: CompletionContext): Promise<CompletionResult | null> {
   const result = await completeQuery(context);
-  const fits = (c: Completion) =>
+  const isSupported = (c: Completion) =>
     c.type === "function" ? FUNCTIONS_OF_SUBSCRIPTIONS.has(c.label) : c.type !== "keyword" || !NOT_IN_SUBSCRIPTIONS.has(c.label);
-  return result && { ...result, options: result.options.filter(fits) };
+  return result && { ...result, options: result.options.filter(isSupported) };
 }

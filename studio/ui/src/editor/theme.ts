@@ -4,7 +4,7 @@ import { HighlightStyle, syntaxHighlighting } from "@codemirror/language";
 import { EditorView } from "@codemirror/view";
 import { tags as t } from "@lezer/highlight";
 
-const colours = HighlightStyle.define([
+const highlightStyle = HighlightStyle.define([
   { tag: [t.keyword, t.modifier, t.operatorKeyword], color: "var(--key)", fontWeight: "600" },
   { tag: [t.string, t.special(t.string), t.regexp], color: "var(--string)" },
   { tag: [t.number, t.bool, t.null], color: "var(--number)" },
@@ -14,7 +14,7 @@ const colours = HighlightStyle.define([
   { tag: [t.invalid], color: "var(--bad)" },
 ]);
 
-const look = EditorView.theme({
+const baseTheme = EditorView.theme({
   "&": { height: "100%", fontSize: "13px", backgroundColor: "var(--surface)", color: "var(--text)" },
   "&.cm-focused": { outline: "2px solid var(--accent)", outlineOffset: "-2px" },
   ".cm-scroller": { fontFamily: "var(--mono)", lineHeight: "1.5" },
@@ -44,4 +44,4 @@ const look = EditorView.theme({
   ".cm-button": { border: "1px solid var(--line)", backgroundColor: "var(--surface)", backgroundImage: "none", color: "var(--text)" },
 });
 
-export const theme = [look, syntaxHighlighting(colours)];
+export const theme = [baseTheme, syntaxHighlighting(highlightStyle)];

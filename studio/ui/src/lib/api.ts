@@ -3,11 +3,11 @@
 
 import { untrack } from "svelte";
 
-import { identify, session, signedIn } from "./session.svelte";
+import { identify, session, waitForSignIn } from "./session.svelte";
 
 // The root URL of the server. The Studio is served one path segment below it, whatever prefix a
 // proxy adds.
-export const root = new URL("..", document.baseURI);
+export const serverRoot = new URL("..", document.baseURI);
 
 export type Query = Record<string, string | number | boolean | readonly (string | number)[] | null | undefined>;
 
@@ -34,18 +34,18 @@ export class ApiError extends Error {
       .split(".")
       .pop()!;
     this.body = body;
-    const at = /line (\d+), column (\d+)/.exec(this.message);
-    if (at) [this.line, this.column] = [Number(at[1]), Number(at[2])];
+    const position = /line (\d+), column (\d+)/.exec(this.message);
+    if (position) [this.line, this.column] = [Number(position[1]), Number(position[2])];
   }
 }
 
 // apiUrl returns the URL of path, which has no leading "/". Query parameters that are null,
 // undefined or "" are omitted, and an array repeats its parameter.
-export function address(path: string, query: Query = {}): URL {
-  const url = new URL(path, root);
+export function apiUrl(path: string, query: Query = {}): URL {
+  const url = new URL(path, serverRoot);
   for (const [name, value] of Object.entries(query)) {
-    for (const one of Array.isArray(value) ? value : [value]) {
-      if (one !== null && one !== undefined && one !== "") url.searchParams.append(name, String(one));
+    for (const item of Array.isArray(value) ? value : [value]) {
+      if (item !== null && item !== undefined && item !== "") url.searchParams.append(name, String(item));
     }
   }
   return url;
@@ -58,13 +58,13 @@ export function address(path: string, query: Query = {}): URL {
 // fails, because the user may no longer want the change by then.
 export async function send(method: string, path: string, options?: CallOptions): Promise<Response> {
   for (;;) {
-    if (untrack(() => session.refusal !== null)) await signedIn();
+    if (untrack(() => session.authError !== null)) await waitForSignIn();
     try {
       return await sendOnce(method, path, options);
     } catch (e) {
       if (!(e instanceof ApiError) || e.status !== 403) throw e;
       await identify(); // the session has ended, or the user's permissions have changed
-      if (session.refusal === null) throw e;
+      if (session.authError === null) throw e;
       if (method !== "GET") throw new Error("You were signed out, so nothing was changed. Try again.");
     }
   }
@@ -72,41 +72,41 @@ export async function send(method: string, path: string, options?: CallOptions):
 
 // sendOnce is like send, but it neither waits for a sign-in nor retries.
 export async function sendOnce(method: string, path: string, { query, body, headers, signal }: CallOptions = {}): Promise<Response> {
-  const asIs = body === undefined || typeof body === "string" || body instanceof Blob || body instanceof FormData;
-  const response = await fetch(address(path, query), {
+  const isRawBody = body === undefined || typeof body === "string" || body instanceof Blob || body instanceof FormData;
+  const response = await fetch(apiUrl(path, query), {
     method,
     signal,
-    headers: asIs ? headers : { "Content-Type": "application/json", ...headers },
-    body: asIs ? (body as BodyInit | undefined) : JSON.stringify(body),
+    headers: isRawBody ? headers : { "Content-Type": "application/json", ...headers },
+    body: isRawBody ? (body as BodyInit | undefined) : JSON.stringify(body),
   });
   if (response.status < 400) return response;
   const text = await response.text();
-  let json = null;
+  let parsed = null;
   try {
-    json = JSON.parse(text);
+    parsed = JSON.parse(text);
   } catch {
     /* The body is not JSON, so its text becomes the error message. */
   }
-  throw new ApiError(response.status, json, text);
+  throw new ApiError(response.status, parsed, text);
 }
 
-async function json<T>(method: string, path: string, options?: CallOptions): Promise<T> {
+async function requestJson<T>(method: string, path: string, options?: CallOptions): Promise<T> {
   const text = await (await send(method, path, options)).text();
   return (text === "" ? null : JSON.parse(text)) as T;
 }
 
 // Each of these functions returns the parsed JSON of the response, or null if the body is empty.
-export const get = <T = any>(path: string, options?: CallOptions) => json<T>("GET", path, options);
-export const post = <T = any>(path: string, options?: CallOptions) => json<T>("POST", path, options);
-export const put = <T = any>(path: string, options?: CallOptions) => json<T>("PUT", path, options);
-export const del = <T = any>(path: string, options?: CallOptions) => json<T>("DELETE", path, options);
-export const patch = <T = any>(path: string, options?: CallOptions) => json<T>("PATCH", path, options);
+export const get = <T = any>(path: string, options?: CallOptions) => requestJson<T>("GET", path, options);
+export const post = <T = any>(path: string, options?: CallOptions) => requestJson<T>("POST", path, options);
+export const put = <T = any>(path: string, options?: CallOptions) => requestJson<T>("PUT", path, options);
+export const del = <T = any>(path: string, options?: CallOptions) => requestJson<T>("DELETE", path, options);
+export const patch = <T = any>(path: string, options?: CallOptions) => requestJson<T>("PATCH", path, options);
 
 // databasePath returns the API path of a resource in a database: databasePath("Shop", "docs") is
 // "databases/Shop/docs".
-export const of = (database: string, rest: string) => `databases/${encodeURIComponent(database)}/${rest}`;
+export const databasePath = (database: string, rest: string) => `databases/${encodeURIComponent(database)}/${rest}`;
 
 // isAborted reports whether e only means that the Studio aborted the request.
 export const isAborted = (e: unknown) => e instanceof DOMException && e.name === "AbortError";
 
-export const messageOf = (e: unknown) => (e instanceof Error ? e.message : String(e));
+export const errorMessage = (e: unknown) => (e instanceof Error ? e.message : String(e));

@@ -1,12 +1,12 @@
 // State for a form that edits one configuration of the current database and saves it as a whole.
 
-import { get, of, post } from "./api";
-import { guard, place } from "./router.svelte";
+import { get, databasePath, post } from "./api";
+import { guardUnsaved, currentRoute } from "./router.svelte";
 
 interface Options<Stored, Draft> {
   path: string; // the configuration is read from PATH/config and written to admin/PATH/config
-  draftOf: (stored: Stored | null) => Draft;
-  storedOf: (draft: Draft) => Stored;
+  toDraft: (stored: Stored | null) => Draft;
+  toStored: (draft: Draft) => Stored;
 }
 
 export class Configuration<Stored, Draft> {
@@ -17,25 +17,25 @@ export class Configuration<Stored, Draft> {
   busy = $state(false);
 
   #saved = $state("");
-  #database = place.database; // constant, because switching databases recreates the view
+  #database = currentRoute.database; // constant, because switching databases recreates the view
   #options: Options<Stored, Draft>;
 
   constructor(options: Options<Stored, Draft>) {
     this.#options = options;
     void this.load();
-    guard(() => this.changed);
+    guardUnsaved(() => this.changed);
   }
 
   get changed() {
     return this.draft !== undefined && JSON.stringify(this.draft) !== this.#saved;
   }
 
-  #read = () => get<Stored | null>(of(this.#database, `${this.#options.path}/config`));
+  #read = () => get<Stored | null>(databasePath(this.#database, `${this.#options.path}/config`));
 
   load = async () => {
     try {
       this.stored = await this.#read();
-      this.draft = this.#options.draftOf(this.stored);
+      this.draft = this.#options.toDraft(this.stored);
       [this.#saved, this.failure, this.outdated] = [JSON.stringify(this.draft), null, false];
     } catch (e) {
       this.failure = e;
@@ -49,7 +49,7 @@ export class Configuration<Stored, Draft> {
     try {
       this.outdated = JSON.stringify(await this.#read()) !== JSON.stringify(this.stored);
       if (this.outdated) return false;
-      await post(of(this.#database, `admin/${this.#options.path}/config`), { body: this.#options.storedOf(this.draft!) });
+      await post(databasePath(this.#database, `admin/${this.#options.path}/config`), { body: this.#options.toStored(this.draft!) });
       await this.load();
       return true;
     } catch (e) {

@@ -7,11 +7,11 @@ const isLoopback = (url: string) =>
 
 // exposureWarning returns the warning to show to the user. It returns "" if an unsecured node is
 // reachable only from its own machine, or if all access requires credentials.
-export function exposure(me: Caller, here = location.origin): string {
-  const open = me.UnsecuredUrls ?? [];
-  if (me.Secured && open.length > 0)
-    return `This node is secured, but also listens on ${open.join(" and ")} without authentication. Anyone who reaches that address has full access.`;
+export function exposureWarning(me: Caller, origin = location.origin): string {
+  const unsecuredUrls = me.UnsecuredUrls ?? [];
+  if (me.Secured && unsecuredUrls.length > 0)
+    return `This node is secured, but also listens on ${unsecuredUrls.join(" and ")} without authentication. Anyone who reaches that address has full access.`;
   if (me.Via !== "unsecured") return "";
-  const beyond = [here, ...open].find((url) => !isLoopback(url));
-  return beyond ? `This node has no authentication. Anyone who reaches ${beyond} can read and delete all data.` : "";
+  const publicUrl = [origin, ...unsecuredUrls].find((url) => !isLoopback(url));
+  return publicUrl ? `This node has no authentication. Anyone who reaches ${publicUrl} can read and delete all data.` : "";
 }

@@ -8,9 +8,9 @@ export interface Field {
   max?: number;
   wide?: boolean; // the field takes a full row
   required?: boolean;
-  rare?: boolean; // the field is hidden under "More settings"
+  advanced?: boolean; // the field is hidden under "More settings"
 }
 
 // SECRET_MASK is the value that the server returns in place of a secret. Sending it back keeps the
 // stored secret.
-export const STORED = "***";
+export const SECRET_MASK = "***";

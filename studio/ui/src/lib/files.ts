@@ -1,7 +1,7 @@
 // saveFile downloads a file that was generated in the browser. For a file that the server provides,
 // use a link with the download attribute instead.
 
-export function save(name: string, parts: BlobPart[], type = "application/x-ndjson") {
+export function saveFile(name: string, parts: BlobPart[], type = "application/x-ndjson") {
   const link = document.createElement("a");
   link.href = URL.createObjectURL(new Blob(parts, { type }));
   link.download = name;

@@ -1,21 +1,21 @@
 // Formats numbers and times for display, so that a value looks the same in every view.
 
-const whole = new Intl.NumberFormat("en-US");
+const numberFormat = new Intl.NumberFormat("en-US");
 const UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 
-export const count = (n: number) => whole.format(n);
+export const formatCount = (n: number) => numberFormat.format(n);
 
 // pluralize returns a count with its noun: "1 document", "2 documents".
-export const many = (n: number, one: string, more = one + "s") => `${count(n)} ${n === 1 ? one : more}`;
+export const pluralize = (n: number, singular: string, plural = singular + "s") => `${formatCount(n)} ${n === 1 ? singular : plural}`;
 
-export function bytes(n: number): string {
+export function formatBytes(n: number): string {
   let i = 0;
   for (; n >= 1024 && i < UNITS.length - 1; i++) n /= 1024;
   return `${i === 0 || n >= 100 ? Math.round(n) : n.toFixed(1)} ${UNITS[i]}`;
 }
 
 // formatDuration formats milliseconds with about three significant digits.
-export function duration(ms: number): string {
+export function formatDuration(ms: number): string {
   if (ms < 1) return `${Math.round(ms * 1000)} µs`;
   if (ms < 1000) return `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`;
   if (ms < 60_000) return `${(ms / 1000).toFixed(1)} s`;
@@ -26,7 +26,7 @@ export function duration(ms: number): string {
 }
 
 // formatTime formats a server timestamp (UTC, with up to seven fractional digits) as local time.
-export function time(text: string): string {
+export function formatTime(text: string): string {
   const at = new Date(text.replace(/(\.\d{3})\d*/, "$1"));
   if (isNaN(at.getTime())) return text;
   // Tables show hundreds of times, and toLocaleString would take longer than the rest of the table.
@@ -35,16 +35,16 @@ export function time(text: string): string {
 
 // parseTimestamp converts a server timestamp to Unix milliseconds. It keeps up to nine fractional
 // digits, whereas Date keeps only three.
-export function instant(text: string): number {
+export function parseTimestamp(text: string): number {
   const [whole, fraction = "0"] = text.replace("Z", "").split(".");
   return Date.parse(whole + "Z") + Number("0." + fraction) * 1000;
 }
 
 // formatClock formats Unix milliseconds as the local time of day, including the milliseconds.
-export const clock = (ms: number) => `${new Date(ms).toLocaleTimeString("sv-SE")}.${String(Math.floor(ms) % 1000).padStart(3, "0")}`;
+export const formatClock = (ms: number) => `${new Date(ms).toLocaleTimeString("sv-SE")}.${String(Math.floor(ms) % 1000).padStart(3, "0")}`;
 
 // formatAgo returns the time elapsed since a timestamp, in the largest unit that fits.
-export function ago(text: string, now = Date.now()): string {
+export function formatAgo(text: string, now = Date.now()): string {
   const s = Math.round((now - new Date(text.replace(/(\.\d{3})\d*/, "$1")).getTime()) / 1000);
   if (isNaN(s)) return "";
   if (s < 5) return "just now";

@@ -13,7 +13,7 @@ export const LEVELS: Record<Level, string> = { Read: "Read", ReadWrite: "Read-wr
 
 // describePermission returns the access that a permission requires, such as "read-write access to
 // Shop".
-export function needed(permission: Permission, database: string): string {
+export function describePermission(permission: Permission, database: string): string {
   if (permission === "cluster admin") return "the clearance Cluster administrator";
   if (permission === "operator" || !database) return "the clearance Operator";
   return `${permission === "write" ? "read-write" : permission} access to ${database}`;

@@ -2,15 +2,15 @@
 // functions split the text and leave each value exactly as it was written. The input must be valid
 // JSON: a server response, or text that JSON.parse has accepted.
 
-const LINE = 80; // in characters; shorter arrays of scalars stay on one line
+const LINE_WIDTH = 80; // in characters; shorter arrays of scalars stay on one line
 
-function behindBlanks(text: string, at: number): number {
-  while (text[at] === " " || text[at] === "\n" || text[at] === "\r" || text[at] === "\t") at++;
-  return at;
+function skipWhitespace(text: string, pos: number): number {
+  while (text[pos] === " " || text[pos] === "\n" || text[pos] === "\r" || text[pos] === "\t") pos++;
+  return pos;
 }
 
-function behindString(text: string, at: number): number {
-  for (let end = text.indexOf('"', at + 1); end > 0; end = text.indexOf('"', end + 1)) {
+function skipString(text: string, pos: number): number {
+  for (let end = text.indexOf('"', pos + 1); end > 0; end = text.indexOf('"', end + 1)) {
     let slashes = 0;
     while (text[end - 1 - slashes] === "\\") slashes++;
     if (slashes % 2 === 0) return end + 1;
@@ -18,83 +18,83 @@ function behindString(text: string, at: number): number {
   return text.length;
 }
 
-function behindValue(text: string, at: number): number {
-  if (text[at] === '"') return behindString(text, at);
-  if (text[at] !== "{" && text[at] !== "[") {
+function skipValue(text: string, pos: number): number {
+  if (text[pos] === '"') return skipString(text, pos);
+  if (text[pos] !== "{" && text[pos] !== "[") {
     const end = /[\s,\]}]/g;
-    end.lastIndex = at;
+    end.lastIndex = pos;
     return end.exec(text)?.index ?? text.length;
   }
-  const mark = /["{}[\]]/g;
-  mark.lastIndex = at;
+  const delimiter = /["{}[\]]/g;
+  delimiter.lastIndex = pos;
   let depth = 0;
-  for (let found = mark.exec(text); found; found = mark.exec(text)) {
-    if (found[0] === '"') mark.lastIndex = behindString(text, found.index);
+  for (let found = delimiter.exec(text); found; found = delimiter.exec(text)) {
+    if (found[0] === '"') delimiter.lastIndex = skipString(text, found.index);
     else if (found[0] === "{" || found[0] === "[") depth++;
-    else if (--depth === 0) return mark.lastIndex;
+    else if (--depth === 0) return delimiter.lastIndex;
   }
   return text.length;
 }
 
 // rawEntries yields the entries of an object or array: the raw name including its quotes ("" in an
 // array), and the raw value.
-function* parts(text: string): Generator<[string, string]> {
-  const start = behindBlanks(text, 0);
-  let at = behindBlanks(text, start + 1);
-  while (at < text.length && text[at] !== "}" && text[at] !== "]") {
+function* rawEntries(text: string): Generator<[string, string]> {
+  const start = skipWhitespace(text, 0);
+  let pos = skipWhitespace(text, start + 1);
+  while (pos < text.length && text[pos] !== "}" && text[pos] !== "]") {
     let name = "";
     if (text[start] === "{") {
-      const end = behindString(text, at);
-      name = text.slice(at, end);
-      at = behindBlanks(text, behindBlanks(text, end) + 1); // skip the colon
+      const end = skipString(text, pos);
+      name = text.slice(pos, end);
+      pos = skipWhitespace(text, skipWhitespace(text, end) + 1); // skip the colon
     }
-    const end = behindValue(text, at);
-    yield [name, text.slice(at, end)];
-    at = behindBlanks(text, end);
-    if (text[at] === ",") at = behindBlanks(text, at + 1);
+    const end = skipValue(text, pos);
+    yield [name, text.slice(pos, end)];
+    pos = skipWhitespace(text, end);
+    if (text[pos] === ",") pos = skipWhitespace(text, pos + 1);
   }
 }
 
 // rawProperties returns the raw JSON values of an object, keyed by property name.
-export const members = (text: string): Map<string, string> =>
-  new Map(Array.from(parts(text), ([name, value]) => [JSON.parse(name) as string, value]));
+export const rawProperties = (text: string): Map<string, string> =>
+  new Map(Array.from(rawEntries(text), ([name, value]) => [JSON.parse(name) as string, value]));
 
-export const elements = (text: string): string[] => Array.from(parts(text), ([, value]) => value);
+export const rawElements = (text: string): string[] => Array.from(rawEntries(text), ([, value]) => value);
 
 // rawObject builds a JSON object from values that are already JSON text.
-export const object = (list: Iterable<[string, string]>): string =>
+export const rawObject = (list: Iterable<[string, string]>): string =>
   `{${Array.from(list, ([name, value]) => `${JSON.stringify(name)}:${value}`).join(",")}}`;
 
 export const isNested = (value: string | undefined) => value?.[0] === "{" || value?.[0] === "[";
 
 // formatJson pretty-prints text with two spaces per level. Arrays of scalars that fit in width stay
 // on one line.
-export function format(text: string, indent = "", width = LINE): string {
+export function formatJson(text: string, indent = "", width = LINE_WIDTH): string {
   text = text.trim();
   if (!isNested(text)) return text;
   const [open, close] = text[0] === "{" ? "{}" : "[]";
-  const list = [...parts(text)];
+  const list = [...rawEntries(text)];
   if (list.length === 0) return open! + close;
   if (open === "[" && !list.some(([, value]) => isNested(value))) {
     const line = `[${list.map(([, value]) => value).join(", ")}]`;
     if (line.length <= width) return line;
   }
   const inner = indent + "  ";
-  const lines = list.map(([name, value]) => `${inner}${name && name + ": "}${format(value, inner, width)}`);
+  const lines = list.map(([name, value]) => `${inner}${name && name + ": "}${formatJson(value, inner, width)}`);
   return `${open}\n${lines.join(",\n")}\n${indent}${close}`;
 }
 
 // displayValue returns a raw JSON value as a table cell shows it: a string is unquoted, and
 // anything else is unchanged.
-export const plain = (value: string | undefined): string =>
+export const displayValue = (value: string | undefined): string =>
   value === undefined ? "" : value[0] === '"' ? (JSON.parse(value) as string) : value;
 
 export const isNumber = (value: string | undefined): boolean => value !== undefined && /^-?\d/.test(value);
 
 // abbreviate shortens a raw JSON value to fit a table cell. It also drops the redundant parts of
 // dates: 1998-05-06T00:00:00.0000000 becomes 1998-05-06.
-export function brief(value: string | undefined, length = 200): string {
-  const text = plain(value).replace(/^(\d{4}-\d\d-\d\d)T(\d\d:\d\d:\d\d)(?:\.0+)?(Z?)$/, (_, date, time, zone) =>
+export function abbreviate(value: string | undefined, length = 200): string {
+  const text = displayValue(value).replace(/^(\d{4}-\d\d-\d\d)T(\d\d:\d\d:\d\d)(?:\.0+)?(Z?)$/, (_, date, time, zone) =>
     time === "00:00:00" ? date : `${date} ${time}${zone}`,
   );
   return text.length > length ? text.slice(0, length) + "…" : text;

@@ -1,10 +1,10 @@
 // Live feeds from the server: WebSockets that deliver JSON messages and reconnect until they are
 // closed.
 
-import { address, type Query } from "./api";
-import { identify, isAuthenticated, signedIn } from "./session.svelte";
+import { apiUrl, type Query } from "./api";
+import { identify, isAuthenticated, waitForSignIn } from "./session.svelte";
 
-const PAUSE_MS = [250, 500, 1000, 2000, 5000]; // the last delay repeats
+const RECONNECT_DELAYS_MS = [250, 500, 1000, 2000, 5000]; // the last delay repeats
 
 export interface Feed {
   send(message: unknown): void; // dropped while disconnected, so send setup messages from opened
@@ -19,20 +19,20 @@ export interface Listener<T> {
 
 // openFeed connects to the feed at path, with optional query parameters, and keeps it connected
 // until close is called.
-export function listen<T = any>(path: string, listener: Listener<T>, query?: Query): Feed {
-  const url = address(path, query);
+export function openFeed<T = any>(path: string, listener: Listener<T>, query?: Query): Feed {
+  const url = apiUrl(path, query);
   url.protocol = url.protocol === "https:" ? "wss:" : "ws:";
   let socket: WebSocket | undefined;
   let timer: ReturnType<typeof setTimeout> | undefined;
   let tries = 0;
-  let over = false;
+  let isClosed = false;
 
   const feed: Feed = {
     send(message) {
       if (socket?.readyState === WebSocket.OPEN) socket.send(JSON.stringify(message));
     },
     close() {
-      over = true;
+      isClosed = true;
       clearTimeout(timer);
       socket?.close();
     },
@@ -47,20 +47,20 @@ export function listen<T = any>(path: string, listener: Listener<T>, query?: Que
     socket.onmessage = (event) => {
       if (typeof event.data !== "string" || event.data.trim() === "") return; // a heartbeat
       const value = JSON.parse(event.data);
-      for (const one of Array.isArray(value) ? value : [value]) listener.message(one, event.data);
+      for (const item of Array.isArray(value) ? value : [value]) listener.message(item, event.data);
     };
     socket.onclose = () => {
-      if (over) return;
+      if (isClosed) return;
       listener.closed?.();
-      timer = setTimeout(reconnect, PAUSE_MS[Math.min(tries++, PAUSE_MS.length - 1)]);
+      timer = setTimeout(reconnect, RECONNECT_DELAYS_MS[Math.min(tries++, RECONNECT_DELAYS_MS.length - 1)]);
     };
   }
 
   // A WebSocket does not report why it was rejected, and retrying is pointless once the session has
   // ended. So check the session first, and wait for a sign-in if necessary.
   async function reconnect() {
-    if (isAuthenticated()) await identify().then(signedIn);
-    if (!over) connect();
+    if (isAuthenticated()) await identify().then(waitForSignIn);
+    if (!isClosed) connect();
   }
 
   connect();

@@ -20,15 +20,15 @@ export function manualLink(target: string, from = ""): string {
 }
 
 // headingAnchors returns the anchor of each heading of a page, using GitHub's rules.
-export function anchorsOf(headings: string[]): string[] {
+export function headingAnchors(headings: string[]): string[] {
   const seen = new Map<string, number>();
   return headings.map((heading) => {
     const anchor = heading
       .toLowerCase()
       .replace(/[^\p{L}\p{N}_ -]/gu, "")
       .replaceAll(" ", "-");
-    const before = seen.get(anchor) ?? 0;
-    seen.set(anchor, before + 1);
-    return before ? `${anchor}-${before}` : anchor;
+    const duplicates = seen.get(anchor) ?? 0;
+    seen.set(anchor, duplicates + 1);
+    return duplicates ? `${anchor}-${duplicates}` : anchor;
   });
 }

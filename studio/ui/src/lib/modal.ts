@@ -2,19 +2,19 @@
 // or else the first footer button, which is the harmless one. Closing the dialog restores the
 // previous focus.
 
-import { focused } from "./keys";
+import { focusedElement } from "./shortcuts";
 
-const FIRST = [":is(input, select, textarea):not(:disabled)", "footer button"];
+const FOCUS_SELECTORS = [":is(input, select, textarea):not(:disabled)", "footer button"];
 
 export function modal(dialog: HTMLDialogElement) {
-  const before = focused();
+  const previousFocus = focusedElement();
   dialog.showModal();
-  const first = FIRST.map((selector) => dialog.querySelector<HTMLElement>(selector)).find(Boolean);
+  const first = FOCUS_SELECTORS.map((selector) => dialog.querySelector<HTMLElement>(selector)).find(Boolean);
   first?.focus();
   return {
     destroy() {
       dialog.close();
-      before?.focus();
+      previousFocus?.focus();
     },
   };
 }

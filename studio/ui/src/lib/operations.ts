@@ -1,10 +1,10 @@
 // Turns the progress and results of operations into text, in the same way for all operation types.
 
-import { bytes, count, duration, many } from "./format";
-import type { Operation } from "./notices.svelte";
+import { formatBytes, formatCount, formatDuration, pluralize } from "./format";
+import type { Operation } from "./notifications.svelte";
 
 // splitCamelCase turns "DatabaseCompact" into "Database compact".
-export const words = (name: string) => name.replace(/([a-z])([A-Z])/g, (_, a, b) => `${a} ${b.toLowerCase()}`);
+export const splitCamelCase = (name: string) => name.replace(/([a-z])([A-Z])/g, (_, a, b) => `${a} ${b.toLowerCase()}`);
 
 const titles: Record<string, string> = {
   UpdateByQuery: "Patch by query",
@@ -19,11 +19,11 @@ const titles: Record<string, string> = {
   EnforceRevisionConfiguration: "Enforce revisions configuration",
   BulkInsert: "Bulk insert",
 };
-export const titleOf = (o: Operation) => titles[o.Kind] ?? words(o.Kind);
+export const operationTitle = (o: Operation) => titles[o.Kind] ?? splitCamelCase(o.Kind);
 
 // operationProgress returns the completed fraction, from 0 to 1, or undefined if the operation does
 // not report it.
-export function shareOf(o: Operation): number | undefined {
+export function operationProgress(o: Operation): number | undefined {
   const p = o.State.Progress ?? {};
   const [done, total] = [
     p.Processed ?? p.GlobalProgress ?? p.FileBytes ?? p.DoneBytes ?? p.Bytes,
@@ -32,14 +32,14 @@ export function shareOf(o: Operation): number | undefined {
   return total > 0 && done !== undefined ? Math.min(1, done / total) : undefined;
 }
 
-export function took(o: Operation): string {
+export function elapsedText(o: Operation): string {
   const ms = new Date(o.EndTime ?? Date.now()).getTime() - new Date(o.StartTime).getTime();
-  return ms < 1 ? "less than 1 ms" : duration(ms);
+  return ms < 1 ? "less than 1 ms" : formatDuration(ms);
 }
 
 // ITEM_TYPES maps the item types of export and import files to their singular and plural names, in
 // the order in which forms offer them.
-export const kinds: Record<string, [one: string, more: string]> = {
+export const ITEM_TYPES: Record<string, [one: string, more: string]> = {
   Documents: ["document", "documents"],
   Attachments: ["attachment", "attachments"],
   CounterGroups: ["document with counters", "counters"],
@@ -54,46 +54,46 @@ export const kinds: Record<string, [one: string, more: string]> = {
 };
 
 // describeItems summarizes what an import or export has written: "1,059 documents, 3 indexes".
-const itemsOf = (items: Record<string, { WrittenCount: number }>) =>
+const describeItems = (items: Record<string, { WrittenCount: number }>) =>
   Object.entries(items)
     .filter(([, c]) => c.WrittenCount > 0)
-    .map(([kind, c]) => many(c.WrittenCount, kinds[kind]?.[0] ?? words(kind).toLowerCase(), kinds[kind]?.[1]))
+    .map(([kind, c]) => pluralize(c.WrittenCount, ITEM_TYPES[kind]?.[0] ?? splitCamelCase(kind).toLowerCase(), ITEM_TYPES[kind]?.[1]))
     .join(", ");
 
 // describeReport summarizes the progress or the result of an operation of the given kind.
-export function figuresOf(kind: string, told: any): string {
-  if (!told) return "";
-  if (told.Items) {
-    const problems = told.ProblemCount ? `${many(told.ProblemCount, "problem")}` : "";
-    const size = told.FileBytes ? `${bytes(told.FileBytes)} read` : "";
-    return [itemsOf(told.Items) || "Nothing written", problems, size].filter(Boolean).join(", ");
+export function describeReport(kind: string, report: any): string {
+  if (!report) return "";
+  if (report.Items) {
+    const problems = report.ProblemCount ? `${pluralize(report.ProblemCount, "problem")}` : "";
+    const size = report.FileBytes ? `${formatBytes(report.FileBytes)} read` : "";
+    return [describeItems(report.Items) || "Nothing written", problems, size].filter(Boolean).join(", ");
   }
-  if (told.Stage || told.Phase) {
-    const size = told.TotalBytes ? `: ${bytes(told.DoneBytes ?? told.Bytes)} of ${bytes(told.TotalBytes)}` : "";
-    return (told.Stage || told.Phase) + size;
+  if (report.Stage || report.Phase) {
+    const size = report.TotalBytes ? `: ${formatBytes(report.DoneBytes ?? report.Bytes)} of ${formatBytes(report.TotalBytes)}` : "";
+    return (report.Stage || report.Phase) + size;
   }
-  if (told.Targets) return `${told.Kind} backup to ${told.Targets.map((t: any) => t.Location).join(", ")}`;
-  if (told.Summary) return told.Summary; // the result of a restore drill
-  if (told.Damaged) return `${many(told.Files, "file")} verified, ${bytes(told.Bytes)}`;
-  if (told.Processed !== undefined) return `${count(told.Processed)} of ${many(told.Total, "document")}`;
-  if (told.Total !== undefined) return `${many(told.Total, "document")} ${kind === "DeleteByQuery" ? "deleted" : "processed"}`;
-  if (told.Message) return told.Message;
-  return Object.entries(told)
+  if (report.Targets) return `${report.Kind} backup to ${report.Targets.map((t: any) => t.Location).join(", ")}`;
+  if (report.Summary) return report.Summary; // the result of a restore drill
+  if (report.Damaged) return `${pluralize(report.Files, "file")} verified, ${formatBytes(report.Bytes)}`;
+  if (report.Processed !== undefined) return `${formatCount(report.Processed)} of ${pluralize(report.Total, "document")}`;
+  if (report.Total !== undefined) return `${pluralize(report.Total, "document")} ${kind === "DeleteByQuery" ? "deleted" : "processed"}`;
+  if (report.Message) return report.Message;
+  return Object.entries(report)
     .filter(([, value]) => typeof value === "number")
-    .map(([name, value]) => `${words(name)}: ${count(value as number)}`)
+    .map(([name, value]) => `${splitCamelCase(name)}: ${formatCount(value as number)}`)
     .join(", ");
 }
 
 // statusText returns one line with the progress of an operation, or with its outcome.
-export function tells(o: Operation): string {
+export function statusText(o: Operation): string {
   switch (o.State.Status) {
     case "Completed":
-      return figuresOf(o.Kind, o.State.Result) || "Done";
+      return describeReport(o.Kind, o.State.Result) || "Done";
     case "Faulted":
       return o.State.Result?.Message ?? "Failed";
     case "Canceled":
-      return ["Canceled", figuresOf(o.Kind, o.State.Progress)].filter(Boolean).join(" after ");
+      return ["Canceled", describeReport(o.Kind, o.State.Progress)].filter(Boolean).join(" after ");
     default:
-      return figuresOf(o.Kind, o.State.Progress);
+      return describeReport(o.Kind, o.State.Progress);
   }
 }

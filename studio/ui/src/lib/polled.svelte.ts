@@ -1,7 +1,7 @@
 import { get, isAborted, type Query } from "./api";
 
-const PAUSE_MS = 3000;
-export const LIVE_MS = 500; // polling interval for views that users watch in real time
+const POLL_MS = 3000;
+export const LIVE_POLL_MS = 500; // polling interval for views that users watch in real time
 
 // Polled keeps a server response up to date by polling, as long as the component that created it is
 // mounted. After a failure, value keeps the last response.
@@ -11,21 +11,21 @@ export class Polled<T> {
   seenAt = $state(0); // when value arrived, in Unix milliseconds
 
   #path: string;
-  #pause: number | ((last: T | null) => number);
+  #interval: number | ((last: T | null) => number);
   #query: () => Query;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #looking: AbortController | undefined;
-  #over = false;
+  #controller: AbortController | undefined;
+  #destroyed = false;
 
   // A change in the result of query triggers a request at once. The interval can be a function of
   // the last response.
-  constructor(path: string, query: () => Query = () => ({}), pause: number | ((last: T | null) => number) = PAUSE_MS) {
-    [this.#path, this.#query, this.#pause] = [path, query, pause];
+  constructor(path: string, query: () => Query = () => ({}), interval: number | ((last: T | null) => number) = POLL_MS) {
+    [this.#path, this.#query, this.#interval] = [path, query, interval];
     $effect(() => {
-      this.#over = false;
+      this.#destroyed = false;
       void this.refresh();
       return () => {
-        this.#over = true;
+        this.#destroyed = true;
         this.#stop();
       };
     });
@@ -33,13 +33,13 @@ export class Polled<T> {
 
   #stop() {
     clearTimeout(this.#timer);
-    this.#looking?.abort();
+    this.#controller?.abort();
   }
 
   refresh = async () => {
-    if (this.#over) return;
+    if (this.#destroyed) return;
     this.#stop();
-    const { signal } = (this.#looking = new AbortController());
+    const { signal } = (this.#controller = new AbortController());
     try {
       this.value = await get<T>(this.#path, { query: this.#query(), signal });
       this.failure = null;
@@ -47,11 +47,11 @@ export class Polled<T> {
     } catch (e) {
       if (!isAborted(e)) this.failure = e;
     }
-    if (!signal.aborted) this.#later();
+    if (!signal.aborted) this.#scheduleNext();
   };
 
-  #later() {
-    const pause = typeof this.#pause === "number" ? this.#pause : this.#pause(this.value);
-    this.#timer = setTimeout(() => (document.hidden ? this.#later() : this.refresh()), pause);
+  #scheduleNext() {
+    const interval = typeof this.#interval === "number" ? this.#interval : this.#interval(this.value);
+    this.#timer = setTimeout(() => (document.hidden ? this.#scheduleNext() : this.refresh()), interval);
   }
 }

@@ -4,13 +4,13 @@
 // "#/databases" is a server-level view. "#/db/Shop/documents?collection=Orders" is a view of a
 // database, with its state.
 
-export interface Place {
+export interface Route {
   database: string; // empty in server-level views
   view: string; // for example "documents"
   query: Record<string, string>;
 }
 
-function read(hash = location.hash): Place {
+function parseRoute(hash = location.hash): Route {
   const [path = "", search = ""] = hash.replace(/^#\/?/, "").split(/\?(.*)/s);
   const parts = path.split("/").map(decodeURIComponent);
   const query = Object.fromEntries(new URLSearchParams(search));
@@ -20,38 +20,38 @@ function read(hash = location.hash): Place {
 
 // currentRoute is the reactive current location. Views read it, and change it through navigate and
 // setQuery.
-export const place: Place = $state(read());
+export const currentRoute: Route = $state(parseRoute());
 
-let unsaved: (() => boolean) | undefined;
-let known = location.hash;
+let isDirty: (() => boolean) | undefined;
+let currentHash = location.hash;
 
 // blockedNavigation.to is the destination of a navigation that was blocked by unsaved changes.
 // While it is set, App asks the user to confirm.
-export const departure = $state({ to: "" });
+export const blockedNavigation = $state({ to: "" });
 
 addEventListener("hashchange", () => {
-  if (location.hash === known) return;
-  clearTimeout(writing);
-  if (unsaved?.()) {
-    departure.to = location.hash;
-    history.replaceState(null, "", known || "#");
+  if (location.hash === currentHash) return;
+  clearTimeout(throttleTimer);
+  if (isDirty?.()) {
+    blockedNavigation.to = location.hash;
+    history.replaceState(null, "", currentHash || "#");
     return;
   }
-  known = location.hash;
-  unsaved = undefined;
-  Object.assign(place, read());
+  currentHash = location.hash;
+  isDirty = undefined;
+  Object.assign(currentRoute, parseRoute());
 });
 
 // guardUnsaved makes the user confirm before leaving the view while dirty() is true. It applies
 // until the view is left or guardUnsaved(undefined) is called.
-export function guard(dirty: (() => boolean) | undefined) {
-  unsaved = dirty;
+export function guardUnsaved(dirty: (() => boolean) | undefined) {
+  isDirty = dirty;
 }
 
-export const hasUnsaved = () => unsaved?.() ?? false;
+export const hasUnsaved = () => isDirty?.() ?? false;
 
 addEventListener("beforeunload", (event) => {
-  if (unsaved?.()) event.preventDefault();
+  if (isDirty?.()) event.preventDefault();
 });
 
 // link returns the URL hash of a view. link("documents", { collection: "Orders" }) points into the
@@ -60,7 +60,7 @@ addEventListener("beforeunload", (event) => {
 export function link(
   view: string,
   query: Record<string, string | number | boolean | null | undefined> = {},
-  database = place.database,
+  database = currentRoute.database,
 ): string {
   const search = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
@@ -71,32 +71,32 @@ export function link(
 }
 
 // navigate goes to a URL hash returned by link.
-export function go(to: string) {
+export function navigate(to: string) {
   location.hash = to;
 }
 
 // setQuery changes query parameters of the current view without adding a browser history entry. A
 // value of null or "" removes the parameter.
 export function setQuery(change: Record<string, string | number | boolean | null | undefined>) {
-  const query: Record<string, string | number | boolean | null | undefined> = { ...place.query, ...change };
-  const to = link(place.view, query);
-  place.query = read(to).query;
-  write(to);
+  const query: Record<string, string | number | boolean | null | undefined> = { ...currentRoute.query, ...change };
+  const to = link(currentRoute.view, query);
+  currentRoute.query = parseRoute(to).query;
+  replaceUrl(to);
 }
 
 // minimum time between URL updates; browsers reject more than twenty per second
-const WRITE_MS = 100;
-let writing: ReturnType<typeof setTimeout> | undefined;
-let written = 0;
+const URL_THROTTLE_MS = 100;
+let throttleTimer: ReturnType<typeof setTimeout> | undefined;
+let lastWriteAt = 0;
 
-function write(to: string) {
-  clearTimeout(writing);
-  const wait = written + WRITE_MS - Date.now();
+function replaceUrl(to: string) {
+  clearTimeout(throttleTimer);
+  const wait = lastWriteAt + URL_THROTTLE_MS - Date.now();
   if (wait > 0) {
-    writing = setTimeout(write, wait, to);
+    throttleTimer = setTimeout(replaceUrl, wait, to);
     return;
   }
-  written = Date.now();
+  lastWriteAt = Date.now();
   history.replaceState(null, "", to);
-  known = location.hash;
+  currentHash = location.hash;
 }

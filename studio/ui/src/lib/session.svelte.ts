@@ -1,7 +1,7 @@
 // The current user and their permissions. The server enforces permissions; the Studio only avoids
 // offering actions that would be rejected.
 
-import { place } from "./router.svelte";
+import { currentRoute } from "./router.svelte";
 
 export type Clearance = "ValidUser" | "Operator" | "ClusterAdmin" | "ClusterNode";
 export type Level = "Read" | "ReadWrite" | "Admin";
@@ -24,7 +24,7 @@ export interface Caller extends Grant {
 const PERMISSIONS = ["user", "read", "write", "admin", "operator", "cluster admin"] as const;
 export type Permission = (typeof PERMISSIONS)[number];
 
-const GIVES: Record<Clearance | Level, Permission> = {
+const GRANTED_PERMISSION: Record<Clearance | Level, Permission> = {
   ValidUser: "user",
   Read: "read",
   ReadWrite: "write",
@@ -38,7 +38,7 @@ class Session {
   // kept when the session ends, so that the open view keeps its unsaved text
   me = $state.raw<Caller | null>(null);
   // why the server rejects this browser; null while it accepts it
-  refusal = $state<string | null>(null);
+  authError = $state<string | null>(null);
   failure = $state(""); // why the identity request failed
 }
 
@@ -46,48 +46,50 @@ export const session = new Session();
 
 // may reports whether the user has a permission. Database permissions are checked for the current
 // database, unless another one is given.
-export function may(permission: Permission, database = place.database): boolean {
+export function may(permission: Permission, database = currentRoute.database): boolean {
   const { me } = session;
   if (!me) return false;
   const level = Object.entries(me.Permissions).find(([name]) => name.toLowerCase() === database.toLowerCase())?.[1];
-  return [me.SecurityClearance, level].some((has) => has && PERMISSIONS.indexOf(GIVES[has]) >= PERMISSIONS.indexOf(permission));
+  return [me.SecurityClearance, level].some(
+    (has) => has && PERMISSIONS.indexOf(GRANTED_PERMISSION[has]) >= PERMISSIONS.indexOf(permission),
+  );
 }
 
 // mayManage reports whether the user may create, change or revoke a credential with this clearance.
 // Users cannot manage a clearance above their own.
-export const mayManage = (clearance: Clearance) => may("operator") && may(GIVES[clearance]);
+export const mayManage = (clearance: Clearance) => may("operator") && may(GRANTED_PERMISSION[clearance]);
 
 // isAuthenticated is false on a listener that requires no authentication.
 export const isAuthenticated = () => session.me !== null && session.me.Via !== "unsecured";
 
-let asking: Promise<void> | undefined;
-let waiting: (() => void)[] = [];
+let pendingIdentify: Promise<void> | undefined;
+let signInWaiters: (() => void)[] = [];
 
 // identify asks the server for the identity of the current user. Concurrent calls share one
 // request, because the server throttles clients that it rejects often.
-export const identify = () => (asking ??= ask().finally(() => (asking = undefined)));
+export const identify = () => (pendingIdentify ??= fetchIdentity().finally(() => (pendingIdentify = undefined)));
 
-async function ask() {
+async function fetchIdentity() {
   try {
     // This request bypasses api.ts, which waits for its result.
-    const answer = await fetch(new URL("../certificates/whoami", document.baseURI), { cache: "no-store" });
-    const body = await answer.json().catch(() => null);
-    if (answer.status === 403 && /Auth(entication|orization)Exception$/.test(body?.Type)) session.refusal = body.Message;
-    else if (!answer.ok || !body) throw new Error(body?.Message ?? `The server returned status ${answer.status}.`);
-    else admit(body);
+    const response = await fetch(new URL("../certificates/whoami", document.baseURI), { cache: "no-store" });
+    const body = await response.json().catch(() => null);
+    if (response.status === 403 && /Auth(entication|orization)Exception$/.test(body?.Type)) session.authError = body.Message;
+    else if (!response.ok || !body) throw new Error(body?.Message ?? `The server returned status ${response.status}.`);
+    else setIdentity(body);
     session.failure = "";
   } catch (e) {
     session.failure = e instanceof TypeError ? "Can't reach the server." : (e as Error).message;
   }
 }
 
-function admit(me: Caller) {
+function setIdentity(me: Caller) {
   // Assign only on a change, or everything that depends on session.me would run again.
   if (JSON.stringify(me) !== JSON.stringify(session.me)) session.me = me;
-  session.refusal = null;
-  for (const resume of waiting) resume();
-  waiting = [];
+  session.authError = null;
+  for (const resume of signInWaiters) resume();
+  signInWaiters = [];
 }
 
 // waitForSignIn resolves as soon as the sign-in page is not shown.
-export const signedIn = () => new Promise<void>((resume) => (session.refusal === null ? resume() : waiting.push(resume)));
+export const waitForSignIn = () => new Promise<void>((resume) => (session.authError === null ? resume() : signInWaiters.push(resume)));

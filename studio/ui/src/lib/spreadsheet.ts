@@ -5,4 +5,4 @@
 const decimal = new Intl.NumberFormat(navigator.language).format(1.5).includes(",") ? "," : ".";
 
 // spreadsheetParams are the query parameters that request such a CSV file.
-export const forSpreadsheet = { format: "csv", spreadsheet: "true", decimal };
+export const spreadsheetParams = { format: "csv", spreadsheet: "true", decimal };

@@ -3,10 +3,10 @@
 
 import { untrack } from "svelte";
 
-import { get, isAborted, of } from "./api";
+import { get, isAborted, databasePath } from "./api";
 import { identify, isAuthenticated, session } from "./session.svelte";
 
-const PAUSE_MS = 3000;
+const POLL_MS = 3000;
 
 export interface Database {
   Name: string;
@@ -28,7 +28,7 @@ export const isOpen = (d: Database | undefined) => !!d && !d.Disabled && !isRest
 
 // backupWarningLabel returns a short label for the server's warning about the backups of a
 // database, or "" if there is no warning.
-export function backupLack(d: Database | undefined): string {
+export function backupWarningLabel(d: Database | undefined): string {
   if (!d?.Backup.Warning || isRestoring(d)) return "";
   return !d.Backup.HasSchedule ? "No backup schedule" : d.Backup.LastProven ? "Backups need attention" : "No proven backup";
 }
@@ -49,12 +49,12 @@ export const server = $state({
   version: "",
 });
 
-export const databaseNamed = (name: string) => server.databases?.find((d) => d.Name.toLowerCase() === name.toLowerCase());
+export const findDatabase = (name: string) => server.databases?.find((d) => d.Name.toLowerCase() === name.toLowerCase());
 
-export const current = $state({ name: "", stats: null as Stats | null, collections: {} as Record<string, number> });
+export const currentDatabase = $state({ name: "", stats: null as Stats | null, collections: {} as Record<string, number> });
 
 let timer: ReturnType<typeof setTimeout> | undefined;
-let looking: AbortController | undefined;
+let controller: AbortController | undefined;
 
 export async function refreshDatabases() {
   const { Databases } = await get<{ Databases: Database[] }>("databases");
@@ -67,22 +67,22 @@ async function refreshServer() {
 }
 
 // refreshState reloads the server state now, and keeps polling while the page is visible.
-export async function refresh() {
+export async function refreshState() {
   clearTimeout(timer);
-  looking?.abort();
-  const { signal } = (looking = new AbortController());
+  controller?.abort();
+  const { signal } = (controller = new AbortController());
   try {
     // Permissions can change while the page is open. The state is read untracked, because an effect
     // that calls this function must not depend on the state that it changes.
-    if (untrack(() => server.databases && isAuthenticated() && session.refusal === null)) await identify();
+    if (untrack(() => server.databases && isAuthenticated() && session.authError === null)) await identify();
     await Promise.all([refreshDatabases(), server.version ? null : refreshServer()]);
-    const { name } = current;
-    if (isOpen(databaseNamed(name))) {
+    const { name } = currentDatabase;
+    if (isOpen(findDatabase(name))) {
       const [stats, collections] = await Promise.all([
-        get<Stats>(of(name, "stats"), { signal }),
-        get(of(name, "collections/stats"), { signal }),
+        get<Stats>(databasePath(name, "stats"), { signal }),
+        get(databasePath(name, "collections/stats"), { signal }),
       ]);
-      if (current.name === name) [current.stats, current.collections] = [stats, collections.Collections];
+      if (currentDatabase.name === name) [currentDatabase.stats, currentDatabase.collections] = [stats, collections.Collections];
     }
     server.reachable = true;
   } catch (e) {
@@ -92,17 +92,17 @@ export async function refresh() {
   }
   if (signal.aborted) return;
   clearTimeout(timer);
-  timer = setTimeout(refresh, PAUSE_MS);
+  timer = setTimeout(refreshState, POLL_MS);
 }
 
 document.addEventListener("visibilitychange", () => {
   if (document.hidden) clearTimeout(timer);
-  else if (session.me) void refresh();
+  else if (session.me) void refreshState();
 });
 
 // selectDatabase sets the database whose statistics are shown. An empty name selects none.
-export function enter(name: string) {
-  if (current.name === name) return;
-  Object.assign(current, { name, stats: null, collections: {} });
-  void refresh();
+export function selectDatabase(name: string) {
+  if (currentDatabase.name === name) return;
+  Object.assign(currentDatabase, { name, stats: null, collections: {} });
+  void refreshState();
 }

@@ -9,37 +9,37 @@ export class Tail<Row> {
 
   #all: Row[] = []; // oldest first
   #atTop = true;
-  #most: number;
-  #fits: (row: Row) => boolean;
+  #capacity: number;
+  #matches: (row: Row) => boolean;
 
   // Beyond capacity, the oldest rows are dropped. matches selects the rows to display; call refresh
   // when its criteria change.
-  constructor(most: number, fits: (row: Row) => boolean) {
-    this.#most = most;
-    this.#fits = fits;
+  constructor(capacity: number, matches: (row: Row) => boolean) {
+    this.#capacity = capacity;
+    this.#matches = matches;
   }
 
   row = (i: number): Row | undefined => this.rows[i];
 
-  need = (from: number) => {
+  setVisibleRange = (from: number) => {
     this.#atTop = from === 0;
     if (this.#atTop && this.waiting > 0) this.refresh();
   };
 
   add(list: Row[]) {
-    const fresh = list.filter(this.#fits);
+    const added = list.filter(this.#matches);
     this.#all.push(...list);
-    const gone = this.#all.splice(0, Math.max(0, this.#all.length - this.#most));
+    const evicted = this.#all.splice(0, Math.max(0, this.#all.length - this.#capacity));
     this.total = this.#all.length;
-    if (!this.#atTop) this.waiting += fresh.length;
-    else if (fresh.length + gone.length > 0) {
-      const rows = [...fresh.reverse(), ...this.rows];
-      this.rows = rows.slice(0, rows.length - gone.filter(this.#fits).length);
+    if (!this.#atTop) this.waiting += added.length;
+    else if (added.length + evicted.length > 0) {
+      const rows = [...added.reverse(), ...this.rows];
+      this.rows = rows.slice(0, rows.length - evicted.filter(this.#matches).length);
     }
   }
 
   refresh() {
-    this.rows = this.#all.filter(this.#fits).reverse();
+    this.rows = this.#all.filter(this.#matches).reverse();
     this.waiting = 0;
   }
 

@@ -3,50 +3,53 @@
 // "at" is its end in Unix milliseconds.
 
 import { send } from "./api";
-import { place, setQuery } from "./router.svelte";
+import { currentRoute, setQuery } from "./router.svelte";
 
-export interface Span {
+export interface TimeRange {
   from: number; // Unix milliseconds
   to: number;
 }
 
 // The server sends events in batches, twice per second. This far behind the present, all events
 // have arrived.
-const LATE_MS = 700;
-const SHORTEST = 5; // the shortest visible range
-const LONGEST = 24 * 3600e3;
+const LIVE_DELAY_MS = 700;
+const RANGE_MS_MIN = 5; // the shortest visible range
+const RANGE_MS_MAX = 24 * 3600e3;
 
 export class Timeline {
   width = $state(800); // width of the canvases, in pixels
   recorded = $state(false); // the data comes from a file, so there is no live mode
   dragging = false;
   #now = $state(Date.now()); // the current time on the server
-  #ahead = 0; // milliseconds by which the server's clock is ahead of the browser's
-  #whole: () => readonly [number, number] | undefined;
+  #clockOffset = 0; // milliseconds by which the server's clock is ahead of the browser's
+  #dataRange: () => readonly [number, number] | undefined;
 
-  length = $derived(Math.min(LONGEST, Math.max(SHORTEST, Number(place.query.span) * 1000 || 60_000)));
-  #held = $derived(Number(place.query.at) || 0);
-  still = $derived(this.#held > 0);
-  span = $derived<Span>({ from: (this.#held || this.#now - LATE_MS) - this.length, to: this.#held || this.#now - LATE_MS });
+  length = $derived(Math.min(RANGE_MS_MAX, Math.max(RANGE_MS_MIN, Number(currentRoute.query.span) * 1000 || 60_000)));
+  #pausedAt = $derived(Number(currentRoute.query.at) || 0);
+  paused = $derived(this.#pausedAt > 0);
+  span = $derived<TimeRange>({
+    from: (this.#pausedAt || this.#now - LIVE_DELAY_MS) - this.length,
+    to: this.#pausedAt || this.#now - LIVE_DELAY_MS,
+  });
 
   // dataRange returns the first and last time that have data. A view must create its Timeline
   // during component initialization.
-  constructor(whole: () => readonly [number, number] | undefined) {
-    this.#whole = whole;
+  constructor(dataRange: () => readonly [number, number] | undefined) {
+    this.#dataRange = dataRange;
     // The server's clock may differ from the browser's. The Date header of a response gives the
     // server's time to the second.
     send("GET", "build/version").then(
-      (answer) => {
-        const difference = new Date(answer.headers.get("Date") ?? "").getTime() - Date.now();
-        if (Math.abs(difference) > 1500) this.#ahead = difference;
+      (response) => {
+        const difference = new Date(response.headers.get("Date") ?? "").getTime() - Date.now();
+        if (Math.abs(difference) > 1500) this.#clockOffset = difference;
       },
       () => {},
     );
     // Advance the timeline only by whole pixels.
     $effect(() => {
-      if (this.still) return;
+      if (this.paused) return;
       const step = () => {
-        const time = Date.now() + this.#ahead;
+        const time = Date.now() + this.#clockOffset;
         if (Math.abs(time - this.#now) >= this.length / this.width) this.#now = time;
         frame = requestAnimationFrame(step);
       };
@@ -55,29 +58,30 @@ export class Timeline {
     });
   }
 
-  #end = () => (this.recorded ? Infinity : Date.now() + this.#ahead - LATE_MS);
+  #end = () => (this.recorded ? Infinity : Date.now() + this.#clockOffset - LIVE_DELAY_MS);
 
   // show stores the visible range in the URL. A range that would extend into the future resumes
   // following the clock.
   show(to: number, length = this.length) {
-    length = Math.max(SHORTEST, length);
+    length = Math.max(RANGE_MS_MIN, length);
     setQuery({ span: Number((length / 1000).toPrecision(6)), at: to >= this.#end() ? null : Math.round(to * 1000) / 1000 });
   }
 
   // zoom scales the visible range by factor. The time at anchor, a fraction of the width, stays in
   // place.
-  zoom(factor: number, share = 0.5) {
-    const wanted = Math.min(LONGEST, Math.max(SHORTEST, this.length * factor));
-    if (this.still) this.show(this.span.from + this.length * share + wanted * (1 - share), wanted);
-    else setQuery({ span: Number((wanted / 1000).toPrecision(6)) });
+  zoom(factor: number, anchor = 0.5) {
+    const requested = Math.min(RANGE_MS_MAX, Math.max(RANGE_MS_MIN, this.length * factor));
+    if (this.paused) this.show(this.span.from + this.length * anchor + requested * (1 - anchor), requested);
+    else setQuery({ span: Number((requested / 1000).toPrecision(6)) });
   }
 
-  hold = () => setQuery({ at: this.still ? null : Math.round(this.span.to) });
+  togglePause = () => setQuery({ at: this.paused ? null : Math.round(this.span.to) });
 
-  goOn = () => this.recorded || setQuery({ at: null });
+  resume = () => this.recorded || setQuery({ at: null });
 
-  all = () => {
-    const whole = this.#whole();
-    if (whole) this.show(Math.min(whole[1] + (whole[1] - whole[0]) * 0.01, this.#end() - 1), (whole[1] - whole[0]) * 1.02);
+  showAll = () => {
+    const dataRange = this.#dataRange();
+    if (dataRange)
+      this.show(Math.min(dataRange[1] + (dataRange[1] - dataRange[0]) * 0.01, this.#end() - 1), (dataRange[1] - dataRange[0]) * 1.02);
   };
 }

@@ -5,7 +5,7 @@ import { get, type Query } from "./api";
 
 // RequestGroup sums the requests that ended in the same second, with the same database, route and
 // status.
-export interface Requests {
+export interface RequestGroup {
   Time: string;
   HttpMethod: string;
   Route: string;
@@ -20,7 +20,7 @@ export interface TrafficHistory {
   From: string;
   To: string;
   LastRequestId: number;
-  Results: Requests[];
+  Results: RequestGroup[];
 }
 
 export const trafficHistory = (query: Query, signal: AbortSignal) => get<TrafficHistory>("admin/traffic-history", { query, signal });

@@ -3,13 +3,13 @@
   import { untrack } from "svelte";
 
   import { get } from "../../lib/api";
-  import { place } from "../../lib/router.svelte";
+  import { currentRoute } from "../../lib/router.svelte";
   import { session } from "../../lib/session.svelte";
   import type { Setting } from "../settings/settings";
   import Audit from "./Audit.svelte";
   import Authority from "./Authority.svelte";
-  import Page from "./Page.svelte";
-  import People from "./People.svelte";
+  import AccessLayout from "./AccessLayout.svelte";
+  import Credentials from "./Credentials.svelte";
 
   // An unsecured node has an audit log only if a folder is configured for it.
   async function isAudited() {
@@ -19,10 +19,12 @@
   }
 </script>
 
-{#if place.view === "audit"}
-  {#await untrack(isAudited).catch(() => true) then audited}<Page missing={audited ? "" : "audit log"}><Audit /></Page>{/await}
-{:else if place.view === "authority"}
-  <Page missing="certificate authority"><Authority /></Page>
+{#if currentRoute.view === "audit"}
+  {#await untrack(isAudited).catch(() => true) then audited}<AccessLayout missing={audited ? "" : "audit log"}>
+      <Audit />
+    </AccessLayout>{/await}
+{:else if currentRoute.view === "authority"}
+  <AccessLayout missing="certificate authority"><Authority /></AccessLayout>
 {:else}
-  <Page missing="certificates, API keys or join tokens"><People /></Page>
+  <AccessLayout missing="certificates, API keys or join tokens"><Credentials /></AccessLayout>
 {/if}

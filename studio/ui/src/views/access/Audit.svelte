@@ -1,13 +1,13 @@
 <!-- This node's audit log, newest first, with a button that verifies its hash chain. -->
 <script lang="ts">
-  import Problem from "../../components/Problem.svelte";
-  import Sideways from "../../components/Sideways.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import HorizontalScroll from "../../components/HorizontalScroll.svelte";
   import { get } from "../../lib/api";
-  import { count, many, time } from "../../lib/format";
-  import { place, setQuery } from "../../lib/router.svelte";
+  import { formatCount, pluralize, formatTime } from "../../lib/format";
+  import { currentRoute, setQuery } from "../../lib/router.svelte";
   import { server } from "../../lib/state.svelte";
   import { Polled } from "../../lib/polled.svelte";
-  import Verdict from "../../components/Verdict.svelte";
+  import StatusSummary from "../../components/StatusSummary.svelte";
 
   interface Entry {
     Number: number;
@@ -24,21 +24,21 @@
     Count?: number; // number of rejected requests that this entry represents
   }
 
-  const PAGE = 50;
+  const PAGE_SIZE = 50;
 
   // The server can only page backward, so the URL keeps the cursor of each visited page. The last
   // cursor is the current page, and Newer returns to the previous one.
-  const trail = $derived(place.query.before?.match(/\d+/g) ?? []);
-  const before = $derived(trail.at(-1));
+  const pageCursors = $derived(currentRoute.query.before?.match(/\d+/g) ?? []);
+  const before = $derived(pageCursors.at(-1));
   // the extra entry shows whether older ones exist
-  const log = new Polled<{ Results: Entry[] }>("admin/audit", () => ({ pageSize: PAGE + 1, before }));
-  const entries = $derived(log.value?.Results.slice(0, PAGE));
+  const log = new Polled<{ Results: Entry[] }>("admin/audit", () => ({ pageSize: PAGE_SIZE + 1, before }));
+  const entries = $derived(log.value?.Results.slice(0, PAGE_SIZE));
 
   let verifying = $state(false);
   let verified = $state.raw<{ Valid: boolean; Entries: number; Problems: string[] | null } | null>(null);
   let failure = $state.raw<unknown>(null);
 
-  const turn = (to: (string | number)[]) => setQuery({ before: to.join("-") });
+  const goToPage = (to: (string | number)[]) => setQuery({ before: to.join("-") });
 
   async function verify() {
     [verifying, verified, failure] = [true, null, null];
@@ -55,24 +55,28 @@
   <button class="button main" disabled={verifying} onclick={verify}>{verifying ? "Verifying…" : "Verify log"}</button>
   <span class="soft">Administration and refused sign-ins on node {server.node}. Each node has its own log.</span>
   <span class="push"></span>
-  <button class="button" disabled={!before} onclick={() => turn([])}>Newest</button>
-  <button class="button" disabled={!before} onclick={() => turn(trail.slice(0, -1))}>Newer</button>
+  <button class="button" disabled={!before} onclick={() => goToPage([])}>Newest</button>
+  <button class="button" disabled={!before} onclick={() => goToPage(pageCursors.slice(0, -1))}>Newer</button>
   <button
     class="button"
-    disabled={(log.value?.Results.length ?? 0) <= PAGE || entries!.at(-1)!.Number === Number(before)}
-    onclick={() => turn([...trail, entries!.at(-1)!.Number])}
+    disabled={(log.value?.Results.length ?? 0) <= PAGE_SIZE || entries!.at(-1)!.Number === Number(before)}
+    onclick={() => goToPage([...pageCursors, entries!.at(-1)!.Number])}
   >
     Older
   </button>
 </div>
-{#if failure ?? log.failure}<Problem error={failure ?? log.failure} />{/if}
+{#if failure ?? log.failure}<ErrorMessage error={failure ?? log.failure} />{/if}
 {#key before}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
   <div class="body" role="region" aria-label="Audit log" tabindex="0">
     {#if verified?.Valid}
-      <Verdict good title="The audit log is intact" text="The hash chain of {many(verified.Entries, 'entry', 'entries')} was verified." />
+      <StatusSummary
+        good
+        title="The audit log is intact"
+        text="The hash chain of {pluralize(verified.Entries, 'entry', 'entries')} was verified."
+      />
     {:else if verified}
-      <Verdict
+      <StatusSummary
         good={false}
         title="The audit log was changed or damaged"
         text="Keep a copy of its files, and check who has access to this machine."
@@ -83,7 +87,7 @@
     {/if}
     {#if entries?.length}
       <div class="card">
-        <Sideways>
+        <HorizontalScroll>
           <table class="plain">
             <thead>
               <tr><th class="number">Entry</th><th>Time</th><th>Caller</th><th>Action and target</th><th>Outcome</th></tr>
@@ -91,8 +95,8 @@
             <tbody>
               {#each entries as e, i (i)}
                 <tr>
-                  <td class="number soft">{count(e.Number)}</td>
-                  <td class="whole">{time(e.Time)}</td>
+                  <td class="number soft">{formatCount(e.Number)}</td>
+                  <td class="whole">{formatTime(e.Time)}</td>
                   <td class="name" title={e.Credential}>
                     {e.Caller || "–"}
                     <div class="soft small whole">{[e.Via, e.From].filter(Boolean).join(", ")}</div>
@@ -103,7 +107,7 @@
                   </td>
                   <td class="name">
                     <span class={{ Started: "soft", Succeeded: "" }[e.Outcome] ?? "bad"}>{e.Outcome}</span>
-                    {#if e.Count! > 1}{count(e.Count!)} times{/if}
+                    {#if e.Count! > 1}{formatCount(e.Count!)} times{/if}
                     {#if e.Status >= 400}<span class="soft">({e.Status})</span>{/if}
                     {#if e.Reason}<div class="soft small">{e.Reason}</div>{/if}
                   </td>
@@ -111,7 +115,7 @@
               {/each}
             </tbody>
           </table>
-        </Sideways>
+        </HorizontalScroll>
       </div>
     {:else if entries}
       <p class="soft">{before ? "No older entries." : "No entries yet. Changes by administrators and refused sign-ins appear here."}</p>

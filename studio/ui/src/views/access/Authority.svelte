@@ -4,16 +4,16 @@
 -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
-  import Problem from "../../components/Problem.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
   import { post } from "../../lib/api";
-  import { save } from "../../lib/files";
-  import { done } from "../../lib/notices.svelte";
+  import { saveFile } from "../../lib/files";
+  import { notifySuccess } from "../../lib/notifications.svelte";
   import { may } from "../../lib/session.svelte";
-  import { listed } from "../cluster/cluster";
-  import { DAY_MS, left } from "./access";
+  import { joinWithAnd } from "../cluster/cluster";
+  import { DAY_MS, msUntil } from "./access";
   import Expires from "./Expires.svelte";
   import { Polled } from "../../lib/polled.svelte";
-  import Verdict from "../../components/Verdict.svelte";
+  import StatusSummary from "../../components/StatusSummary.svelte";
 
   interface Status {
     // Certificate is DER in Base64
@@ -29,23 +29,23 @@
   const status = new Polled<Status>("admin/certificates/authority");
 
   let rotating = $state(false);
-  let now = $state(false);
+  let immediately = $state(false);
 
-  const nodes = (list: Status["Nodes"]) => `${list.length === 1 ? "node" : "nodes"} ${listed(list.map((n) => n.NodeTag))}`;
+  const nodes = (list: Status["Nodes"]) => `${list.length === 1 ? "node" : "nodes"} ${joinWithAnd(list.map((n) => n.NodeTag))}`;
 
-  function judge({ Authorities, Nodes }: Status) {
-    const overdue = Nodes.filter((n) => left(n.NotAfter) < OVERDUE_MS);
-    const behind = Nodes.filter((n) => !n.Current);
+  function summarizeStatus({ Authorities, Nodes }: Status) {
+    const overdue = Nodes.filter((n) => msUntil(n.NotAfter) < OVERDUE_MS);
+    const outdated = Nodes.filter((n) => !n.Current);
     if (overdue.length > 0)
       return {
         good: false,
         title: `Certificate renewal is overdue on ${nodes(overdue)}`,
         text: "A node renews its certificate while it can reach the cluster. Check that it is running, and read its log.",
       };
-    if (behind.length > 0 || Authorities.some((a) => a.State === "Trusted"))
+    if (outdated.length > 0 || Authorities.some((a) => a.State === "Trusted"))
       return {
         good: false,
-        title: behind.length > 0 ? `Rotation is waiting for ${nodes(behind)}` : "Rotation is in progress",
+        title: outdated.length > 0 ? `Rotation is waiting for ${nodes(outdated)}` : "Rotation is in progress",
         text: "The cluster keeps working. A node that is down gets its new certificate when it returns.",
       };
     return {
@@ -56,15 +56,17 @@
   }
 
   async function rotate() {
-    const { Nodes } = await post<Status>("admin/certificates/authority/rotate", { query: { now } });
-    done(now || Nodes.every((n) => n.Current) ? "Certificate authority rotated." : "Rotation of the certificate authority started.");
+    const { Nodes } = await post<Status>("admin/certificates/authority/rotate", { query: { now: immediately } });
+    notifySuccess(
+      immediately || Nodes.every((n) => n.Current) ? "Certificate authority rotated." : "Rotation of the certificate authority started.",
+    );
     await status.refresh();
   }
 
   function download() {
     const trusted = status.value!.Authorities.filter((a) => a.State !== "Retired");
     const pem = (base64: string) => `-----BEGIN CERTIFICATE-----\n${base64.replace(/.{1,64}/g, "$&\n")}-----END CERTIFICATE-----\n`;
-    save(
+    saveFile(
       "ca.pem",
       trusted.map((a) => pem(a.Certificate)),
       "application/x-pem-file",
@@ -74,12 +76,12 @@
 
 <div class="bar">
   <button class="button" disabled={!status.value} onclick={download}>Download ca.pem</button>
-  {#if may("cluster admin")}<button class="button" onclick={() => ([rotating, now] = [true, false])}>Rotate authority</button>{/if}
+  {#if may("cluster admin")}<button class="button" onclick={() => ([rotating, immediately] = [true, false])}>Rotate authority</button>{/if}
 </div>
-{#if status.failure}<Problem error={status.failure} />{/if}
+{#if status.failure}<ErrorMessage error={status.failure} />{/if}
 {#if status.value}
   <div class="body">
-    <Verdict {...judge(status.value)} />
+    <StatusSummary {...summarizeStatus(status.value)} />
     <section class="card list" aria-label="Authorities">
       <header>
         <h2>Authorities</h2>
@@ -92,7 +94,7 @@
             <tr>
               <td class="mono">{a.Id}</td>
               <td class:soft={a.State === "Retired"}>{STATES[a.State]}</td>
-              <td><Expires of={a} calm={a.State === "Retired"} /></td>
+              <td><Expires item={a} noWarning={a.State === "Retired"} /></td>
             </tr>
           {/each}
         </tbody>
@@ -111,7 +113,7 @@
                 {#if n.Current}Current{:else}<span class="tag warn">Waiting for renewal</span>{/if}
               </td>
               <td>
-                {#if n.NotAfter}<Expires of={n} calm={left(n.NotAfter) >= OVERDUE_MS} />{:else}–{/if}
+                {#if n.NotAfter}<Expires item={n} noWarning={msUntil(n.NotAfter) >= OVERDUE_MS} />{:else}–{/if}
               </td>
             </tr>
           {/each}
@@ -124,17 +126,17 @@
 {#if rotating}
   <Confirm
     title="Rotate the certificate authority?"
-    act="Rotate authority"
-    word={now ? "rotate" : ""}
-    yes={rotate}
+    confirmLabel="Rotate authority"
+    confirmText={immediately ? "rotate" : ""}
+    onConfirm={rotate}
     close={() => (rotating = false)}
   >
     <p>
       The cluster creates a new authority, and each node gets a new certificate while it runs. Client certificates and API keys keep
       working.
     </p>
-    <label class="check"><input type="checkbox" bind:checked={now} /> Stop trusting the old authority at once</label>
-    {#if now}
+    <label class="check"><input type="checkbox" bind:checked={immediately} /> Stop trusting the old authority at once</label>
+    {#if immediately}
       <p class="bad">
         Do this only if its key was stolen. All join tokens are revoked. Nodes that are down have to join again. Give clients the new <code>
           ca.pem

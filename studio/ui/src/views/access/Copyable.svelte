@@ -4,12 +4,12 @@
 
   import { copy } from "../../lib/clipboard";
 
-  let { text, what }: { text: string; what: string } = $props();
+  let { text, noun }: { text: string; noun: string } = $props();
 </script>
 
 <div class="copyable">
   <code>{text}</code>
-  <button type="button" class="button" onclick={() => copy(text)}><Copy size={14} /> Copy {what}</button>
+  <button type="button" class="button" onclick={() => copy(text)}><Copy size={14} /> Copy {noun}</button>
 </div>
 
 <style>

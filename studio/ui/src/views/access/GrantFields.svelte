@@ -9,7 +9,7 @@
 
   let { grant = $bindable() }: { grant: Grant } = $props();
 
-  const MEANS: Record<Clearance, string> = {
+  const DESCRIPTIONS: Record<Clearance, string> = {
     ValidUser: "Selected databases only",
     Operator: "All databases, but not the cluster's nodes",
     ClusterAdmin: "Everything",
@@ -17,7 +17,7 @@
   };
 
   const before = $state.snapshot(grant);
-  const clearances = (Object.keys(MEANS) as Clearance[]).filter(
+  const clearances = (Object.keys(DESCRIPTIONS) as Clearance[]).filter(
     (c) => mayManage(c) && (c !== "ClusterNode" || c === before.SecurityClearance),
   );
 
@@ -39,7 +39,7 @@
   {#each clearances as c (c)}
     <label class="check">
       <input type="radio" name="clearance" value={c} bind:group={grant.SecurityClearance} />
-      <span><b>{CLEARANCES[c]}</b> <span class="soft">{MEANS[c]}</span></span>
+      <span><b>{CLEARANCES[c]}</b> <span class="soft">{DESCRIPTIONS[c]}</span></span>
     </label>
   {/each}
 </fieldset>

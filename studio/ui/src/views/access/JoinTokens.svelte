@@ -1,9 +1,9 @@
 <!-- The tokens with which new nodes join the cluster. Only cluster administrators see them. -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
-  import Problem from "../../components/Problem.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
   import { del } from "../../lib/api";
-  import { done } from "../../lib/notices.svelte";
+  import { notifySuccess } from "../../lib/notifications.svelte";
   import type { JoinToken } from "./access";
   import Expires from "./Expires.svelte";
   import { Polled } from "../../lib/polled.svelte";
@@ -20,7 +20,7 @@
 
   async function revoke(t: JoinToken) {
     await del("admin/join-tokens", { query: { id: t.Id } });
-    done(`Join token ${nameOf(t)} revoked.`);
+    notifySuccess(`Join token ${nameOf(t)} revoked.`);
     await refresh();
   }
 </script>
@@ -30,7 +30,7 @@
     <h2>Join tokens</h2>
     <span class="soft small">For new nodes</span>
   </header>
-  {#if tokens.failure}<Problem error={tokens.failure} />{/if}
+  {#if tokens.failure}<ErrorMessage error={tokens.failure} />{/if}
   {#if found?.length}
     <div class="scroll">
       <table class="plain">
@@ -46,7 +46,7 @@
               <td>{t.Role}</td>
               <td class="name">{t.CreatedBy || "–"}</td>
               <td>{t.MaxUses ? `${t.Uses} of ${t.MaxUses}` : `${t.Uses}, no limit`}</td>
-              <td><Expires of={t} calm /></td>
+              <td><Expires item={t} noWarning /></td>
               <td class="actions">
                 <button class="button bare danger" aria-label="Revoke {nameOf(t)}" onclick={() => (revoking = t)}>Revoke</button>
               </td>
@@ -62,7 +62,7 @@
 
 {#if revoking}
   {@const t = revoking}
-  <Confirm title="Revoke {nameOf(t)}?" act="Revoke token" yes={() => revoke(t)} close={() => (revoking = null)}>
+  <Confirm title="Revoke {nameOf(t)}?" confirmLabel="Revoke token" onConfirm={() => revoke(t)} close={() => (revoking = null)}>
     <p>No more nodes can join with this token. Nodes that have already joined stay in the cluster.</p>
   </Confirm>
 {/if}

@@ -4,41 +4,47 @@
 -->
 <script lang="ts">
   import { del, send } from "../../lib/api";
-  import { save } from "../../lib/files";
-  import { done, problem } from "../../lib/notices.svelte";
+  import { saveFile } from "../../lib/files";
+  import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
   import { session } from "../../lib/session.svelte";
-  import { grantOf, inDays, type Certificate } from "./access";
-  import Form from "../../components/Form.svelte";
+  import { grantOf, expiryAfterDays, type Certificate } from "./access";
+  import FormDialog from "../../components/FormDialog.svelte";
   import GrantFields from "./GrantFields.svelte";
 
-  let { old, close }: { old?: Certificate; close: () => void } = $props();
+  let { replacing, close }: { replacing?: Certificate; close: () => void } = $props();
 
   // svelte-ignore state_referenced_locally (only the initial value is needed)
-  let [name, grant] = $state([old?.Name ?? "", grantOf(old)]);
+  let [name, grant] = $state([replacing?.Name ?? "", grantOf(replacing)]);
   let days = $state(365);
   let password = $state("");
   let revoke = $state(false);
 
   async function create() {
     const Name = name.trim();
-    const answer = await send("POST", "admin/certificates", {
-      body: { Name, Password: password, NotAfter: inDays(days), ...grantOf(grant) },
+    const response = await send("POST", "admin/certificates", {
+      body: { Name, Password: password, NotAfter: expiryAfterDays(days), ...grantOf(grant) },
     });
     const file = `${Name.replace(/[^\p{L}\p{N}_-]+/gu, "_")}.zip`;
-    save(file, [await answer.blob()], "application/zip");
-    done(`Certificate ${Name} created and downloaded as ${file}.`);
-    if (old && revoke) {
+    saveFile(file, [await response.blob()], "application/zip");
+    notifySuccess(`Certificate ${Name} created and downloaded as ${file}.`);
+    if (replacing && revoke) {
       // The dialog closes even if revoking fails, because a retry would issue yet another
       // certificate.
-      await del("admin/certificates", { query: { thumbprint: old.Thumbprint } }).catch((e) =>
-        problem(e, "Couldn't revoke the old certificate"),
+      await del("admin/certificates", { query: { thumbprint: replacing.Thumbprint } }).catch((e) =>
+        notifyError(e, "Couldn't revoke the old certificate"),
       );
     }
     close();
   }
 </script>
 
-<Form title={old ? `Replace ${old.Name}` : "New certificate"} act="Create and download" ready={name.trim() !== ""} send={create} {close}>
+<FormDialog
+  title={replacing ? `Replace ${replacing.Name}` : "New certificate"}
+  submitLabel="Create and download"
+  ready={name.trim() !== ""}
+  onSubmit={create}
+  {close}
+>
   <label class="field"><span>Name</span><input class="input" bind:value={name} maxlength="64" autocomplete="off" /></label>
   <GrantFields bind:grant />
   <div class="pair">
@@ -57,12 +63,12 @@
   </div>
   <p class="soft">
     You get a ZIP file with the certificate and its private key, as PFX and as unencrypted PEM. The server doesn't keep the key.
-    {#if old && !revoke}The old certificate works until you revoke it or it expires.{/if}
+    {#if replacing && !revoke}The old certificate works until you revoke it or it expires.{/if}
   </p>
-  {#if old && old.Thumbprint !== session.me?.Thumbprint}
+  {#if replacing && replacing.Thumbprint !== session.me?.Thumbprint}
     <label class="check"><input type="checkbox" bind:checked={revoke} /> Revoke the old certificate now</label>
   {/if}
-</Form>
+</FormDialog>
 
 <style>
   .pair {

@@ -4,35 +4,35 @@
 -->
 <script lang="ts">
   import { post } from "../../lib/api";
-  import { grantOf, inDays, type ApiKey } from "./access";
-  import Form from "../../components/Form.svelte";
+  import { grantOf, expiryAfterDays, type ApiKey } from "./access";
+  import FormDialog from "../../components/FormDialog.svelte";
   import GrantFields from "./GrantFields.svelte";
-  import Secret from "./Secret.svelte";
+  import SecretDialog from "./SecretDialog.svelte";
 
-  let { old, accounts, close }: { old?: ApiKey; accounts: string[]; close: () => void } = $props();
+  let { replacing, accounts, close }: { replacing?: ApiKey; accounts: string[]; close: () => void } = $props();
 
   // svelte-ignore state_referenced_locally (only the initial value is needed)
-  let [account, grant, days] = $state([old?.Account ?? "", grantOf(old), old?.NotAfter === null ? 0 : 365]);
+  let [account, grant, days] = $state([replacing?.Account ?? "", grantOf(replacing), replacing?.NotAfter === null ? 0 : 365]);
   let name = $state(new Date().toLocaleDateString("sv-SE"));
   let key = $state("");
 
   async function create() {
-    const body = { Account: account.trim(), Name: name.trim(), NotAfter: inDays(days), ...grantOf(grant) };
+    const body = { Account: account.trim(), Name: name.trim(), NotAfter: expiryAfterDays(days), ...grantOf(grant) };
     ({ Key: key } = await post("admin/api-keys", { body }));
   }
 </script>
 
 {#if key}
-  <Secret title="API key for {account.trim()}" text={key} what="key" {close}>
+  <SecretDialog title="API key for {account.trim()}" text={key} noun="key" {close}>
     <p><b>Copy the key now. It is shown only once.</b> Give it to a program, or use it to sign in to the Studio.</p>
-    {#if old}<p class="soft">The key {old.Name} still works. Revoke it when it is no longer used.</p>{/if}
-  </Secret>
+    {#if replacing}<p class="soft">The key {replacing.Name} still works. Revoke it when it is no longer used.</p>{/if}
+  </SecretDialog>
 {:else}
-  <Form
-    title={old ? `Replace ${old.Account} / ${old.Name}` : "New API key"}
-    act="Create key"
+  <FormDialog
+    title={replacing ? `Replace ${replacing.Account} / ${replacing.Name}` : "New API key"}
+    submitLabel="Create key"
     ready={account.trim() !== "" && name.trim() !== ""}
-    send={create}
+    onSubmit={create}
     {close}
   >
     <label class="field">
@@ -40,7 +40,7 @@
       <input class="input" bind:value={account} list="accounts" maxlength="64" placeholder="The program or person" autocomplete="off" />
     </label>
     <datalist id="accounts">
-      {#each accounts as one (one)}<option value={one}></option>{/each}
+      {#each accounts as item (item)}<option value={item}></option>{/each}
     </datalist>
     <label class="field"><span>Key name</span><input class="input" bind:value={name} maxlength="64" autocomplete="off" /></label>
     <GrantFields bind:grant />
@@ -53,5 +53,5 @@
         <option value={0}>No limit</option>
       </select>
     </label>
-  </Form>
+  </FormDialog>
 {/if}

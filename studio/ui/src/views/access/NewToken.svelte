@@ -4,9 +4,9 @@
 -->
 <script lang="ts">
   import { post } from "../../lib/api";
-  import { left, within, type JoinToken } from "./access";
-  import Form from "../../components/Form.svelte";
-  import Secret from "./Secret.svelte";
+  import { msUntil, formatTimeLeft, type JoinToken } from "./access";
+  import FormDialog from "../../components/FormDialog.svelte";
+  import SecretDialog from "./SecretDialog.svelte";
 
   let { title = "New join token", close }: { title?: string; close: () => void } = $props();
 
@@ -14,20 +14,20 @@
   let watcher = $state(false);
   let seconds = $state(3600);
   let uses = $state<number | null>(null);
-  let made = $state.raw<JoinToken & { Command: string }>();
+  let token = $state.raw<JoinToken & { Command: string }>();
 
   async function create() {
     const body = { Name: name.trim() || undefined, Role: watcher ? "Watcher" : "Member", ValidForSec: seconds, MaxUses: uses ?? undefined };
-    made = await post("admin/join-tokens", { body });
+    token = await post("admin/join-tokens", { body });
   }
 </script>
 
-{#if made}
-  <Secret {title} text={made.Command} what="command" {close}>
-    <p><b>Run this on the new machine.</b> The token is shown only once, and expires {within(left(made.NotAfter))}.</p>
-  </Secret>
+{#if token}
+  <SecretDialog {title} text={token.Command} noun="command" {close}>
+    <p><b>Run this on the new machine.</b> The token is shown only once, and expires {formatTimeLeft(msUntil(token.NotAfter))}.</p>
+  </SecretDialog>
 {:else}
-  <Form {title} act="Create join token" send={create} {close}>
+  <FormDialog {title} submitLabel="Create join token" onSubmit={create} {close}>
     <p class="soft">A node joins a secured cluster with a token. You get the command to run on the new machine.</p>
     <label class="field">
       <span>Token name (optional)</span><input class="input" bind:value={name} maxlength="64" autocomplete="off" />
@@ -45,5 +45,5 @@
       <input class="input" type="number" min="1" step="1" placeholder="No limit" bind:value={uses} />
     </label>
     <label class="check"><input type="checkbox" bind:checked={watcher} /> Watcher: holds databases, but does not vote</label>
-  </Form>
+  </FormDialog>
 {/if}

@@ -1,9 +1,9 @@
 <!-- A dialog that registers a certificate issued by another authority. -->
 <script lang="ts">
   import { put } from "../../lib/api";
-  import { done } from "../../lib/notices.svelte";
+  import { notifySuccess } from "../../lib/notifications.svelte";
   import { grantOf } from "./access";
-  import Form from "../../components/Form.svelte";
+  import FormDialog from "../../components/FormDialog.svelte";
   import GrantFields from "./GrantFields.svelte";
 
   let { close }: { close: () => void } = $props();
@@ -15,14 +15,14 @@
   let password = $state("");
   let grant = $state(grantOf());
 
-  function choose(chosen?: File) {
-    file = chosen;
-    name ||= chosen?.name.replace(/\.[^.]*$/, "").slice(0, 64) ?? "";
+  function choose(selected?: File) {
+    file = selected;
+    name ||= selected?.name.replace(/\.[^.]*$/, "").slice(0, 64) ?? "";
   }
 
   // readBase64 returns the content of a file in Base64. The private key in a PEM file is stripped,
   // so it never leaves the browser.
-  async function contentOf(file: File) {
+  async function readBase64(file: File) {
     if (file.size > BYTES_MAX) throw new Error(`${file.name} is too large for a certificate. Choose a PEM, DER or PFX file.`);
     const raw = Array.from(new Uint8Array(await file.arrayBuffer()), (byte) => String.fromCharCode(byte)).join("");
     if (!raw.includes("-----BEGIN ")) return btoa(raw);
@@ -33,13 +33,13 @@
 
   async function upload() {
     const Name = name.trim();
-    await put("admin/certificates", { body: { Name, Certificate: await contentOf(file!), Password: password, ...grantOf(grant) } });
-    done(`Certificate ${Name} registered.`);
+    await put("admin/certificates", { body: { Name, Certificate: await readBase64(file!), Password: password, ...grantOf(grant) } });
+    notifySuccess(`Certificate ${Name} registered.`);
     close();
   }
 </script>
 
-<Form title="Upload certificate" act="Upload" ready={file !== undefined && name.trim() !== ""} send={upload} {close}>
+<FormDialog title="Upload certificate" submitLabel="Upload" ready={file !== undefined && name.trim() !== ""} onSubmit={upload} {close}>
   <label class="field">
     <span>Certificate file (PEM, DER or PFX)</span>
     <input type="file" onchange={(event) => choose(event.currentTarget.files?.[0])} />
@@ -50,4 +50,4 @@
   {/if}
   <label class="field"><span>Name</span><input class="input" bind:value={name} maxlength="64" autocomplete="off" /></label>
   <GrantFields bind:grant />
-</Form>
+</FormDialog>

@@ -1,6 +1,6 @@
 // The credential types of the API, and helpers that describe their expiration.
 
-import { instant, many } from "../../lib/format";
+import { parseTimestamp, pluralize } from "../../lib/format";
 import type { Grant } from "../../lib/session.svelte";
 
 export interface Certificate extends Grant {
@@ -31,16 +31,16 @@ export interface JoinToken {
 
 export const DAY_MS = 86_400_000;
 export const SOON_DAYS = 30; // enough time to issue and deploy a replacement
-export const SHOWN = 100; // rows per list; a cluster may have thousands
+export const VISIBLE_MAX = 100; // rows per list; a cluster may have thousands
 
 // msUntil returns the milliseconds until a server timestamp. A timestamp of null means never, and
 // gives Infinity.
-export const left = (notAfter: string | null) => (notAfter === null ? Infinity : instant(notAfter) - Date.now());
+export const msUntil = (notAfter: string | null) => (notAfter === null ? Infinity : parseTimestamp(notAfter) - Date.now());
 
-export const isSoon = (notAfter: string | null) => left(notAfter) < SOON_DAYS * DAY_MS;
+export const expiresSoon = (notAfter: string | null) => msUntil(notAfter) < SOON_DAYS * DAY_MS;
 
 // formatTimeLeft returns text such as "in 59 min" or "in 9 days".
-export function within(ms: number): string {
+export function formatTimeLeft(ms: number): string {
   const minutes = Math.max(1, Math.round(ms / 60_000));
   if (minutes < 120) return `in ${minutes} min`;
   return ms < 2 * DAY_MS ? `in ${Math.round(minutes / 60)} h` : `in ${Math.round(ms / DAY_MS)} days`;
@@ -48,7 +48,7 @@ export function within(ms: number): string {
 
 // expiryAfterDays returns the NotAfter value of a new credential. Zero days means that it never
 // expires.
-export const inDays = (days: number) => (days ? new Date(Date.now() + days * DAY_MS).toISOString() : undefined);
+export const expiryAfterDays = (days: number) => (days ? new Date(Date.now() + days * DAY_MS).toISOString() : undefined);
 
 // grantOf returns the permission properties for a request. Only the clearance ValidUser has
 // per-database permissions.
@@ -59,33 +59,37 @@ export const grantOf = (g?: Grant): Grant => ({
 
 // findReplaced returns the certificates for which a newer, valid certificate with the same name
 // exists.
-export function replacedIn(list: Certificate[]): Set<Certificate> {
+export function findReplaced(list: Certificate[]): Set<Certificate> {
   const newest = new Map<string, string>();
-  for (const c of list) if (left(c.NotAfter) > 0 && c.NotBefore > (newest.get(c.Name) ?? "")) newest.set(c.Name, c.NotBefore);
+  for (const c of list) if (msUntil(c.NotAfter) > 0 && c.NotBefore > (newest.get(c.Name) ?? "")) newest.set(c.Name, c.NotBefore);
   return new Set(list.filter((c) => c.NotBefore < (newest.get(c.Name) ?? "")));
 }
 
 // summarizeExpirations returns the status summary: which credentials have expired or will expire
 // soon.
-export function judge(certificates: Certificate[], keys: ApiKey[]): { good: boolean; title: string; text: string } {
-  const replaced = replacedIn(certificates);
-  const lasting = new Set(keys.filter((k) => !isSoon(k.NotAfter)).map((k) => k.Account));
-  const ending = [
-    ...certificates.filter((c) => !replaced.has(c)).map((c) => ({ name: c.Name, ms: left(c.NotAfter) })),
-    ...keys.filter((k) => !lasting.has(k.Account)).map((k) => ({ name: `${k.Account} / ${k.Name}`, ms: left(k.NotAfter) })),
+export function summarizeExpirations(certificates: Certificate[], keys: ApiKey[]): { good: boolean; title: string; text: string } {
+  const replaced = findReplaced(certificates);
+  const coveredAccounts = new Set(keys.filter((k) => !expiresSoon(k.NotAfter)).map((k) => k.Account));
+  const expiring = [
+    ...certificates.filter((c) => !replaced.has(c)).map((c) => ({ name: c.Name, ms: msUntil(c.NotAfter) })),
+    ...keys.filter((k) => !coveredAccounts.has(k.Account)).map((k) => ({ name: `${k.Account} / ${k.Name}`, ms: msUntil(k.NotAfter) })),
   ]
     .filter(({ ms }) => ms < SOON_DAYS * DAY_MS)
     .sort((a, b) => a.ms - b.ms);
-  if (ending.length === 0) {
-    const text = `The cluster accepts ${many(certificates.filter((c) => left(c.NotAfter) > 0).length, "certificate")} and ${many(keys.filter((k) => left(k.NotAfter) > 0).length, "API key")}.`;
+  if (expiring.length === 0) {
+    const text = `The cluster accepts ${pluralize(certificates.filter((c) => msUntil(c.NotAfter) > 0).length, "certificate")} and ${pluralize(keys.filter((k) => msUntil(k.NotAfter) > 0).length, "API key")}.`;
     return { good: true, title: `No one's access expires in the next ${SOON_DAYS} days`, text };
   }
-  const expired = ending.filter(({ ms }) => ms <= 0).length;
-  const soon = ending.slice(expired);
-  const when = soon.length === 1 ? `expires ${within(soon[0]!.ms)}` : `expire within ${SOON_DAYS} days`;
+  const expired = expiring.filter(({ ms }) => ms <= 0).length;
+  const soon = expiring.slice(expired);
+  const when = soon.length === 1 ? `expires ${formatTimeLeft(soon[0]!.ms)}` : `expire within ${SOON_DAYS} days`;
   const title = !expired
-    ? `${many(soon.length, "credential")} ${when}`
-    : `${many(expired, "credential has", "credentials have")} expired${soon.length ? `, and ${soon.length} ${when}` : ""}`;
-  const names = ending.slice(0, 3).map(({ name }) => `“${name}”`);
-  return { good: false, title, text: `Replace or revoke ${names.join(", ")}${ending.length > 3 ? ` and ${ending.length - 3} more` : ""}.` };
+    ? `${pluralize(soon.length, "credential")} ${when}`
+    : `${pluralize(expired, "credential has", "credentials have")} expired${soon.length ? `, and ${soon.length} ${when}` : ""}`;
+  const names = expiring.slice(0, 3).map(({ name }) => `“${name}”`);
+  return {
+    good: false,
+    title,
+    text: `Replace or revoke ${names.join(", ")}${expiring.length > 3 ? ` and ${expiring.length - 3} more` : ""}.`,
+  };
 }

@@ -1,12 +1,12 @@
 <!-- Opens the editor for the analyzer named in the URL, or for a new one. -->
 <script lang="ts">
-  import Problem from "../../components/Problem.svelte";
-  import { link, place } from "../../lib/router.svelte";
-  import { analyzersOf, sameName } from "./analyzers";
-  import Editing from "./Editing.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { link, currentRoute } from "../../lib/router.svelte";
+  import { loadAnalyzers, sameName } from "./analyzers";
+  import AnalyzerEditor from "./AnalyzerEditor.svelte";
 
-  const name = $derived(place.query.name ?? "");
-  const loading = $derived((void name, analyzersOf(place.database)));
+  const name = $derived(currentRoute.query.name ?? "");
+  const loading = $derived((void name, loadAnalyzers(currentRoute.database)));
 </script>
 
 {#await loading then all}
@@ -14,8 +14,8 @@
   {#if name && !analyzer}
     <p class="body">There is no analyzer “{name}”. <a href={link("analyzers")}>Go to analyzers</a></p>
   {:else}
-    {#key all}<Editing {analyzer} {all} />{/key}
+    {#key all}<AnalyzerEditor {analyzer} {all} />{/key}
   {/if}
 {:catch e}
-  <Problem error={e} />
+  <ErrorMessage error={e} />
 {/await}

@@ -2,22 +2,22 @@
 <script lang="ts">
   import Plus from "@lucide/svelte/icons/plus";
 
-  import Problem from "../../components/Problem.svelte";
-  import { link, place } from "../../lib/router.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { link, currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import { analyzersOf, mayChange, stepsOf, type Analyzer } from "./analyzers";
-  import Delete from "./Delete.svelte";
+  import { loadAnalyzers, mayChange, describeSteps, type Analyzer } from "./analyzers";
+  import DeleteAnalyzer from "./DeleteAnalyzer.svelte";
 
   let list = $state.raw<Analyzer[] | null>(null);
   let deleting = $state.raw<Analyzer | null>(null);
   let failure = $state<unknown>(null);
 
-  const look = () =>
-    analyzersOf(place.database).then(
+  const load = () =>
+    loadAnalyzers(currentRoute.database).then(
       (found) => ([list, failure] = [found, null]),
       (e) => (failure = e),
     );
-  void look();
+  void load();
 </script>
 
 <div class="view">
@@ -28,7 +28,7 @@
       <a class="button" href={link("analyzer")}>Test an analyzer</a>
     {/if}
   </div>
-  {#if failure}<Problem error={failure} retry={look} />{/if}
+  {#if failure}<ErrorMessage error={failure} retry={load} />{/if}
   {#if list?.length}
     <div class="body tight">
       <table class="plain">
@@ -40,7 +40,7 @@
             <tr>
               <td><a href={link("analyzer", { name: a.Name })}><b>{a.Name}</b></a></td>
               <td>{a.ServerWide ? "All databases" : "This database"}</td>
-              <td>{stepsOf(a.Code)}</td>
+              <td>{describeSteps(a.Code)}</td>
               <td>
                 {#each a.indexes as name, i (name)}{i ? ", " : ""}<a href={link("index", { name })}>{name}</a>{:else}<span class="soft">
                     No index
@@ -64,4 +64,4 @@
   {/if}
 </div>
 
-{#if deleting}<Delete analyzer={deleting} deleted={look} close={() => (deleting = null)} />{/if}
+{#if deleting}<DeleteAnalyzer analyzer={deleting} onDeleted={load} close={() => (deleting = null)} />{/if}

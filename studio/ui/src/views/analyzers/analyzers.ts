@@ -1,6 +1,6 @@
 // Loads the custom analyzers, and finds the indexes that use them.
 
-import { del, get, of } from "../../lib/api";
+import { del, get, databasePath } from "../../lib/api";
 import { may } from "../../lib/session.svelte";
 import type { Definition } from "../indexes/indexes";
 
@@ -13,26 +13,27 @@ export interface Analyzer {
 
 export const sameName = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();
 
-export async function analyzersOf(database: string): Promise<Analyzer[]> {
+export async function loadAnalyzers(database: string): Promise<Analyzer[]> {
   const [{ Analyzers }, { Results }] = await Promise.all([
-    get<{ Analyzers: Analyzer[] }>(of(database, "analyzers")),
-    get<{ Results: Definition[] }>(of(database, "indexes")),
+    get<{ Analyzers: Analyzer[] }>(databasePath(database, "analyzers")),
+    get<{ Results: Definition[] }>(databasePath(database, "indexes")),
   ]);
   const uses = (d: Definition, name: string) => Object.values(d.Fields ?? {}).some((field) => sameName(field?.Analyzer ?? "", name));
   return Analyzers.map((a) => ({ ...a, indexes: Results.filter((d) => uses(d, a.Name)).map((d) => d.Name) }));
 }
 
 // analyzersPath returns the API path for saving and deleting an analyzer.
-export const pathOf = (database: string, serverWide: boolean) => (serverWide ? "admin/analyzers" : of(database, "admin/analyzers"));
+export const analyzersPath = (database: string, serverWide: boolean) =>
+  serverWide ? "admin/analyzers" : databasePath(database, "admin/analyzers");
 
 export const mayChange = (a: Analyzer) => may(a.ServerWide ? "operator" : "admin");
 
-export const remove = (database: string, a: Analyzer) => del(pathOf(database, a.ServerWide), { query: { name: a.Name } });
+export const remove = (database: string, a: Analyzer) => del(analyzersPath(database, a.ServerWide), { query: { name: a.Name } });
 
-export const isRecipe = (code: string) => /^\s*(\{|$)/.test(code);
+export const isJsonDefinition = (code: string) => /^\s*(\{|$)/.test(code);
 
 // describeSteps lists the tokenizer and the filters of an analyzer, in order.
-export function stepsOf(code: string): string {
+export function describeSteps(code: string): string {
   try {
     const { Tokenizer, Filters } = JSON.parse(code);
     return [Tokenizer, ...(Filters ?? []).map((f: unknown) => (typeof f === "string" ? f : Object.keys(f as object)[0]))].join(" → ");

@@ -6,89 +6,102 @@
   import Archive from "@lucide/svelte/icons/archive";
   import Plus from "@lucide/svelte/icons/plus";
 
-  import Form from "../../components/Form.svelte";
-  import Headlines, { type Headline } from "../../components/Headlines.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import Verdict from "../../components/Verdict.svelte";
-  import { of } from "../../lib/api";
-  import { done, problem } from "../../lib/notices.svelte";
+  import FormDialog from "../../components/FormDialog.svelte";
+  import KeyMetrics, { type KeyMetric } from "../../components/KeyMetrics.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import StatusSummary from "../../components/StatusSummary.svelte";
+  import { databasePath } from "../../lib/api";
+  import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
   import { Polled } from "../../lib/polled.svelte";
-  import { link, place } from "../../lib/router.svelte";
+  import { link, currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import { refresh } from "../../lib/state.svelte";
-  import Live from "../cluster/Live.svelte";
-  import { earliest, ended, judge, lastBackup, start, unprotected, WORK, type Schedule, type Status, type Work } from "./backups";
+  import { refreshState } from "../../lib/state.svelte";
+  import LiveIndicator from "../cluster/LiveIndicator.svelte";
+  import {
+    earliest,
+    waitForBackupOperation,
+    summarizeBackups,
+    lastBackup,
+    startAction,
+    unprotectedDuration,
+    ACTION_TITLES,
+    type Schedule,
+    type Status,
+    type BackupAction,
+  } from "./backups";
   import Drills from "./Drills.svelte";
-  import OwnPoints from "./OwnPoints.svelte";
-  import Running from "./Running.svelte";
-  import Summary from "./Summary.svelte";
+  import DatabaseRestorePoints from "./DatabaseRestorePoints.svelte";
+  import RunningBackup from "./RunningBackup.svelte";
+  import ScheduleSummary from "./ScheduleSummary.svelte";
   import { KINDS, TARGETS } from "./targets";
-  import Targets from "./Targets.svelte";
-  import TasksOff from "./TasksOff.svelte";
-  import { length, msOf, since } from "./times";
+  import TargetStatus from "./TargetStatus.svelte";
+  import TasksOffNotice from "./TasksOffNotice.svelte";
+  import { formatLongDuration, parseTime, formatSince } from "./times";
 
-  const database = place.database;
-  const polled = new Polled<Status>(of(database, "admin/backups"), undefined, 1000);
+  const database = currentRoute.database;
+  const polled = new Polled<Status>(databasePath(database, "admin/backups"), undefined, 1000);
 
   // the choices in the "Back up now" dialog
-  let asking = $state<{ id: number; work: Work } | null>(null);
+  let dialog = $state<{ id: number; work: BackupAction } | null>(null);
 
   const status = $derived(polled.value);
-  const now = $derived(status ? msOf(status.Now) : 0);
+  const now = $derived(status ? parseTime(status.Now) : 0);
   const schedules = $derived(status?.Tasks ?? []);
   const enabled = $derived(schedules.filter((s) => !s.Disabled));
-  const verdict = $derived(status && judge(database, status));
+  const summary = $derived(status && summarizeBackups(database, status));
 
-  const figures = $derived.by((): Headline[] => {
-    const [behind] = schedules.flatMap((s) => s.Targets.flatMap((t) => unprotected(s, t, now) ?? [])).sort((a, b) => a - b);
+  const stats = $derived.by((): KeyMetric[] => {
+    const [unprotectedMs] = schedules.flatMap((s) => s.Targets.flatMap((t) => unprotectedDuration(s, t, now) ?? [])).sort((a, b) => a - b);
     const last = lastBackup(schedules);
     const next = earliest(enabled.flatMap((s) => [s.NextFull, s.NextIncremental]));
-    const [drill] = schedules.flatMap((s) => s.Drills).sort((a, b) => msOf(b.At) - msOf(a.At));
+    const [drill] = schedules.flatMap((s) => s.Drills).sort((a, b) => parseTime(b.At) - parseTime(a.At));
     return [
-      { name: "Unprotected for", value: behind === undefined ? "–" : length(behind) },
-      { name: "Last backup", value: last ? since(last, now) : "Never" },
+      { name: "Unprotected for", value: unprotectedMs === undefined ? "–" : formatLongDuration(unprotectedMs) },
+      { name: "Last backup", value: last ? formatSince(last, now) : "Never" },
       {
         name: "Last restore drill",
-        value: drill ? since(msOf(drill.At), now) : "Never",
+        value: drill ? formatSince(parseTime(drill.At), now) : "Never",
         note: drill && (drill.Ok ? "passed" : "failed"),
         warn: !drill?.Ok,
       },
-      { name: "Next backup", value: !next ? "–" : next > now ? `in ${length(next - now)}` : "Due now" },
+      { name: "Next backup", value: !next ? "–" : next > now ? `in ${formatLongDuration(next - now)}` : "Due now" },
     ];
   });
 
   // startWork resolves once the server has accepted the action. A notification reports the outcome,
   // even if the user has left the view by then.
-  async function begin(s: Schedule, work: Work) {
-    const id = await start(database, s, work);
-    const what = `${WORK[work]} of ${database}`;
-    ended(database, id).then(
+  async function startWork(s: Schedule, work: BackupAction) {
+    const id = await startAction(database, s, work);
+    const label = `${ACTION_TITLES[work]} of ${database}`;
+    waitForBackupOperation(database, id).then(
       ({ Status, Result }) => {
-        if (Status === "Faulted") problem(Result?.Message ?? "", `${what} failed`);
-        else done(`${what} ${Status === "Canceled" ? "canceled" : work === "Drill" || work === "Verify" ? "passed" : "completed"}.`);
+        if (Status === "Faulted") notifyError(Result?.Message ?? "", `${label} failed`);
+        else
+          notifySuccess(`${label} ${Status === "Canceled" ? "canceled" : work === "Drill" || work === "Verify" ? "passed" : "completed"}.`);
       },
-      (e) => problem(e, `Couldn't follow the ${WORK[work].toLowerCase()} of ${database}`),
+      (e) => notifyError(e, `Couldn't follow the ${ACTION_TITLES[work].toLowerCase()} of ${database}`),
     );
     await polled.refresh();
   }
 
-  const run = (s: Schedule) => (work: Work) => begin(s, work).catch((e) => problem(e, `Couldn't start the ${WORK[work].toLowerCase()}`));
+  const run = (s: Schedule) => (work: BackupAction) =>
+    startWork(s, work).catch((e) => notifyError(e, `Couldn't start the ${ACTION_TITLES[work].toLowerCase()}`));
 
   async function changed() {
-    void refresh(); // update the warning in the status bar
+    void refreshState(); // update the warning in the status bar
     await polled.refresh();
   }
 
   async function backUp() {
-    await begin(
-      schedules.find((s) => s.TaskId === asking!.id)!,
-      asking!.work,
+    await startWork(
+      schedules.find((s) => s.TaskId === dialog!.id)!,
+      dialog!.work,
     );
-    asking = null;
+    dialog = null;
   }
 </script>
 
-{#if status && verdict}
+{#if status && summary}
   <div class="view">
     <div class="bar">
       {#if schedules.length}
@@ -96,17 +109,17 @@
           class="button main"
           disabled={enabled.length === 0}
           title={enabled.length ? undefined : "Enable a schedule first"}
-          onclick={() => (asking = { id: enabled[0]!.TaskId, work: "Full" })}
+          onclick={() => (dialog = { id: enabled[0]!.TaskId, work: "Full" })}
         >
           <Archive size={15} /> Back up now
         </button>
       {/if}
       <a class="button" class:main={schedules.length === 0} href={link("backup-schedule")}><Plus size={15} /> New schedule</a>
       {#if may("operator")}<a class="button" href={link("restore", {}, "")}>Restore from another target</a>{/if}
-      <span class="push"><Live of={polled} /></span>
+      <span class="push"><LiveIndicator {polled} /></span>
     </div>
     <div class="body">
-      <TasksOff {database} />
+      <TasksOffNotice {database} />
       {#if schedules.length === 0}
         <section class="first">
           <h2>{database} has no backup schedule</h2>
@@ -119,13 +132,13 @@
           </p>
         </section>
       {:else}
-        <Verdict {...verdict} />
-        {#each status.Warnings.slice(1).filter((w) => w.Text !== verdict.text) as w}<p class="more warn">{w.Text}</p>{/each}
-        <Headlines {figures} />
+        <StatusSummary {...summary} />
+        {#each status.Warnings.slice(1).filter((w) => w.Text !== summary.text) as w}<p class="more warn">{w.Text}</p>{/each}
+        <KeyMetrics metrics={stats} />
         {#each schedules as s (s.TaskId)}
-          {#if s.Running}<Running {database} name={s.Name} running={s.Running} {now} />{/if}
+          {#if s.Running}<RunningBackup {database} name={s.Name} running={s.Running} {now} />{/if}
         {/each}
-        {#if may("operator")}<OwnPoints {database} {schedules} {now} />
+        {#if may("operator")}<DatabaseRestorePoints {database} {schedules} {now} />
         {:else}<p class="soft">Restoring requires the clearance Operator.</p>{/if}
         {#each schedules as s (s.TaskId)}
           <section class="schedule" aria-label={s.Name}>
@@ -134,35 +147,35 @@
               {#if s.Disabled}<span class="tag">Disabled</span>{/if}
             </h2>
             <div class="stack">
-              <Targets schedule={s} {now} run={run(s)} />
+              <TargetStatus schedule={s} {now} run={run(s)} />
               <Drills schedule={s} {now} run={run(s)} />
             </div>
-            <Summary {database} schedule={s} {now} {changed} />
+            <ScheduleSummary {database} schedule={s} {now} onChange={changed} />
           </section>
         {/each}
       {/if}
     </div>
   </div>
-{:else if polled.failure}<Problem error={polled.failure} />{/if}
+{:else if polled.failure}<ErrorMessage error={polled.failure} />{/if}
 
-{#if asking}
-  <Form title="Back up {database} now" act="Start backup" send={backUp} close={() => (asking = null)}>
+{#if dialog}
+  <FormDialog title="Back up {database} now" submitLabel="Start backup" onSubmit={backUp} close={() => (dialog = null)}>
     {#if enabled.length > 1}
       <label class="field">
         <span>Schedule</span>
-        <select class="input" bind:value={asking.id}>
+        <select class="input" bind:value={dialog.id}>
           {#each enabled as s (s.TaskId)}<option value={s.TaskId}>{s.Name}</option>{/each}
         </select>
       </label>
     {/if}
     <label class="check">
-      <input type="radio" name="work" value="Full" bind:group={asking.work} /> Full <span class="soft">All data</span>
+      <input type="radio" name="work" value="Full" bind:group={dialog.work} /> Full <span class="soft">All data</span>
     </label>
     <label class="check">
-      <input type="radio" name="work" value="Incremental" bind:group={asking.work} /> Incremental
+      <input type="radio" name="work" value="Incremental" bind:group={dialog.work} /> Incremental
       <span class="soft">What has changed since the last backup</span>
     </label>
-  </Form>
+  </FormDialog>
 {/if}
 
 <style>

@@ -1,35 +1,35 @@
 <!-- One backup target in the schedule editor, with a connection test. -->
 <script lang="ts">
-  import { messageOf, post } from "../../lib/api";
+  import { errorMessage, post } from "../../lib/api";
   import TargetFields from "./TargetFields.svelte";
-  import { cleaned, memberOf, TARGETS, type Kind, type Settings } from "./targets";
+  import { normalizeSettings, settingsKey, TARGETS, type TargetKind, type Settings } from "./targets";
 
   let {
     kind,
     settings = $bindable(),
-    route,
+    testPath,
     taskId,
   }: {
-    kind: Kind;
+    kind: TargetKind;
     settings: Settings;
-    route: string; // the API path of the connection test
+    testPath: string; // the API path of the connection test
     taskId: number; // the task whose stored secrets the test uses
   } = $props();
 
-  let tested = $state.raw({ of: "", location: "", error: "" });
+  let tested = $state.raw({ request: "", location: "", error: "" });
   let busy = $state(false);
 
-  const body = $derived(JSON.stringify({ TaskId: taskId, [memberOf(kind)]: { ...cleaned(kind, settings), Disabled: false } }));
+  const body = $derived(JSON.stringify({ TaskId: taskId, [settingsKey(kind)]: { ...normalizeSettings(kind, settings), Disabled: false } }));
 
   async function test() {
     if (busy) return;
-    const of = body;
+    const request = body;
     busy = true;
     try {
-      const [{ Location, Error }] = (await post(route, { body: JSON.parse(of) })).Targets;
-      tested = { of, location: Location, error: Error ?? "" };
+      const [{ Location, Error }] = (await post(testPath, { body: JSON.parse(request) })).Targets;
+      tested = { request, location: Location, error: Error ?? "" };
     } catch (e) {
-      tested = { of, location: "", error: messageOf(e) };
+      tested = { request, location: "", error: errorMessage(e) };
     }
     busy = false;
   }
@@ -48,7 +48,7 @@
       fingerprint that they need.
     -->
     <p role="status" class={tested.error ? "bad" : "good"}>
-      {#if !busy}{tested.error || (tested.of === body ? `${tested.location} works.` : "")}{/if}
+      {#if !busy}{tested.error || (tested.request === body ? `${tested.location} works.` : "")}{/if}
     </p>
   </div>
 </fieldset>

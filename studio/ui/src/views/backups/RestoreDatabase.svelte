@@ -3,17 +3,22 @@
   import { untrack } from "svelte";
 
   import { post } from "../../lib/api";
-  import { count, many, time } from "../../lib/format";
-  import { done, finished, problem } from "../../lib/notices.svelte";
+  import { formatCount, pluralize, formatTime } from "../../lib/format";
+  import { notifySuccess, waitForOperation, notifyError } from "../../lib/notifications.svelte";
   import { link } from "../../lib/router.svelte";
-  import { databaseNamed, refreshDatabases } from "../../lib/state.svelte";
+  import { findDatabase, refreshDatabases } from "../../lib/state.svelte";
   import ReplicasField from "../databases/ReplicasField.svelte";
-  import NewKey, { newKey } from "./NewKey.svelte";
-  import type { Choice, Source } from "./points";
-  import type { Plan, Started } from "./restore";
-  import { local } from "./times";
+  import GeneratedKey, { newKey } from "./GeneratedKey.svelte";
+  import type { ResolvedPoint, BackupSource } from "./points";
+  import type { RestorePlan, StartedRestore } from "./restore";
+  import { formatLocal } from "./times";
 
-  let { from, original, choice, plan = $bindable() }: { from: Source; original: string; choice: Choice; plan?: Plan } = $props();
+  let {
+    from,
+    original,
+    choice,
+    plan = $bindable(),
+  }: { from: BackupSource; original: string; choice: ResolvedPoint; plan?: RestorePlan } = $props();
 
   let typed = $state(untrack(freeName));
   let encryption = $state<"same" | "new" | "none">("same");
@@ -22,38 +27,40 @@
 
   const key = newKey();
   const name = $derived(typed.trim());
-  const isTaken = $derived(!!databaseNamed(name));
+  const isTaken = $derived(!!findDatabase(name));
 
   $effect(() => {
-    plan = { act: "Restore database", ready: name !== "" && !isTaken && !!replicas && (encryption !== "new" || keySaved), start };
+    plan = { submitLabel: "Restore database", ready: name !== "" && !isTaken && !!replicas && (encryption !== "new" || keySaved), start };
   });
 
   function freeName() {
-    if (!databaseNamed(original)) return original;
-    const base = `${original}-${choice.at ? local(choice.at).slice(11, 16).replace(":", "") : "restored"}`;
+    if (!findDatabase(original)) return original;
+    const base = `${original}-${choice.at ? formatLocal(choice.at).slice(11, 16).replace(":", "") : "restored"}`;
     let free = base;
-    for (let i = 2; databaseNamed(free); i++) free = `${base}-${i}`;
+    for (let i = 2; findDatabase(free); i++) free = `${base}-${i}`;
     return free;
   }
 
-  async function start(): Promise<Started> {
+  async function start(): Promise<StartedRestore> {
     const DatabaseName = name;
-    const how = { same: {}, new: { Encrypted: true, EncryptionKey: key }, none: { Encrypted: false } }[encryption];
-    const { OperationId } = await post("admin/restore/database", { body: { ...from, ...how, DatabaseName, ReplicationFactor: replicas } });
+    const encryptionOptions = { same: {}, new: { Encrypted: true, EncryptionKey: key }, none: { Encrypted: false } }[encryption];
+    const { OperationId } = await post("admin/restore/database", {
+      body: { ...from, ...encryptionOptions, DatabaseName, ReplicationFactor: replicas },
+    });
     const open = { text: "Open database", to: link("documents", {}, DatabaseName) };
-    const end = finished("", OperationId)
+    const end = waitForOperation("", OperationId)
       .finally(() => refreshDatabases().catch(() => {})) // the next poll may succeed
       .then((r) => {
-        const point = time(r.Time) + (r.Transaction ? `, transaction ${count(r.Transaction)}` : "");
-        const off = r.TasksOff?.length ? [`These tasks are off until you resume them: ${r.TasksOff.join(", ")}.`] : [];
+        const point = formatTime(r.Time) + (r.Transaction ? `, transaction ${formatCount(r.Transaction)}` : "");
+        const tasksOffNotes = r.TasksOff?.length ? [`These tasks are off until you resume them: ${r.TasksOff.join(", ")}.`] : [];
         return {
-          text: `${DatabaseName} restored with ${many(r.Documents, "document")}.`,
-          notes: [`It is ${r.SourceDatabase} as of ${point}.`, ...off, ...(r.Notes ?? [])],
+          text: `${DatabaseName} restored with ${pluralize(r.Documents, "document")}.`,
+          notes: [`It is ${r.SourceDatabase} as of ${point}.`, ...tasksOffNotes, ...(r.Notes ?? [])],
         };
       });
     end.then(
-      ({ text }) => done(text, open),
-      (e) => problem(e, `Restore of ${DatabaseName}`),
+      ({ text }) => notifySuccess(text, open),
+      (e) => notifyError(e, `Restore of ${DatabaseName}`),
     );
     return { operation: OperationId, end, open };
   }
@@ -72,9 +79,9 @@
   <ReplicasField bind:value={replicas} />
 </div>
 {#if isTaken}<p class="warn">{name} exists. A restore never overwrites a database: choose another name.</p>{/if}
-{#if encryption === "new"}<NewKey {key} without="you can't read the data on another machine" bind:saved={keySaved} />{/if}
+{#if encryption === "new"}<GeneratedKey {key} consequence="you can't read the data on another machine" bind:saved={keySaved} />{/if}
 <p class="note">
-  {#if databaseNamed(original)}<b>{original} itself doesn't change.</b>{/if}
+  {#if findDatabase(original)}<b>{original} itself doesn't change.</b>{/if}
   The new database starts with its tasks off, so that nothing expires or is sent twice.
 </p>
 

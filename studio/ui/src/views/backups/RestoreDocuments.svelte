@@ -5,97 +5,97 @@
 <script lang="ts">
   import { untrack } from "svelte";
 
-  import Difference from "../../components/Difference.svelte";
+  import DiffView from "../../components/DiffView.svelte";
   import { post, send } from "../../lib/api";
-  import { count, many } from "../../lib/format";
-  import { elements, members, plain } from "../../lib/json";
-  import { done, finished, problem } from "../../lib/notices.svelte";
+  import { formatCount, pluralize } from "../../lib/format";
+  import { rawElements, rawProperties, displayValue } from "../../lib/json";
+  import { notifySuccess, waitForOperation, notifyError } from "../../lib/notifications.svelte";
   import { link } from "../../lib/router.svelte";
-  import { current, databaseNamed, isOpen, server } from "../../lib/state.svelte";
-  import { stored, type Stored } from "../document/stored";
-  import type { Source } from "./points";
-  import type { Plan, Started } from "./restore";
+  import { currentDatabase, findDatabase, isOpen, server } from "../../lib/state.svelte";
+  import { parseDocument, type StoredDocument } from "../document/stored";
+  import type { BackupSource } from "./points";
+  import type { RestorePlan, StartedRestore } from "./restore";
 
   let {
     from,
     original,
-    what,
+    scope,
     plan = $bindable(),
-  }: { from: Source; original: string; what: "document" | "collection"; plan?: Plan } = $props();
+  }: { from: BackupSource; original: string; scope: "document" | "collection"; plan?: RestorePlan } = $props();
 
   const ROUTE = "admin/restore/documents";
-  const NAMED = 5; // how many IDs the preview of a collection lists
+  const LISTED_IDS_MAX = 5; // how many IDs the preview of a collection lists
 
   interface Preview {
-    of: string; // the request that produced this preview, as JSON
+    request: string; // the request that produced this preview, as JSON
     total: number;
-    documents: { id: string; backup: Stored | null; current: Stored | null; isConflict: boolean; wasConflict: boolean }[];
+    documents: { id: string; backup: StoredDocument | null; current: StoredDocument | null; isConflict: boolean; wasConflict: boolean }[];
   }
 
   const databases = $derived((server.databases ?? []).filter(isOpen).map((d) => d.Name));
 
   let name = $state("");
-  let into = $state(untrack(() => (isOpen(databaseNamed(original)) ? databaseNamed(original)!.Name : databases[0]!)));
+  let into = $state(untrack(() => (isOpen(findDatabase(original)) ? findDatabase(original)!.Name : databases[0]!)));
   let onlyMissing = $state(false);
-  let answer = $state.raw<Preview>();
+  let lastPreview = $state.raw<Preview>();
 
-  const asked = $derived({ ...(what === "document" ? { Ids: [name] } : { Collection: name }), Into: into });
-  const preview = $derived(answer?.of === JSON.stringify(asked) ? answer : undefined);
+  const request = $derived({ ...(scope === "document" ? { Ids: [name] } : { Collection: name }), Into: into });
+  const preview = $derived(lastPreview?.request === JSON.stringify(request) ? lastPreview : undefined);
 
-  const isConflict = $derived(what === "document" && preview?.documents[0]?.wasConflict);
+  const isConflict = $derived(scope === "document" && preview?.documents[0]?.wasConflict);
 
   $effect(() => {
     plan =
       preview?.total && !isConflict
         ? {
-            act:
-              what === "document"
+            submitLabel:
+              scope === "document"
                 ? "Restore document"
                 : onlyMissing
                   ? "Restore missing documents"
-                  : `Restore ${many(preview.total, "document")}`,
+                  : `Restore ${pluralize(preview.total, "document")}`,
             ready: true,
             start,
           }
-        : { act: what === "document" ? "Compare versions" : "Find documents", ready: name !== "", start: look };
+        : { submitLabel: scope === "document" ? "Compare versions" : "Find documents", ready: name !== "", start: loadPreview };
   });
 
   // The response is not read with JSON.parse, which would round the numbers in documents.
-  async function look(): Promise<undefined> {
-    const of = JSON.stringify(asked);
-    const all = members(await (await send("POST", ROUTE, { body: { ...from, ...asked, Preview: true } })).text());
-    const version = (json = "null") => (json === "null" ? null : stored(json));
-    const documents = elements(all.get("Documents")!)
-      .map((d) => members(d))
+  async function loadPreview(): Promise<undefined> {
+    const requestKey = JSON.stringify(request);
+    const all = rawProperties(await (await send("POST", ROUTE, { body: { ...from, ...request, Preview: true } })).text());
+    const version = (json = "null") => (json === "null" ? null : parseDocument(json));
+    const documents = rawElements(all.get("Documents")!)
+      .map((d) => rawProperties(d))
       .map((d) => ({
-        id: plain(d.get("Id")),
+        id: displayValue(d.get("Id")),
         backup: version(d.get("Backup")),
         current: version(d.get("Current")),
         isConflict: d.get("CurrentInConflict") === "true",
         wasConflict: d.get("BackupInConflict") === "true",
       }));
-    answer = { of, total: Number(all.get("Total")), documents };
+    lastPreview = { request: requestKey, total: Number(all.get("Total")), documents };
   }
 
-  async function start(): Promise<Started> {
-    const [called, database] = [name, into];
-    const { OperationId } = await post(ROUTE, { body: { ...from, ...asked, OnlyMissing: onlyMissing } });
+  async function start(): Promise<StartedRestore> {
+    const [restoredName, database] = [name, into];
+    const { OperationId } = await post(ROUTE, { body: { ...from, ...request, OnlyMissing: onlyMissing } });
     const open =
-      what === "document"
-        ? { text: "Open document", to: link("document", { id: called }, database) }
-        : { text: "Open collection", to: link("documents", { collection: called }, database) };
-    const end = finished("", OperationId).then((r) => ({
-      text: `${many(r.Restored, "document")} restored into ${database}.`,
+      scope === "document"
+        ? { text: "Open document", to: link("document", { id: restoredName }, database) }
+        : { text: "Open collection", to: link("documents", { collection: restoredName }, database) };
+    const end = waitForOperation("", OperationId).then((r) => ({
+      text: `${pluralize(r.Restored, "document")} restored into ${database}.`,
       notes: [
-        r.Unchanged && `Already the same as in the backup: ${count(r.Unchanged)}.`,
-        r.Kept && `Left as they are, because they exist: ${count(r.Kept)}.`,
-        r.Skipped && `Skipped, because they were in conflict or are the output of an index: ${count(r.Skipped)}.`,
+        r.Unchanged && `Already the same as in the backup: ${formatCount(r.Unchanged)}.`,
+        r.Kept && `Left as they are, because they exist: ${formatCount(r.Kept)}.`,
+        r.Skipped && `Skipped, because they were in conflict or are the output of an index: ${formatCount(r.Skipped)}.`,
         ...(r.Notes ?? []),
       ].filter(Boolean),
     }));
     end.then(
-      ({ text }) => done(text, open),
-      (e) => problem(e, `Restore of ${called}`),
+      ({ text }) => notifySuccess(text, open),
+      (e) => notifyError(e, `Restore of ${restoredName}`),
     );
     return { operation: OperationId, end, open };
   }
@@ -103,11 +103,17 @@
 
 <div class="fields">
   <label class="field">
-    <span>{what === "document" ? "Document ID" : "Collection"}</span>
-    <input class="input" autocomplete="off" spellcheck="false" list={what === "collection" ? "collections" : undefined} bind:value={name} />
+    <span>{scope === "document" ? "Document ID" : "Collection"}</span>
+    <input
+      class="input"
+      autocomplete="off"
+      spellcheck="false"
+      list={scope === "collection" ? "collections" : undefined}
+      bind:value={name}
+    />
   </label>
   <datalist id="collections">
-    {#each Object.keys(current.collections) as c (c)}<option value={c}></option>{/each}
+    {#each Object.keys(currentDatabase.collections) as c (c)}<option value={c}></option>{/each}
   </datalist>
   <label class="field">
     <span>Into database</span>
@@ -116,19 +122,19 @@
     </select>
   </label>
 </div>
-{#if what === "collection"}
+{#if scope === "collection"}
   <label class="check"><input type="checkbox" bind:checked={onlyMissing} /> Only documents that don't exist now</label>
 {/if}
 {#if isConflict}
   <p class="warn" role="status">{name} was in conflict at this point, so it can't be restored. Choose another point.</p>
 {:else if preview?.total === 0}
-  <p class="warn" role="status">The backup has no {what} “{name}” at this point. If it was deleted, choose an earlier point.</p>
+  <p class="warn" role="status">The backup has no {scope} “{name}” at this point. If it was deleted, choose an earlier point.</p>
 {:else if preview}
   {@const [first] = preview.documents}
-  {#if what === "document" && first?.backup}
+  {#if scope === "document" && first?.backup}
     <div class="versions">
       {#key preview}
-        <Difference
+        <DiffView
           before={first.current?.text ?? ""}
           value={first.backup.text}
           labels={[first.current ? "Current" : first.isConflict ? "Current: in conflict" : "Current: doesn't exist", "In the backup"]}
@@ -137,12 +143,12 @@
     </div>
   {:else}
     <p role="status">
-      The backup has {many(preview.total, "document")} in {name}:
+      The backup has {pluralize(preview.total, "document")} in {name}:
       <span class="soft">
         {preview.documents
-          .slice(0, NAMED)
+          .slice(0, LISTED_IDS_MAX)
           .map((d) => d.id)
-          .join(", ")}{preview.total > NAMED ? ", …" : ""}
+          .join(", ")}{preview.total > LISTED_IDS_MAX ? ", …" : ""}
       </span>
     </p>
   {/if}

@@ -3,20 +3,20 @@
   import Plus from "@lucide/svelte/icons/plus";
 
   import Confirm from "../../components/Confirm.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import Verdict from "../../components/Verdict.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import StatusSummary from "../../components/StatusSummary.svelte";
   import { del, post } from "../../lib/api";
-  import { many } from "../../lib/format";
-  import { done, problem } from "../../lib/notices.svelte";
+  import { pluralize } from "../../lib/format";
+  import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
   import { Polled } from "../../lib/polled.svelte";
   import { link } from "../../lib/router.svelte";
   import { isRestoring, server } from "../../lib/state.svelte";
-  import Live from "../cluster/Live.svelte";
+  import LiveIndicator from "../cluster/LiveIndicator.svelte";
   import Card from "../subscriptions/Card.svelte";
-  import { inWords } from "./cron";
+  import { describeCron } from "./cron";
   import { kindText, SERVER_WIDE, targetsText, type Definition } from "./definition";
-  import Leaves from "./Leaves.svelte";
-  import Proof from "./Proof.svelte";
+  import DeleteScheduleNote from "./DeleteScheduleNote.svelte";
+  import BackupStatusLink from "./BackupStatusLink.svelte";
 
   const polled = new Polled<{ Results: Definition[] }>(`${SERVER_WIDE}/tasks`, () => ({ type: "Backup" }), 2000);
 
@@ -24,21 +24,21 @@
 
   const needsAttention = (d: (typeof databases)[number]) => !!d.Backup.Warning || !d.Backup.LastProven;
   const databases = $derived((server.databases ?? []).filter((d) => !isRestoring(d)));
-  const lacking = $derived(databases.filter(needsAttention));
+  const needingAttention = $derived(databases.filter(needsAttention));
 
   async function toggle({ Name, Disabled }: Definition) {
     try {
       await post(`${SERVER_WIDE}/state`, { query: { type: "Backup", name: Name, disable: !Disabled } });
-      done(`${Name} ${Disabled ? "enabled" : "disabled"}.`);
+      notifySuccess(`${Name} ${Disabled ? "enabled" : "disabled"}.`);
       await polled.refresh();
     } catch (e) {
-      problem(e, `Couldn't ${Disabled ? "enable" : "disable"} ${Name}`);
+      notifyError(e, `Couldn't ${Disabled ? "enable" : "disable"} ${Name}`);
     }
   }
 
   async function remove() {
     await del(`${SERVER_WIDE}/task`, { query: { type: "Backup", name: deleting!.Name } });
-    done(`${deleting!.Name} deleted.`);
+    notifySuccess(`${deleting!.Name} deleted.`);
     await polled.refresh();
   }
 </script>
@@ -48,17 +48,17 @@
     <div class="bar">
       <a class="button main" href={link("backup-schedule")}><Plus size={15} /> New server-wide schedule</a>
       <a class="button" href={link("restore")}>Restore from a backup</a>
-      <span class="push"><Live of={polled} /></span>
+      <span class="push"><LiveIndicator {polled} /></span>
     </div>
     <div class="body">
-      {#if lacking.length}
-        <Verdict
+      {#if needingAttention.length}
+        <StatusSummary
           good={false}
-          title="The backups of {lacking.length} of {many(databases.length, 'database')} need attention"
+          title="The backups of {needingAttention.length} of {pluralize(databases.length, 'database')} need attention"
           text="A backup is proven when a restore drill has restored it and checked its contents."
         />
       {:else if databases.length}
-        <Verdict
+        <StatusSummary
           good
           title="Every database has a recent proven backup"
           text="A restore drill has restored each one and checked its contents."
@@ -84,7 +84,7 @@
                       </td>
                       <td class="optional">
                         {kindText(d)}
-                        {#if d.FullBackupFrequency}<div class="soft small">Full: {inWords(d.FullBackupFrequency)}</div>{/if}
+                        {#if d.FullBackupFrequency}<div class="soft small">Full: {describeCron(d.FullBackupFrequency)}</div>{/if}
                       </td>
                       <td class="optional">{targetsText(d)}</td>
                       <td class="text">{d.ExcludedDatabases?.join(", ") || "None"}</td>
@@ -106,10 +106,10 @@
             <table class="plain">
               <thead><tr><th>Name</th><th>Backup</th><th class="optional">Warning</th></tr></thead>
               <tbody>
-                {#each [...lacking, ...databases.filter((d) => !needsAttention(d))] as d (d.Name)}
+                {#each [...needingAttention, ...databases.filter((d) => !needsAttention(d))] as d (d.Name)}
                   <tr>
                     <td class="text"><b>{d.Name}</b></td>
-                    <td><Proof database={d} /></td>
+                    <td><BackupStatusLink database={d} /></td>
                     <td class="text soft optional">{d.Backup.Warning}</td>
                   </tr>
                 {/each}
@@ -120,16 +120,16 @@
       </div>
     </div>
   </div>
-{:else if polled.failure}<Problem error={polled.failure} />{/if}
+{:else if polled.failure}<ErrorMessage error={polled.failure} />{/if}
 
 {#if deleting}
   <Confirm
     title="Delete the schedule {deleting.Name} for all databases?"
-    act="Delete schedule"
-    yes={remove}
+    confirmLabel="Delete schedule"
+    onConfirm={remove}
     close={() => (deleting = null)}
   >
-    <Leaves definition={deleting} />
+    <DeleteScheduleNote definition={deleting} />
   </Confirm>
 {/if}
 

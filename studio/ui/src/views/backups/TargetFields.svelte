@@ -1,13 +1,13 @@
 <!-- Form fields for the location and the credentials of a backup target. -->
 <script lang="ts">
-  import Fields from "../../components/Fields.svelte";
-  import { TARGETS, type Kind, type Settings } from "./targets";
+  import FieldsForm from "../../components/FieldsForm.svelte";
+  import { TARGETS, type TargetKind, type Settings } from "./targets";
 
-  let { kind, settings = $bindable() }: { kind: Kind; settings: Settings } = $props();
+  let { kind, settings = $bindable() }: { kind: TargetKind; settings: Settings } = $props();
 
   // No field is required if a configuration script is set, because the script can supply the
   // missing settings.
   const fields = $derived(TARGETS[kind].fields.map((f) => (settings.GetBackupConfigurationScript ? { ...f, required: false } : f)));
 </script>
 
-<Fields {fields} bind:settings />
+<FieldsForm {fields} bind:settings />

@@ -1,12 +1,12 @@
 // The backup status of a database as the API reports it, and its summary for users. A backup is
 // "proven" once a restore drill (a test restore) has restored and checked it.
 
-import { get, of, post, type Query } from "../../lib/api";
-import type { Verdict } from "../cluster/cluster";
+import { get, databasePath, post, type Query } from "../../lib/api";
+import type { HealthSummary } from "../cluster/cluster";
 import type { Task } from "../tasks/tasks";
 import type { Definition } from "./definition";
-import type { Kind } from "./targets";
-import { local, msOf, since } from "./times";
+import type { TargetKind } from "./targets";
+import { formatLocal, parseTime, formatSince } from "./times";
 
 export interface Status {
   Now: string;
@@ -38,10 +38,10 @@ export interface Schedule {
   Verification: { At: string; Ok: boolean; Files: number; Bytes: number; Damaged: string[]; Error: string | null } | null;
 }
 
-export type Work = "Full" | "Incremental" | "Drill" | "Verify";
+export type BackupAction = "Full" | "Incremental" | "Drill" | "Verify";
 
 export interface Running {
-  Kind: Work;
+  Kind: BackupAction;
   OperationId: number;
   Node: string;
   Started: string;
@@ -49,7 +49,7 @@ export interface Running {
 }
 
 export interface Target {
-  Target: Kind;
+  Target: TargetKind;
   Location: string;
   LastFull: string | null;
   LastIncremental: string | null;
@@ -61,32 +61,32 @@ export interface Target {
 
 export interface Drill {
   At: string;
-  Target: Kind;
+  Target: TargetKind;
   Ok: boolean;
   Summary: string;
   DurationInMs: number;
   Error: string | null;
 }
 
-export const WORK: Record<Work, string> = {
+export const ACTION_TITLES: Record<BackupAction, string> = {
   Full: "Full backup",
   Incremental: "Incremental backup",
   Drill: "Restore drill",
   Verify: "Verification",
 };
 
-const known = (times: (string | null)[]) => times.filter((t) => t !== null).map(msOf);
+const parseTimes = (times: (string | null)[]) => times.filter((t) => t !== null).map(parseTime);
 
 // latest and earliest return undefined if all times are null.
-export const latest = (times: (string | null)[]) => known(times).sort((a, b) => b - a)[0];
-export const earliest = (times: (string | null)[]) => known(times).sort((a, b) => a - b)[0];
+export const latest = (times: (string | null)[]) => parseTimes(times).sort((a, b) => b - a)[0];
+export const earliest = (times: (string | null)[]) => parseTimes(times).sort((a, b) => a - b)[0];
 
 export const lastBackup = (all: { LastFull: string | null; LastIncremental: string | null }[]) =>
-  latest(all.flatMap((one) => [one.LastFull, one.LastIncremental]));
+  latest(all.flatMap((item) => [item.LastFull, item.LastIncremental]));
 
 // unprotectedDuration returns the age, in milliseconds, of the oldest write that may be missing
 // from a target. It returns undefined before the target's first backup.
-export function unprotected(s: Schedule, t: Target, now: number): number | undefined {
+export function unprotectedDuration(s: Schedule, t: Target, now: number): number | undefined {
   if (!t.LastFull) return undefined;
   const isShipping = t.UnprotectedSec !== null && s.Live && !s.Disabled;
   return isShipping ? t.UnprotectedSec! * 1000 : Math.max(0, now - latest([t.LastFull, t.LastIncremental, t.RestorableUntil])!);
@@ -103,7 +103,7 @@ const WARNINGS: Record<string, { title: string; bad: boolean }> = {
   NotRunning: { title: "A schedule is not running", bad: false },
 };
 
-export function judge(database: string, { Now, LastProven, Warnings, Tasks }: Status): Verdict {
+export function summarizeBackups(database: string, { Now, LastProven, Warnings, Tasks }: Status): HealthSummary {
   const last = lastBackup(Tasks);
   const [worst] = Warnings;
   const isBad = worst && WARNINGS[worst.Kind]?.bad;
@@ -115,16 +115,16 @@ export function judge(database: string, { Now, LastProven, Warnings, Tasks }: St
   const isContinuous = Tasks.some((s) => s.Definition.Continuous && !s.Disabled);
   const title = isContinuous
     ? `You can restore ${database} to any moment on the timeline`
-    : `You can restore ${database} as it was at ${local(last!)}`;
+    : `You can restore ${database} as it was at ${formatLocal(last!)}`;
   if (!LastProven) return { good: false, title, text: "No restore drill has proven it yet." };
   return {
     good: true,
     title,
-    text: `Proven ${since(msOf(LastProven), msOf(Now))}: a restore drill restored a backup and checked its contents.`,
+    text: `Proven ${formatSince(parseTime(LastProven), parseTime(Now))}: a restore drill restored a backup and checked its contents.`,
   };
 }
 
-const ROUTES: Record<Work, [path: string, query: Query]> = {
+const ROUTES: Record<BackupAction, [path: string, query: Query]> = {
   Full: ["admin/backup/database", { isFullBackup: true }],
   Incremental: ["admin/backup/database", { isFullBackup: false }],
   Drill: ["admin/backups/drill", {}],
@@ -132,19 +132,22 @@ const ROUTES: Record<Work, [path: string, query: Query]> = {
 };
 
 // startAction starts a backup, drill or verification, and returns the ID of the operation.
-export async function start(database: string, schedule: Schedule, work: Work): Promise<number> {
+export async function startAction(database: string, schedule: Schedule, work: BackupAction): Promise<number> {
   const [path, query] = ROUTES[work];
-  return (await post(of(database, path), { query: { ...query, taskId: schedule.TaskId } })).OperationId;
+  return (await post(databasePath(database, path), { query: { ...query, taskId: schedule.TaskId } })).OperationId;
 }
 
-const PAUSE_MS = 1000;
+const POLL_MS = 1000;
 
 // waitForBackupOperation polls an operation of a schedule until it ends. The operation runs on the
 // owner node, so it may be missing from this node's list of operations.
-export async function ended(database: string, id: number): Promise<{ Status: "Completed" | "Faulted" | "Canceled"; Result?: any }> {
+export async function waitForBackupOperation(
+  database: string,
+  id: number,
+): Promise<{ Status: "Completed" | "Faulted" | "Canceled"; Result?: any }> {
   for (;;) {
-    const state = await get(of(database, "operations/state"), { query: { id } });
+    const state = await get(databasePath(database, "operations/state"), { query: { id } });
     if (state.Status !== "InProgress") return state;
-    await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }

@@ -6,7 +6,7 @@ const WEEKDAYS = ["Sundays", "Mondays", "Tuesdays", "Wednesdays", "Thursdays", "
 export const PRESETS = ["*/15 * * * *", "0 * * * *", "0 */6 * * *", "0 2 * * *", "0 2 * * 0", "0 2 1 * *"];
 
 // describeCron returns an expression that it does not recognize unchanged.
-export function inWords(cron: string): string {
+export function describeCron(cron: string): string {
   const text = cron.trim().split(/\s+/).join(" ");
   let found;
   if (text === "* * * * *") return "Every minute";

@@ -1,13 +1,13 @@
 // Converts a backup schedule between the server's format and the editor's draft.
 
-import { listed } from "../cluster/cluster";
-import { many } from "../../lib/format";
-import { STORED } from "../../lib/fields";
-import { cleaned, KINDS, memberOf, TARGETS, type Kind, type Settings } from "./targets";
-import { DAY, length, spanMs, timeSpan } from "./times";
+import { joinWithAnd } from "../cluster/cluster";
+import { pluralize } from "../../lib/format";
+import { SECRET_MASK } from "../../lib/fields";
+import { normalizeSettings, KINDS, settingsKey, TARGETS, type TargetKind, type Settings } from "./targets";
+import { DAY, formatLongDuration, parseTimeSpan, formatTimeSpan } from "./times";
 
 // A Definition may have more properties than are listed here. The editor preserves them.
-export interface Definition extends Partial<Record<`${Kind}Settings`, Settings | null>> {
+export interface Definition extends Partial<Record<`${TargetKind}Settings`, Settings | null>> {
   TaskId: number;
   Name: string;
   Disabled?: boolean;
@@ -34,7 +34,7 @@ export const SERVER_WIDE = "admin/configuration/server-wide";
 
 const MIB = 1 << 20;
 
-export const recommended = (target: Kind): Definition => ({
+export const recommendedDefinition = (target: TargetKind): Definition => ({
   TaskId: 0,
   Name: "",
   BackupType: "Snapshot",
@@ -43,20 +43,20 @@ export const recommended = (target: Kind): Definition => ({
   IncrementalBackupFrequency: "0 2 * * *",
   TimeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
   RetentionPolicy: { MinimumBackupAgeToKeep: "30.00:00:00", PointInTimeFor: "7.00:00:00", MinimumChains: 2 },
-  [memberOf(target)]: {},
+  [settingsKey(target)]: {},
 });
 
-export const targetsOf = (d: Definition) => KINDS.filter((kind) => d[memberOf(kind)] && !d[memberOf(kind)]!.Disabled);
+export const targetsOf = (d: Definition) => KINDS.filter((kind) => d[settingsKey(kind)] && !d[settingsKey(kind)]!.Disabled);
 
-const daysOf = (span: string | null | undefined) => (span ? spanMs(span) / DAY || null : null);
-const spanOf = (days: number | null) => (days ? timeSpan(days * DAY) : null);
+const spanToDays = (span: string | null | undefined) => (span ? parseTimeSpan(span) / DAY || null : null);
+const daysToSpan = (days: number | null) => (days ? formatTimeSpan(days * DAY) : null);
 
 // "database" means encrypting with the database's key, if it has one.
 export type Encryption = "database" | "none" | "stored" | "new" | "own";
 
-export type Draft = ReturnType<typeof draftOf>;
+export type Draft = ReturnType<typeof toDraft>;
 
-export function draftOf(d: Definition) {
+export function toDraft(d: Definition) {
   const mode = d.BackupEncryptionSettings?.EncryptionMode;
   return {
     name: d.Name,
@@ -65,15 +65,15 @@ export function draftOf(d: Definition) {
     incremental: d.IncrementalBackupFrequency ?? "",
     zone: d.TimeZone || "UTC",
     targets: targetsOf(d),
-    settings: Object.fromEntries(KINDS.map((kind) => [kind, { ...d[memberOf(kind)] }])) as Record<Kind, Settings>,
+    settings: Object.fromEntries(KINDS.map((kind) => [kind, { ...d[settingsKey(kind)] }])) as Record<TargetKind, Settings>,
     retains: !!d.RetentionPolicy && !d.RetentionPolicy.Disabled,
-    backupDays: daysOf(d.RetentionPolicy?.MinimumBackupAgeToKeep),
-    logDays: daysOf(d.RetentionPolicy?.PointInTimeFor),
+    backupDays: spanToDays(d.RetentionPolicy?.MinimumBackupAgeToKeep),
+    logDays: spanToDays(d.RetentionPolicy?.PointInTimeFor),
     chains: d.RetentionPolicy?.MinimumChains || null,
     encryption: (mode === "UseProvidedKey" ? "stored" : mode === "None" ? "none" : "database") as Encryption,
     key: "",
     rate: d.MaxBytesPerSec ? d.MaxBytesPerSec / MIB : null,
-    lockDays: daysOf(d.ObjectLockFor),
+    lockDays: spanToDays(d.ObjectLockFor),
     drills: !d.SkipDrill,
     indexes: !d.SnapshotSettings?.ExcludeIndexes,
     excluded: d.ExcludedDatabases ?? [],
@@ -86,12 +86,12 @@ function encryptionOf(
 ): Definition["BackupEncryptionSettings"] {
   if (encryption === "database") return before?.EncryptionMode === "UseDatabaseKey" ? before : null;
   if (encryption === "none") return { EncryptionMode: "None" };
-  return { EncryptionMode: "UseProvidedKey", Key: encryption === "stored" ? STORED : key.trim() };
+  return { EncryptionMode: "UseProvidedKey", Key: encryption === "stored" ? SECRET_MASK : key.trim() };
 }
 
 // toDefinition applies the draft to before. A target that is turned off keeps its settings, if it
 // had any.
-export function definitionOf(draft: Draft, before: Definition): Definition {
+export function toDefinition(draft: Draft, before: Definition): Definition {
   const d: Definition = {
     ...before,
     Name: draft.name.trim(),
@@ -102,22 +102,22 @@ export function definitionOf(draft: Draft, before: Definition): Definition {
     TimeZone: draft.zone.trim(),
     RetentionPolicy: {
       Disabled: !draft.retains,
-      MinimumBackupAgeToKeep: spanOf(draft.backupDays),
-      PointInTimeFor: draft.kind === "continuous" ? spanOf(draft.logDays) : null,
+      MinimumBackupAgeToKeep: daysToSpan(draft.backupDays),
+      PointInTimeFor: draft.kind === "continuous" ? daysToSpan(draft.logDays) : null,
       MinimumChains: draft.chains ?? 0,
     },
     BackupEncryptionSettings: encryptionOf(draft, before),
     MaxBytesPerSec: Math.round((draft.rate ?? 0) * MIB),
-    ObjectLockFor: spanOf(draft.lockDays),
+    ObjectLockFor: daysToSpan(draft.lockDays),
     SkipDrill: !draft.drills,
     SnapshotSettings: { ...before.SnapshotSettings, ExcludeIndexes: !draft.indexes },
   };
   for (const kind of KINDS) {
-    const had = before.TaskId ? before[memberOf(kind)] : null;
-    d[memberOf(kind)] = draft.targets.includes(kind)
-      ? { ...cleaned(kind, draft.settings[kind]), Disabled: false }
-      : had
-        ? { ...had, Disabled: true }
+    const previous = before.TaskId ? before[settingsKey(kind)] : null;
+    d[settingsKey(kind)] = draft.targets.includes(kind)
+      ? { ...normalizeSettings(kind, draft.settings[kind]), Disabled: false }
+      : previous
+        ? { ...previous, Disabled: true }
         : null;
   }
   return d;
@@ -126,15 +126,15 @@ export function definitionOf(draft: Draft, before: Definition): Definition {
 export const kindText = (d: Definition) =>
   d.BackupType === "Backup" ? "Logical" : d.Continuous ? "Snapshot with continuous log" : "Snapshot";
 
-export const targetsText = (d: Definition) => listed(targetsOf(d).map((kind) => TARGETS[kind].title));
+export const targetsText = (d: Definition) => joinWithAnd(targetsOf(d).map((kind) => TARGETS[kind].title));
 
 export function retentionText({ RetentionPolicy: r, Continuous }: Definition): string {
   if (!r || r.Disabled) return "Nothing is deleted";
-  const long = (span: string) => (spanMs(span) === DAY ? "1 day" : length(spanMs(span)));
+  const long = (span: string) => (parseTimeSpan(span) === DAY ? "1 day" : formatLongDuration(parseTimeSpan(span)));
   const parts = [
-    daysOf(r.MinimumBackupAgeToKeep) && `backups for ${long(r.MinimumBackupAgeToKeep!)}`,
-    Continuous && daysOf(r.PointInTimeFor) && `the log for ${long(r.PointInTimeFor!)}`,
-    r.MinimumChains && `at least ${many(r.MinimumChains, "full backup")}`,
+    spanToDays(r.MinimumBackupAgeToKeep) && `backups for ${long(r.MinimumBackupAgeToKeep!)}`,
+    Continuous && spanToDays(r.PointInTimeFor) && `the log for ${long(r.PointInTimeFor!)}`,
+    r.MinimumChains && `at least ${pluralize(r.MinimumChains, "full backup")}`,
   ].filter(Boolean);
   return parts.length ? `Keeps ${parts.join(", ")}` : "Nothing is deleted";
 }

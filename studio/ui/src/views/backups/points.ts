@@ -1,11 +1,11 @@
 // Lists the restore points of a backup target, and resolves the user's choice to a restore request.
 
 import { post } from "../../lib/api";
-import { bytes, count } from "../../lib/format";
-import { iso, length, local, msOf, precise, typedTime } from "./times";
+import { formatBytes, formatCount } from "../../lib/format";
+import { iso, formatLongDuration, formatLocal, parseTime, formatPrecise, parseTimeInput } from "./times";
 
 // BackupSource tells the routes under admin/restore where to find the backups.
-export type Source = Record<string, unknown>;
+export type BackupSource = Record<string, unknown>;
 
 export interface Backup {
   at: number; // in Unix milliseconds, like all times in this file
@@ -23,7 +23,7 @@ export interface Backup {
 
 // LogRange is a period in which every transaction can be restored. As a gap, it is a period with no
 // restore point between its ends.
-export interface Span {
+export interface LogRange {
   timeline: string;
   from: number;
   to: number;
@@ -37,11 +37,11 @@ export interface Lane {
   name: string;
   note: string;
   database: string;
-  source: Source;
+  source: BackupSource;
   backups: Backup[];
-  spans: Span[];
-  gaps: Span[];
-  quiet?: number; // nothing was written between the newest restore point and this time
+  spans: LogRange[];
+  gaps: LogRange[];
+  idleUntil?: number; // nothing was written between the newest restore point and this time
 }
 
 export interface Listing {
@@ -50,20 +50,20 @@ export interface Listing {
   needsKey?: boolean;
 }
 
-export async function list(source: Source): Promise<Listing> {
+export async function listRestorePoints(source: BackupSource): Promise<Listing> {
   const { Location, Databases, Problems, NeedsKey } = await post("admin/restore/points", { body: source });
-  const spans = (all: any[]): Span[] =>
+  const spans = (all: any[]): LogRange[] =>
     all
       .map((s) => ({
         timeline: s.Timeline,
-        from: msOf(s.From.Time),
-        to: msOf(s.To.Time),
+        from: parseTime(s.From.Time),
+        to: parseTime(s.To.Time),
         first: s.From.Transaction,
         last: s.To.Transaction,
       }))
       .sort((a, b) => a.to - b.to);
   const backup = (b: any): Backup => ({
-    at: msOf(b.Time),
+    at: parseTime(b.Time),
     full: b.Full,
     logical: b.Kind === "Logical",
     chain: b.Chain,
@@ -76,9 +76,9 @@ export async function list(source: Source): Promise<Listing> {
   });
   // A log range starts at the last write before its first backup. Drawn that way, it would suggest
   // that there is a log from before that backup, so start it at the backup.
-  const fromItsBackup = (s: Span, backups: any[]): Span => {
+  const clampToBackup = (s: LogRange, backups: any[]): LogRange => {
     const base = backups.find((b) => b.Timeline === s.timeline && b.Transaction === s.first);
-    return base ? { ...s, from: Math.min(s.to, msOf(base.Time)) } : s;
+    return base ? { ...s, from: Math.min(s.to, parseTime(base.Time)) } : s;
   };
   const lanes = Databases.map((d: any): Lane => ({
     key: d.Id || d.Name, // export files have no ID
@@ -87,15 +87,15 @@ export async function list(source: Source): Promise<Listing> {
     database: d.Name,
     source: { ...source, SourceDatabase: d.Id || d.Name },
     backups: (d.Backups as any[]).map(backup).sort((a, b) => a.at - b.at),
-    spans: spans(d.Spans).map((s) => fromItsBackup(s, d.Backups)),
+    spans: spans(d.Spans).map((s) => clampToBackup(s, d.Backups)),
     gaps: spans(d.Gaps),
   }));
   return { lanes: lanes.filter((lane: Lane) => lane.backups.length > 0), problems: Problems, needsKey: NeedsKey };
 }
 
-export const newest = (lane: Lane) => Math.max(lane.backups.at(-1)!.at, lane.spans.at(-1)?.to ?? 0);
+export const newestPointTime = (lane: Lane) => Math.max(lane.backups.at(-1)!.at, lane.spans.at(-1)?.to ?? 0);
 
-export const sizeOf = (lane: Lane) => bytes(lane.backups.reduce((sum, b) => sum + b.bytes, 0));
+export const formatLaneSize = (lane: Lane) => formatBytes(lane.backups.reduce((sum, b) => sum + b.bytes, 0));
 
 // Point is the user's choice. With no property set, it means the latest restore point.
 export interface Point {
@@ -110,33 +110,33 @@ export const atBackup = (backup: Backup): Point => ({ at: backup.at, backup });
 
 // atTime returns the point for a time, clamped to the range that the lane covers.
 export const atTime = (lane: Lane, at: number): Point =>
-  at >= Math.max(newest(lane), lane.quiet ?? 0) ? {} : at <= lane.backups[0]!.at ? atBackup(lane.backups[0]!) : { at };
+  at >= Math.max(newestPointTime(lane), lane.idleUntil ?? 0) ? {} : at <= lane.backups[0]!.at ? atBackup(lane.backups[0]!) : { at };
 
 export const neighbor = (lane: Lane, at: number, direction: 1 | -1) =>
   direction > 0 ? lane.backups.find((b) => b.at > at) : lane.backups.findLast((b) => b.at < at);
 
-export function typedPoint(typed: string): Point {
+export function parsePoint(typed: string): Point {
   const text = typed.trim();
   if (text === "" || text.toLowerCase() === "latest") return {};
   if (/^#?\d[\d,]*$/.test(text)) return { transaction: Number(text.replace(/\D/g, "")) };
-  const at = typedTime(text);
+  const at = parseTimeInput(text);
   return isNaN(at) ? { unreadable: true } : { at };
 }
 
-export const textOf = ({ at }: Point) => (at === undefined ? "" : precise(at));
+export const formatPoint = ({ at }: Point) => (at === undefined ? "" : formatPrecise(at));
 
 // timelinesOf returns the ranges of a lane that contain a transaction, one per timeline, newest
 // first.
-export function timelinesOf(lane: Lane, transaction: number): Span[] {
+export function timelinesOf(lane: Lane, transaction: number): LogRange[] {
   const snapshots = lane.backups
     .filter((b) => !b.logical)
     .map((b) => ({ timeline: b.timeline, from: b.at, to: b.at, first: b.transaction, last: b.transaction }));
-  const having = [...snapshots, ...lane.spans].filter((s) => s.first <= transaction && transaction <= s.last);
-  return [...new Map(having.map((s) => [s.timeline, s])).values()].sort((a, b) => b.to - a.to);
+  const containing = [...snapshots, ...lane.spans].filter((s) => s.first <= transaction && transaction <= s.last);
+  return [...new Map(containing.map((s) => [s.timeline, s])).values()].sort((a, b) => b.to - a.to);
 }
 
 // ResolvedPoint is a point that can be restored.
-export interface Choice {
+export interface ResolvedPoint {
   request: Record<string, unknown>; // the request properties that identify the point
   at?: number; // unknown for most transactions
   title: string; // for example "2026-12-24 09:41:10"
@@ -144,64 +144,64 @@ export interface Choice {
   warn?: boolean; // the point differs from the requested one, or depends on a damaged file
 }
 
-const called = (b: Backup) => `the ${b.full ? "full" : "incremental"} backup of ${local(b.at)}`;
+const describeBackup = (b: Backup) => `the ${b.full ? "full" : "incremental"} backup of ${formatLocal(b.at)}`;
 
 // withDamageWarning appends a warning to text if base, or an earlier backup of its chain, is
 // damaged.
-function needing(lane: Lane, base: Backup | undefined, text: string): Pick<Choice, "text" | "warn"> {
+function withDamageWarning(lane: Lane, base: Backup | undefined, text: string): Pick<ResolvedPoint, "text" | "warn"> {
   const damaged = base && lane.backups.find((b) => b.problem && b.chain === base.chain && b.at <= base.at);
-  return damaged ? { text: `${text} It may fail: ${called(damaged)} has a damaged or missing file.`, warn: true } : { text };
+  return damaged ? { text: `${text} It may fail: ${describeBackup(damaged)} has a damaged or missing file.`, warn: true } : { text };
 }
 
-const ofBackup = (lane: Lane, b: Backup): Choice => ({
+const resolveBackup = (lane: Lane, b: Backup): ResolvedPoint => ({
   request: { LastFileNameToRestore: b.file },
   at: b.at,
-  title: local(b.at),
-  ...needing(lane, b, `Restores ${called(b)}.`),
+  title: formatLocal(b.at),
+  ...withDamageWarning(lane, b, `Restores ${describeBackup(b)}.`),
 });
 
-function ofTransaction(lane: Lane, { timeline }: Span, transaction: number, at?: number): Choice {
+function resolveTransaction(lane: Lane, { timeline }: LogRange, transaction: number, at?: number): ResolvedPoint {
   const base = lane.backups.findLast((b) => b.timeline === timeline && b.transaction <= transaction);
   return {
     request: { Transaction: transaction, Timeline: timeline },
     at,
-    title: at === undefined ? `transaction ${count(transaction)}` : local(at),
-    ...needing(lane, base, `Restores transaction ${count(transaction)} and all before it.`),
+    title: at === undefined ? `transaction ${formatCount(transaction)}` : formatLocal(at),
+    ...withDamageWarning(lane, base, `Restores transaction ${formatCount(transaction)} and all before it.`),
   };
 }
 
 // resolvePoint returns what a restore to the point would produce, or a message that explains why it
 // is impossible. A time between restore points resolves to the earlier one.
-export function resolve(lane: Lane, { at, backup, transaction, timeline, unreadable }: Point): Choice | string {
-  if (unreadable) return `Enter a time such as ${local(newest(lane))}, or a transaction number.`;
-  if (backup) return ofBackup(lane, lane.backups.find((b) => b.chain === backup.chain && b.file === backup.file) ?? backup);
+export function resolvePoint(lane: Lane, { at, backup, transaction, timeline, unreadable }: Point): ResolvedPoint | string {
+  if (unreadable) return `Enter a time such as ${formatLocal(newestPointTime(lane))}, or a transaction number.`;
+  if (backup) return resolveBackup(lane, lane.backups.find((b) => b.chain === backup.chain && b.file === backup.file) ?? backup);
   if (transaction !== undefined) {
     const all = timelinesOf(lane, transaction);
     const found = all.find((s) => s.timeline === timeline) ?? all[0];
-    if (found) return ofTransaction(lane, found, transaction);
+    if (found) return resolveTransaction(lane, found, transaction);
     const last = lane.spans.at(-1);
-    const has = last ? `The latest log has ${count(last.first)} to ${count(last.last)}.` : "Choose a backup instead.";
-    return `Transaction ${count(transaction)} is not in this target. ${has}`;
+    const has = last ? `The latest log has ${formatCount(last.first)} to ${formatCount(last.last)}.` : "Choose a backup instead.";
+    return `Transaction ${formatCount(transaction)} is not in this target. ${has}`;
   }
   if (at === undefined) {
-    const text = `Restores the latest point, ${local(newest(lane))}.`;
-    return { request: {}, at: newest(lane), title: "the latest point", ...needing(lane, lane.backups.at(-1), text) };
+    const text = `Restores the latest point, ${formatLocal(newestPointTime(lane))}.`;
+    return { request: {}, at: newestPointTime(lane), title: "the latest point", ...withDamageWarning(lane, lane.backups.at(-1), text) };
   }
   // s.from is excluded: it has lost its microseconds, so it is slightly too early
   const span = lane.spans.findLast((s) => s.from < at && at <= s.to);
   if (span) {
     const base = lane.backups.findLast((b) => b.timeline === span.timeline && b.at <= at);
     const text = base
-      ? `Restores ${called(base)}, and ${length(at - base.at)} of the log.`
+      ? `Restores ${describeBackup(base)}, and ${formatLongDuration(at - base.at)} of the log.`
       : "Restores the last transaction up to this time.";
-    return { request: { PointInTime: iso(at) }, at, title: precise(at), ...needing(lane, base, text) };
+    return { request: { PointInTime: iso(at) }, at, title: formatPrecise(at), ...withDamageWarning(lane, base, text) };
   }
   const [before, ended] = [lane.backups.findLast((b) => b.at <= at), lane.spans.findLast((s) => s.to <= at)];
-  if (!before) return `The oldest restore point is ${local(lane.backups[0]!.at)}.`;
-  const earlier = ended && ended.to > before.at ? ofTransaction(lane, ended, ended.last, ended.to) : ofBackup(lane, before);
+  if (!before) return `The oldest restore point is ${formatLocal(lane.backups[0]!.at)}.`;
+  const earlier = ended && ended.to > before.at ? resolveTransaction(lane, ended, ended.last, ended.to) : resolveBackup(lane, before);
   if (at - earlier.at! < 1000) return earlier;
-  if (at > newest(lane) && at <= (lane.quiet ?? 0))
-    return { ...earlier, text: `Restores ${local(earlier.at!)}. Nothing was written after that.` };
-  const text = `No restore point at this time. The last one before it is ${local(earlier.at!)}, ${length(at - earlier.at!)} earlier.`;
+  if (at > newestPointTime(lane) && at <= (lane.idleUntil ?? 0))
+    return { ...earlier, text: `Restores ${formatLocal(earlier.at!)}. Nothing was written after that.` };
+  const text = `No restore point at this time. The last one before it is ${formatLocal(earlier.at!)}, ${formatLongDuration(at - earlier.at!)} earlier.`;
   return { ...earlier, text, warn: true };
 }

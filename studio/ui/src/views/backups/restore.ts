@@ -1,13 +1,13 @@
 // The interface between the restore dialog and each kind of restore.
 
-export interface Plan {
-  act: string; // the label of the submit button
+export interface RestorePlan {
+  submitLabel: string; // the label of the submit button
   ready: boolean;
   // Resolves to undefined after a preview. Throws if the server rejects the request at once.
-  start: () => Promise<Started | undefined>;
+  start: () => Promise<StartedRestore | undefined>;
 }
 
-export interface Started {
+export interface StartedRestore {
   operation?: number; // the ID of the server-level operation
   end: Promise<{ text: string; notes: string[] }>;
   open: { text: string; to: string }; // a link to the restored data

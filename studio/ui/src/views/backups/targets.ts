@@ -2,13 +2,13 @@
 
 import type { Field } from "../../lib/fields";
 
-export type Kind = "Local" | "S3" | "Azure" | "Sftp";
+export type TargetKind = "Local" | "S3" | "Azure" | "Sftp";
 export type Settings = Record<string, any>;
 
 const FOLDER: Field = { name: "RemoteFolderName", label: "Folder", hint: "Optional" };
-const SECRET: Field = { name: "SecretName", label: "Server secret, instead of credentials", hint: "backup/…", rare: true };
+const SECRET: Field = { name: "SecretName", label: "Server secret, instead of credentials", hint: "backup/…", advanced: true };
 
-export const TARGETS: Record<Kind, { title: string; fields: Field[] }> = {
+export const TARGETS: Record<TargetKind, { title: string; fields: Field[] }> = {
   Local: {
     title: "Folder",
     fields: [{ name: "FolderPath", label: "Path on the server", hint: "/mnt/backups", required: true }],
@@ -22,9 +22,9 @@ export const TARGETS: Record<Kind, { title: string; fields: Field[] }> = {
       { name: "AwsSecretKey", label: "Secret key", type: "secret" },
       { name: "AwsRegionName", label: "Region", hint: "Detected" },
       { name: "CustomServerUrl", label: "Server URL", hint: "Amazon S3" },
-      { name: "AwsSessionToken", label: "Session token", type: "secret", rare: true },
+      { name: "AwsSessionToken", label: "Session token", type: "secret", advanced: true },
       SECRET,
-      { name: "ForcePathStyle", label: "Use path-style URLs", type: "check", rare: true },
+      { name: "ForcePathStyle", label: "Use path-style URLs", type: "check", advanced: true },
     ],
   },
   Azure: {
@@ -35,7 +35,7 @@ export const TARGETS: Record<Kind, { title: string; fields: Field[] }> = {
       { name: "AccountKey", label: "Account key", type: "secret" },
       { name: "SasToken", label: "SAS token", hint: "Instead of the account key", type: "secret" },
       FOLDER,
-      { name: "CustomServerUrl", label: "Server URL", hint: "Azure Blob Storage", rare: true },
+      { name: "CustomServerUrl", label: "Server URL", hint: "Azure Blob Storage", advanced: true },
       SECRET,
     ],
   },
@@ -48,21 +48,21 @@ export const TARGETS: Record<Kind, { title: string; fields: Field[] }> = {
       { name: "Password", label: "Password", type: "secret" },
       FOLDER,
       { name: "HostKeyFingerprint", label: "Host key fingerprint", hint: "SHA256:… (a test shows it)" },
-      { name: "PrivateKey", label: "Private key, instead of the password", hint: "PEM", type: "lines", rare: true },
-      { name: "PrivateKeyPassphrase", label: "Passphrase of the private key", type: "secret", rare: true },
+      { name: "PrivateKey", label: "Private key, instead of the password", hint: "PEM", type: "lines", advanced: true },
+      { name: "PrivateKeyPassphrase", label: "Passphrase of the private key", type: "secret", advanced: true },
       SECRET,
     ],
   },
 };
 
-export const KINDS = Object.keys(TARGETS) as Kind[];
+export const KINDS = Object.keys(TARGETS) as TargetKind[];
 
 // settingsKey returns the property of a definition that holds the settings for a kind of target.
-export const memberOf = (kind: Kind) => `${kind}Settings` as const;
+export const settingsKey = (kind: TargetKind) => `${kind}Settings` as const;
 
 // normalizeSettings prepares settings for the server. It drops unset values, and trims text because
 // pasted values may have surrounding spaces.
-export function cleaned(kind: Kind, settings: Settings): Settings {
+export function normalizeSettings(kind: TargetKind, settings: Settings): Settings {
   const result = { ...settings };
   for (const { name, type } of TARGETS[kind].fields) {
     if (result[name] === null || result[name] === undefined) delete result[name];

@@ -1,6 +1,6 @@
 // Time helpers for the backup views. Times are entered and shown in the browser's time zone.
 
-import { duration, many, time } from "../../lib/format";
+import { formatDuration, pluralize, formatTime } from "../../lib/format";
 
 export const SECOND = 1000;
 export const MINUTE = 60 * SECOND;
@@ -11,64 +11,64 @@ export const iso = (ms: number) => new Date(ms).toISOString();
 
 // parseTime converts a server timestamp, with any offset and up to nine fractional digits, to Unix
 // milliseconds.
-export const msOf = (text: string) => Date.parse(text.replace(/(\.\d{3})\d*/, "$1"));
+export const parseTime = (text: string) => Date.parse(text.replace(/(\.\d{3})\d*/, "$1"));
 
 // formatLocal returns a local time such as "2026-12-24 09:41:10".
-export const local = (ms: number) => time(iso(ms));
+export const formatLocal = (ms: number) => formatTime(iso(ms));
 
 // withLocalTimes converts the timestamps in a server message to local time.
-export const withLocalTimes = (text: string) => text.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, time);
+export const withLocalTimes = (text: string) => text.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, formatTime);
 
 // formatPrecise is like formatLocal, but appends the milliseconds unless they are zero.
-export const precise = (ms: number) => local(ms) + (ms % SECOND ? `.${String(ms % SECOND).padStart(3, "0")}` : "");
+export const formatPrecise = (ms: number) => formatLocal(ms) + (ms % SECOND ? `.${String(ms % SECOND).padStart(3, "0")}` : "");
 
 // parseTimeInput parses "2026-12-24", "2026-12-24 09:41" or "2026-12-24 09:41:10.5". A time may end
 // with "Z" or an offset. It returns NaN for anything else.
-export function typedTime(text: string): number {
+export function parseTimeInput(text: string): number {
   const found = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(Z|[+-]\d\d:\d\d)?)?$/.exec(text);
   if (!found) return NaN;
   const [, date, minute = "00:00", second = "", zone = ""] = found;
   const day = Date.parse(date!);
   if (isNaN(day) || !iso(day).startsWith(date!)) return NaN; // Date turns February 30 into March 2
-  return msOf(`${date}T${minute}${second}${zone}`);
+  return parseTime(`${date}T${minute}${second}${zone}`);
 }
 
 // formatLongDuration formats a duration that may last weeks, with a precision of at most one
 // second.
-export function length(ms: number): string {
+export function formatLongDuration(ms: number): string {
   if (ms < MINUTE) return `${Math.max(0, Math.floor(ms / SECOND))} s`;
-  return ms < 2 * DAY ? duration(ms < HOUR / 6 ? ms : ms - (ms % MINUTE)) : many(Math.floor(ms / DAY), "day");
+  return ms < 2 * DAY ? formatDuration(ms < HOUR / 6 ? ms : ms - (ms % MINUTE)) : pluralize(Math.floor(ms / DAY), "day");
 }
 
-export const since = (ms: number, now: number) => (now - ms < 5 * SECOND ? "just now" : `${length(now - ms)} ago`);
+export const formatSince = (ms: number, now: number) => (now - ms < 5 * SECOND ? "just now" : `${formatLongDuration(now - ms)} ago`);
 
 // parseTimeSpan converts a time span of the server, such as "1.01:00:00", to milliseconds.
-export function spanMs(text: string): number {
+export function parseTimeSpan(text: string): number {
   const [, days = "0", hours, minutes, seconds] = /^(?:(\d+)\.)?(\d+):(\d+):([\d.]+)$/.exec(text) ?? [];
   return +days * DAY + +hours! * HOUR + +minutes! * MINUTE + +seconds! * SECOND;
 }
 
-export function timeSpan(ms: number): string {
+export function formatTimeSpan(ms: number): string {
   const seconds = Math.round(ms / SECOND) * SECOND;
   return `${seconds >= DAY ? Math.floor(seconds / DAY) + "." : ""}${iso(seconds % DAY).slice(11, 19)}`;
 }
 
 const STEPS = [1, 5, 15, 30, 60, 300, 900, 1800, 3600, 3 * 3600, 6 * 3600, 12 * 3600].map((s) => s * SECOND);
 const DAYS = [1, 2, 7, 14, 30, 90, 365].map((days) => days * DAY);
-const dayOf = new Intl.DateTimeFormat("en-US", { month: "short", day: "numeric" });
+const dayFormat = new Intl.DateTimeFormat("en-US", { month: "short", day: "numeric" });
 
 // roundStep returns the shortest round duration that is at least ms.
-export const stepOf = (ms: number) => [...STEPS, ...DAYS].find((step) => step >= ms) ?? Math.ceil(ms / DAY) * DAY;
+export const roundStep = (ms: number) => [...STEPS, ...DAYS].find((step) => step >= ms) ?? Math.ceil(ms / DAY) * DAY;
 
 // ticks returns at most count round times between from and to, with their labels.
 export function ticks(from: number, to: number, count: number): { at: number; label: string }[] {
-  const step = stepOf((to - from) / count);
+  const step = roundStep((to - from) / count);
   const offset = new Date(to).getTimezoneOffset() * MINUTE;
   const all = [];
   for (let at = Math.ceil((from - offset) / step) * step + offset; at <= to; at += step) {
-    const clock = local(at).slice(11, step < MINUTE ? 19 : 16);
+    const clock = formatLocal(at).slice(11, step < MINUTE ? 19 : 16);
     // Format noon of that day, because daylight saving time may shift a tick by an hour.
-    all.push({ at, label: step >= DAY || clock === "00:00" ? dayOf.format(at + 12 * HOUR) : clock });
+    all.push({ at, label: step >= DAY || clock === "00:00" ? dayFormat.format(at + 12 * HOUR) : clock });
   }
   return all;
 }

@@ -3,41 +3,46 @@
   import Plus from "@lucide/svelte/icons/plus";
 
   import Grid, { type Column } from "../../components/Grid.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import { of, send } from "../../lib/api";
-  import { elements, members, plain } from "../../lib/json";
-  import { Pages } from "../../lib/pages.svelte";
-  import { place, setQuery } from "../../lib/router.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { databasePath, send } from "../../lib/api";
+  import { rawElements, rawProperties, displayValue } from "../../lib/json";
+  import { PagedRows } from "../../lib/paged-rows.svelte";
+  import { currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import Value from "./Value.svelte";
-  import { isGuard, type Exchange } from "./exchange";
+  import ValueDialog from "./ValueDialog.svelte";
+  import { isAtomicGuard, type CompareExchangeValue } from "./exchange";
 
-  const db = place.database;
+  const db = currentRoute.database;
   const columns: Column[] = [
     { key: "key", title: "Key", width: 320 },
     { key: "index", title: "Index", width: 100, number: true },
     { key: "value", title: "Value", width: 560 },
   ];
 
-  const prefix = $derived(place.query.prefix ?? "");
-  const chosen = $derived(place.query.key ?? null);
+  const prefix = $derived(currentRoute.query.prefix ?? "");
+  const selected = $derived(currentRoute.query.key ?? null);
   let creating = $state(false);
-  let end = 0; // the number of rows seen so far; the server reports no total
+  let knownRows = 0; // the number of rows seen so far; the server reports no total
 
-  const pages = new Pages<Exchange>(async (start, pageSize, signal) => {
-    const answer = await send("GET", of(db, "cmpxchg"), { query: { startsWith: prefix, start, pageSize }, signal });
-    const rows = elements(members(await answer.text()).get("Results")!).map((text) => {
-      const one = members(text);
-      const held = members(one.get("Value") ?? "{}");
-      return { key: plain(one.get("Key")), index: one.get("Index")!, value: held.get("Object") ?? "null", metadata: held.get("@metadata") };
+  const pages = new PagedRows<CompareExchangeValue>(async (start, pageSize, signal) => {
+    const response = await send("GET", databasePath(db, "cmpxchg"), { query: { startsWith: prefix, start, pageSize }, signal });
+    const rows = rawElements(rawProperties(await response.text()).get("Results")!).map((text) => {
+      const item = rawProperties(text);
+      const wrapper = rawProperties(item.get("Value") ?? "{}");
+      return {
+        key: displayValue(item.get("Key")),
+        index: item.get("Index")!,
+        value: wrapper.get("Object") ?? "null",
+        metadata: wrapper.get("@metadata"),
+      };
     });
-    end = Math.max(end, start + rows.length + (rows.length === pageSize ? 1 : 0));
-    return { rows, total: end };
+    knownRows = Math.max(knownRows, start + rows.length + (rows.length === pageSize ? 1 : 0));
+    return { rows, total: knownRows };
   });
   $effect(() => () => pages.close());
 
   function refresh() {
-    end = 0;
+    knownRows = 0;
     pages.refresh();
   }
 
@@ -65,27 +70,27 @@
       oninput={(event) => search(event.currentTarget.value)}
     />
   </div>
-  {#if pages.failure}<Problem error={pages.failure} retry={refresh} />{/if}
-  {#if pages.known && pages.count === 0}
+  {#if pages.failure}<ErrorMessage error={pages.failure} retry={refresh} />{/if}
+  {#if pages.loaded && pages.count === 0}
     <p class="soft">{prefix ? `No keys start with “${prefix}”.` : "No compare-exchange values yet."}</p>
   {/if}
-  <div class="rows" hidden={pages.known && pages.count === 0}>
+  <div class="rows" hidden={pages.loaded && pages.count === 0}>
     <Grid
       label="Compare-exchange values"
       {columns}
       count={pages.count}
       row={pages.row}
-      need={pages.need}
+      onVisibleRange={pages.setVisibleRange}
       {cell}
       open={(i) => setQuery({ key: pages.row(i)?.key })}
     />
   </div>
 </div>
 
-{#snippet cell(row: Exchange, column: Column)}
+{#snippet cell(row: CompareExchangeValue, column: Column)}
   {#if column.key === "key"}
     <button class="key" tabindex="-1" onclick={() => setQuery({ key: row.key })}>{row.key}</button>
-    {#if isGuard(row.key)}<span class="tag">Atomic guard</span>{/if}
+    {#if isAtomicGuard(row.key)}<span class="tag">Atomic guard</span>{/if}
   {:else if column.key === "index"}
     {row.index}
   {:else}
@@ -93,7 +98,7 @@
   {/if}
 {/snippet}
 
-{#if creating || chosen !== null}<Value key={creating ? "" : chosen!} {close} />{/if}
+{#if creating || selected !== null}<ValueDialog key={creating ? "" : selected!} {close} />{/if}
 
 <style>
   .rows {

@@ -1,12 +1,12 @@
 <!-- Lists the identities: cluster-wide counters that complete document IDs such as "users|". -->
 <script lang="ts">
-  import Problem from "../../components/Problem.svelte";
-  import { isAborted, of, post, send } from "../../lib/api";
-  import { members } from "../../lib/json";
-  import { place } from "../../lib/router.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { isAborted, databasePath, post, send } from "../../lib/api";
+  import { rawProperties } from "../../lib/json";
+  import { currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
 
-  const db = place.database;
+  const db = currentRoute.database;
   let list = $state.raw<[string, string][] | null>(null);
   let name = $state("");
   let value = $state("");
@@ -16,22 +16,22 @@
 
   async function load(signal?: AbortSignal) {
     try {
-      list = [...members(await (await send("GET", of(db, "debug/identities"), { signal })).text())];
+      list = [...rawProperties(await (await send("GET", databasePath(db, "debug/identities"), { signal })).text())];
     } catch (e) {
       if (!isAborted(e)) failure = e;
     }
   }
 
   $effect(() => {
-    const stop = new AbortController();
-    void load(stop.signal);
-    return () => stop.abort();
+    const controller = new AbortController();
+    void load(controller.signal);
+    return () => controller.abort();
   });
 
   async function submit() {
     failure = null;
     try {
-      await post(of(db, "identity/seed"), { query: { name: name.trim(), value: value.trim(), force: true } });
+      await post(databasePath(db, "identity/seed"), { query: { name: name.trim(), value: value.trim(), force: true } });
       [name, value] = ["", ""];
       await load();
     } catch (e) {
@@ -47,7 +47,7 @@
       <button class="button" disabled={!isValid}>Set</button>
       <span class="soft">The next document gets this value plus one. Lowering it can lead to duplicate IDs.</span>
     </form>{/if}
-  {#if failure}<Problem error={failure} />{/if}
+  {#if failure}<ErrorMessage error={failure} />{/if}
   <div class="body tight">
     {#if list?.length === 0}
       <p class="soft">No identities yet. Saving a document whose ID ends with | creates one.</p>
@@ -55,12 +55,12 @@
       <table class="plain">
         <thead><tr><th>Prefix</th><th class="number">Latest value</th><th><span class="hidden-text">Actions</span></th></tr></thead>
         <tbody>
-          {#each list as [one, last] (one)}
+          {#each list as [item, last] (item)}
             <tr>
-              <td>{one}</td>
+              <td>{item}</td>
               <td class="number">{last}</td>
               <td>
-                {#if may("write")}<button class="button bare" aria-label="Edit {one}" onclick={() => ([name, value] = [one, last])}>
+                {#if may("write")}<button class="button bare" aria-label="Edit {item}" onclick={() => ([name, value] = [item, last])}>
                     Edit
                   </button>{/if}
               </td>

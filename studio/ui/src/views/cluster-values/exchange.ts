@@ -1,5 +1,5 @@
 // A compare-exchange value. Its JSON parts are kept as raw text.
-export interface Exchange {
+export interface CompareExchangeValue {
   key: string;
   index: string;
   value: string;
@@ -7,4 +7,4 @@ export interface Exchange {
 }
 
 // An atomic guard protects a document that is written by cluster-wide transactions.
-export const isGuard = (key: string) => key.toLowerCase().startsWith("rvn-atomic/");
+export const isAtomicGuard = (key: string) => key.toLowerCase().startsWith("rvn-atomic/");

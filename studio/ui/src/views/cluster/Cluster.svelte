@@ -5,27 +5,27 @@
   import Plus from "@lucide/svelte/icons/plus";
 
   import Confirm from "../../components/Confirm.svelte";
-  import Problem from "../../components/Problem.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
   import Tabs from "../../components/Tabs.svelte";
-  import Verdict from "../../components/Verdict.svelte";
+  import StatusSummary from "../../components/StatusSummary.svelte";
   import { post } from "../../lib/api";
-  import { count, time } from "../../lib/format";
-  import { done, problem } from "../../lib/notices.svelte";
+  import { formatCount, formatTime } from "../../lib/format";
+  import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
   import { Polled } from "../../lib/polled.svelte";
   import { link } from "../../lib/router.svelte";
   import { may, session } from "../../lib/session.svelte";
   import NewToken from "../access/NewToken.svelte";
-  import OneReplica from "../databases/OneReplica.svelte";
-  import { group, judge, lagging, lagText, TABS, watchCluster, type Database } from "./cluster";
-  import Draining from "./Draining.svelte";
-  import Drawing from "./Drawing.svelte";
+  import SingleReplicaTag from "../databases/SingleReplicaTag.svelte";
+  import { replicaNodes, summarizeCluster, laggingLinks, lagText, TABS, watchCluster, type Database } from "./cluster";
+  import DrainStatus from "./DrainStatus.svelte";
+  import ClusterDiagram from "./ClusterDiagram.svelte";
   import EventText from "./EventText.svelte";
-  import Letter from "./Letter.svelte";
-  import Live from "./Live.svelte";
+  import NodeBadge from "./NodeBadge.svelte";
+  import LiveIndicator from "./LiveIndicator.svelte";
   import NewNode from "./NewNode.svelte";
   import Nodes from "./Nodes.svelte";
-  import Note from "./Note.svelte";
-  import Suspend from "./Suspend.svelte";
+  import NoticeCard from "./NoticeCard.svelte";
+  import ObserverToggle from "./ObserverToggle.svelte";
   import type { TaskList } from "../tasks/tasks";
 
   const DRAWN_MAX = 7; // with more nodes, the diagram has too many lines to be useful
@@ -45,19 +45,19 @@
     try {
       await post("admin/cluster/reelect");
     } catch (e) {
-      problem(e, "Couldn't hand over the leadership");
+      notifyError(e, "Couldn't hand over the leadership");
     }
   }
 
   async function upgrade() {
     await post("admin/cluster/upgrade");
-    done("Upgrade finished.");
+    notifySuccess("Upgrade finished.");
   }
 
   // The link must open the database on a node that holds a replica of it.
-  function replicasOf(d: Database) {
-    const there = group(d).includes(status!.NodeTag) ? undefined : nodes.find((n) => n.Responds && d.Members.includes(n.Tag));
-    return (there ? `${there.Url}/studio/` : "") + link("replicas", {}, d.Name);
+  function replicasLink(d: Database) {
+    const hostNode = replicaNodes(d).includes(status!.NodeTag) ? undefined : nodes.find((n) => n.Responds && d.Members.includes(n.Tag));
+    return (hostNode ? `${hostNode.Url}/studio/` : "") + link("replicas", {}, d.Name);
   }
 </script>
 
@@ -69,9 +69,9 @@
       {#if may("cluster admin") && status.Leader && nodes.length > 1}
         <button class="button" onclick={handOver}>Hand over leadership</button>
       {/if}
-      {#if nodes.length > 1 && !status.ObserverSuspended}<Suspend suspended={false} />{/if}
-      <span class="push soft">Seen from node {status.NodeTag}, term {count(status.Term)}</span>
-      <Live of={cluster} />
+      {#if nodes.length > 1 && !status.ObserverSuspended}<ObserverToggle suspended={false} />{/if}
+      <span class="push soft">Seen from node {status.NodeTag}, term {formatCount(status.Term)}</span>
+      <LiveIndicator polled={cluster} />
     </div>
     <div class="body">
       {#if nodes.length === 1}
@@ -88,27 +88,27 @@
             <pre>rookery serve --join {nodes[0]!.Url}</pre>
           {/if}
         </section>
-      {:else}<Verdict {...judge(status)} />{/if}
+      {:else}<StatusSummary {...summarizeCluster(status)} />{/if}
       {#if nodes.length > 1 && status.Upgrade && status.Upgrade.State !== "Done"}
-        <Note title={status.Upgrade.State === "Ready" ? "The upgrade is ready to finish" : "An upgrade is under way"}>
+        <NoticeCard title={status.Upgrade.State === "Ready" ? "The upgrade is ready to finish" : "An upgrade is under way"}>
           <p class="soft">{status.Upgrade.Text}</p>
           {#snippet action()}
             {#if status.Upgrade?.State === "Ready" && may("cluster admin")}
               <button class="button" onclick={() => (upgrading = true)}>Finish upgrade</button>
             {/if}
           {/snippet}
-        </Note>
+        </NoticeCard>
       {/if}
       {#if status.ObserverSuspended}
-        <Note title="The observer is suspended">
+        <NoticeCard title="The observer is suspended">
           <p class="soft">No replica is promoted, moved to rehab or replaced until it is resumed.</p>
-          {#snippet action()}<Suspend suspended />{/snippet}
-        </Note>
+          {#snippet action()}<ObserverToggle suspended />{/snippet}
+        </NoticeCard>
       {/if}
-      {#each nodes.filter((n) => n.Draining) as n (n.Tag)}<Draining tag={n.Tag} />{/each}
+      {#each nodes.filter((n) => n.Draining) as n (n.Tag)}<DrainStatus tag={n.Tag} />{/each}
       {#if nodes.length > 1}
         <div class="columns" class:both={nodes.length <= DRAWN_MAX}>
-          {#if nodes.length <= DRAWN_MAX}<section class="card drawn"><Drawing {status} {tasks} /></section>{/if}
+          {#if nodes.length <= DRAWN_MAX}<section class="card drawn"><ClusterDiagram {status} {tasks} /></section>{/if}
           <section class="card events">
             <header>
               <h2>Events</h2>
@@ -117,7 +117,7 @@
             <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
             <ol tabindex="0" aria-label="Latest events">
               {#each status.Events.slice(0, EVENTS_MAX) as e (e.Number + e.At)}
-                <li><time class="soft small" title={time(e.At)}>{time(e.At).slice(11)}</time><EventText event={e} /></li>
+                <li><time class="soft small" title={formatTime(e.At)}>{formatTime(e.At).slice(11)}</time><EventText event={e} /></li>
               {/each}
             </ol>
           </section>
@@ -138,19 +138,19 @@
                   <tr>
                     <td>
                       <div class="database">
-                        <a href={replicasOf(d)}>{d.Name}</a>
-                        {#if !d.SurvivesNodeLoss}<OneReplica members={d.Members} />{/if}
+                        <a href={replicasLink(d)}>{d.Name}</a>
+                        {#if !d.SurvivesNodeLoss}<SingleReplicaTag members={d.Members} />{/if}
                       </div>
                     </td>
-                    <td class="number">{d.Replicas.length ? count(Math.max(...d.Replicas.map((r) => r.Documents))) : "–"}</td>
+                    <td class="number">{d.Replicas.length ? formatCount(Math.max(...d.Replicas.map((r) => r.Documents))) : "–"}</td>
                     <td>
-                      {#each group(d) as tag (tag)}
+                      {#each replicaNodes(d) as tag (tag)}
                         {@const up = nodes.find((n) => n.Tag === tag)?.Responds}
                         {@const catching = d.CatchingUp.find((c) => c.Node === tag)}
                         {@const to = d.Links.filter((l) => l.To === tag && (!catching || l.From === catching.Mentor))}
-                        {@const late = lagging(to, nodes)}
+                        {@const late = laggingLinks(to, nodes)}
                         <div class="replica" class:late={late.length > 0}>
-                          <Letter {tag} {nodes} />
+                          <NodeBadge {tag} {nodes} />
                           <div>
                             {#if catching}
                               <span class="tag warn">{catching.Role}</span>
@@ -177,7 +177,7 @@
         </section>
       {/if}
     </div>
-  {:else if cluster.failure}<Problem error={cluster.failure} />{/if}
+  {:else if cluster.failure}<ErrorMessage error={cluster.failure} />{/if}
 </div>
 
 {#if adding && session.me?.Secured}
@@ -186,7 +186,7 @@
   <NewNode close={() => (adding = false)} />
 {/if}
 {#if upgrading}
-  <Confirm title="Finish the upgrade?" act="Finish upgrade" yes={upgrade} close={() => (upgrading = false)}>
+  <Confirm title="Finish the upgrade?" confirmLabel="Finish upgrade" onConfirm={upgrade} close={() => (upgrading = false)}>
     <p>This turns on the new features. You can't undo it: afterward, no node can go back to an older version of Rookery.</p>
   </Confirm>
 {/if}

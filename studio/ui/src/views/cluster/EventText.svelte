@@ -1,6 +1,6 @@
 <!-- The text of a cluster event, after a dot in the color of its severity. -->
 <script lang="ts">
-  import { count } from "../../lib/format";
+  import { formatCount } from "../../lib/format";
   import type { Event } from "./cluster";
 
   let { event: e }: { event: Event } = $props();
@@ -10,7 +10,7 @@
   <i class={e.Severity} role="img" aria-label={e.Severity}></i>
   <span>
     {e.Text}
-    {#if e.Count}<span class="tag">Repeated {e.Count === 1 ? "once" : `${count(e.Count)} times`}</span>{/if}
+    {#if e.Count}<span class="tag">Repeated {e.Count === 1 ? "once" : `${formatCount(e.Count)} times`}</span>{/if}
   </span>
 </div>
 

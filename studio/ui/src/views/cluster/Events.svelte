@@ -1,21 +1,25 @@
 <!-- The event log of the node that serves the Studio. -->
 <script lang="ts">
-  import Problem from "../../components/Problem.svelte";
-  import Sideways from "../../components/Sideways.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import HorizontalScroll from "../../components/HorizontalScroll.svelte";
   import Tabs from "../../components/Tabs.svelte";
-  import { time } from "../../lib/format";
+  import { formatTime } from "../../lib/format";
   import { Polled } from "../../lib/polled.svelte";
-  import { place, setQuery } from "../../lib/router.svelte";
+  import { currentRoute, setQuery } from "../../lib/router.svelte";
   import { TABS, type Event } from "./cluster";
   import EventText from "./EventText.svelte";
-  import Live from "./Live.svelte";
+  import LiveIndicator from "./LiveIndicator.svelte";
 
   const KINDS = ["Node", "Election", "Membership", "Refusal", "Observer", "Replica", "Task", "Settings", "Version"];
-  const PAGE = 100;
+  const PAGE_SIZE = 100;
 
-  let pageSize = $state(PAGE);
+  let pageSize = $state(PAGE_SIZE);
 
-  const filter = $derived({ kind: place.query.kind ?? "", severity: place.query.severity ?? "", text: place.query.text ?? "" });
+  const filter = $derived({
+    kind: currentRoute.query.kind ?? "",
+    severity: currentRoute.query.severity ?? "",
+    text: currentRoute.query.text ?? "",
+  });
   const log = new Polled<{ NodeTag: string; Error: string | null; More: boolean; Results: Event[] }>(
     "admin/cluster/events",
     () => ({ ...filter, pageSize }),
@@ -45,7 +49,7 @@
         onchange={(e) => setQuery({ severity: e.currentTarget.checked ? "Warning" : "" })}
       /> Warnings only
     </label>
-    {#if log.value}<span class="push soft">Seen from node {log.value.NodeTag}</span><Live of={log} />{/if}
+    {#if log.value}<span class="push soft">Seen from node {log.value.NodeTag}</span><LiveIndicator polled={log} />{/if}
   </div>
   {#if log.value}
     <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
@@ -53,21 +57,21 @@
       {#if log.value.Error}<p class="warn" role="alert">New events won't survive a restart: {log.value.Error}</p>{/if}
       {#if log.value.Results.length}
         <section class="card">
-          <Sideways>
+          <HorizontalScroll>
             <table class="plain">
               <thead><tr><th>Time</th><th>Kind</th><th>Event</th></tr></thead>
               <tbody>
                 {#each log.value.Results as e (e.Number)}
-                  <tr><td class="soft when">{time(e.At)}</td><td class="when">{e.Kind}</td><td><EventText event={e} /></td></tr>
+                  <tr><td class="soft when">{formatTime(e.At)}</td><td class="when">{e.Kind}</td><td><EventText event={e} /></td></tr>
                 {/each}
               </tbody>
             </table>
-          </Sideways>
-          {#if log.value.More}<button class="button" onclick={() => (pageSize += PAGE)}>Show older events</button>{/if}
+          </HorizontalScroll>
+          {#if log.value.More}<button class="button" onclick={() => (pageSize += PAGE_SIZE)}>Show older events</button>{/if}
         </section>
       {:else}<p class="soft">No events match. Change the filters to see more.</p>{/if}
     </div>
-  {:else if log.failure}<Problem error={log.failure} />{/if}
+  {:else if log.failure}<ErrorMessage error={log.failure} />{/if}
 </div>
 
 <style>

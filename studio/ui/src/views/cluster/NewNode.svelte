@@ -1,8 +1,8 @@
 <!-- A dialog that adds a running node to the cluster. -->
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
-  import { messageOf, put } from "../../lib/api";
-  import { done } from "../../lib/notices.svelte";
+  import { errorMessage, put } from "../../lib/api";
+  import { notifySuccess } from "../../lib/notifications.svelte";
 
   let { close }: { close: () => void } = $props();
 
@@ -17,10 +17,10 @@
     failure = "";
     try {
       await put("admin/cluster/node", { query: { url: url.trim(), watcher } });
-      done(`The node at ${url.trim()} has joined.`);
+      notifySuccess(`The node at ${url.trim()} has joined.`);
       close();
     } catch (e) {
-      failure = messageOf(e);
+      failure = errorMessage(e);
     }
     busy = false;
   }

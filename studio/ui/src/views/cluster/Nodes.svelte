@@ -1,14 +1,14 @@
 <!-- The table of nodes, with their load, their problems and the actions for administrators. -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
-  import Form from "../../components/Form.svelte";
+  import FormDialog from "../../components/FormDialog.svelte";
   import { ApiError, del, post } from "../../lib/api";
-  import { ago, bytes, count } from "../../lib/format";
-  import { done, problem } from "../../lib/notices.svelte";
+  import { formatAgo, formatBytes, formatCount } from "../../lib/format";
+  import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
   import { may } from "../../lib/session.svelte";
   import { refreshDatabases } from "../../lib/state.svelte";
-  import { group, isCut, listed, problemText, sentence, stateOf, type Node, type Status } from "./cluster";
-  import Letter from "./Letter.svelte";
+  import { replicaNodes, isUnreachable, joinWithAnd, problemText, toSentence, getNodeState, type Node, type Status } from "./cluster";
+  import NodeBadge from "./NodeBadge.svelte";
   import type { Task } from "../tasks/tasks";
 
   type Action = "promote" | "demote" | "remove";
@@ -24,8 +24,10 @@
   let moveReplicas = $state(false);
 
   const nodes = $derived(status.Nodes);
-  const mixed = $derived(new Set(nodes.map((n) => n.Version).filter(Boolean)).size > 1);
-  const only = $derived(removing ? status.Databases.filter((d) => group(d).join() === removing!.Tag).map((d) => d.Name) : []);
+  const hasMixedVersions = $derived(new Set(nodes.map((n) => n.Version).filter(Boolean)).size > 1);
+  const soleReplicas = $derived(
+    removing ? status.Databases.filter((d) => replicaNodes(d).join() === removing!.Tag).map((d) => d.Name) : [],
+  );
 
   const hostOf = (n: Node) => n.Url.replace(/^https?:\/\//, "");
 
@@ -33,8 +35,8 @@
     const query = { nodeTag: tag, force };
     if (action !== "remove") return void (await post(`admin/cluster/${action}`, { query }));
     const { Warnings = [] } = await del("admin/cluster/node", { query });
-    done(`Node ${tag} removed.`);
-    for (const warning of Warnings) problem(warning);
+    notifySuccess(`Node ${tag} removed.`);
+    for (const warning of Warnings) notifyError(warning);
     await refreshDatabases();
   }
 
@@ -50,7 +52,8 @@
     }
   }
 
-  const change = (action: Action, node: Node) => attempt(action, node.Tag).catch((e) => problem(e, `Couldn't ${action} node ${node.Tag}`));
+  const change = (action: Action, node: Node) =>
+    attempt(action, node.Tag).catch((e) => notifyError(e, `Couldn't ${action} node ${node.Tag}`));
 
   async function drain() {
     await post("admin/cluster/drain", { query: { nodeTag: draining, moveReplicas } });
@@ -69,23 +72,23 @@
     </thead>
     <tbody>
       {#each nodes as n (n.Tag)}
-        {@const now = stateOf(n)}
-        {@const cut = nodes.filter((to) => isCut(n, to)).map((to) => to.Tag)}
+        {@const nodeState = getNodeState(n)}
+        {@const unreachable = nodes.filter((to) => isUnreachable(n, to)).map((to) => to.Tag)}
         <tr>
           <td class="name">
-            <Letter tag={n.Tag} {nodes} />
+            <NodeBadge tag={n.Tag} {nodes} />
             {#if n.Tag === status.NodeTag}{hostOf(n)}{:else}<a href="{n.Url}/studio/#/cluster">{hostOf(n)}</a>{/if}
-            {#if mixed && n.Version}<div class="soft small">Version {n.Version}</div>{/if}
+            {#if hasMixedVersions && n.Version}<div class="soft small">Version {n.Version}</div>{/if}
           </td>
           <td>{n.Role}</td>
-          <td><span class="tag {now.tone}">{now.label}</span></td>
-          <td class="number">{status.Databases.filter((d) => group(d).includes(n.Tag)).length}</td>
+          <td><span class="tag {nodeState.tone}">{nodeState.label}</span></td>
+          <td class="number">{status.Databases.filter((d) => replicaNodes(d).includes(n.Tag)).length}</td>
           <td class="number">{tasks.filter((t) => t.Owner === n.Tag).length}</td>
           {#if n.Responds}
             <td class="number">{n.Load.Cpu === null ? "–" : `${Math.round(100 * n.Load.Cpu)}%`}</td>
-            <td class="number">{bytes(n.Load.Memory)}</td>
-            <td class="number">{count(Math.round(n.Load.RequestsPerSecond))}</td>
-            <td class="number">{count(n.Load.PendingWrites)}</td>
+            <td class="number">{formatBytes(n.Load.Memory)}</td>
+            <td class="number">{formatCount(Math.round(n.Load.RequestsPerSecond))}</td>
+            <td class="number">{formatCount(n.Load.PendingWrites)}</td>
           {:else}<td class="number">–</td><td class="number">–</td><td class="number">–</td><td class="number">–</td>{/if}
           <td class="buttons">
             {#if may("cluster admin") && nodes.length > 1}
@@ -103,17 +106,17 @@
             {/if}
           </td>
         </tr>
-        {#if !n.Responds || n.Problems.length > 0 || cut.length > 0}
+        {#if !n.Responds || n.Problems.length > 0 || unreachable.length > 0}
           <tr class="details">
             <td colspan="10">
               {#if !n.Responds}
                 <div class="soft">
-                  {n.LastHeard ? `Last seen ${ago(n.LastHeard)}.` : `Not seen since node ${status.NodeTag} started.`}
+                  {n.LastHeard ? `Last seen ${formatAgo(n.LastHeard)}.` : `Not seen since node ${status.NodeTag} started.`}
                   {n.Error ?? ""}
                 </div>
               {:else}
                 {#each n.Problems as p, i (i)}<div class="warn">{problemText(p)}</div>{/each}
-                {#if cut.length}<div class="warn">Can't connect to {listed(cut)}.</div>{/if}
+                {#if unreachable.length}<div class="warn">Can't connect to {joinWithAnd(unreachable)}.</div>{/if}
               {/if}
             </td>
           </tr>
@@ -124,40 +127,40 @@
 </div>
 
 {#if draining}
-  <Form title="Drain node {draining}" act="Drain node" send={drain} close={() => (draining = "")}>
+  <FormDialog title="Drain node {draining}" submitLabel="Drain node" onSubmit={drain} close={() => (draining = "")}>
     <p>
       The node gives up the leadership, its tasks and its clients, and sends its last writes. This page tells you when it is safe to stop.
     </p>
     <label class="check"><input type="checkbox" bind:checked={moveReplicas} /> Also move its replicas to other nodes</label>
-  </Form>
+  </FormDialog>
 {/if}
 {#if removing}
   <Confirm
     title="Remove node {removing.Tag}?"
-    act="Remove node"
-    word={removing.Tag}
-    yes={() => attempt("remove", removing!.Tag)}
+    confirmLabel="Remove node"
+    confirmText={removing.Tag}
+    onConfirm={() => attempt("remove", removing!.Tag)}
     close={() => (removing = null)}
   >
     <p>
       {removing.Role} at {removing.Url}. It leaves the cluster and the groups of all databases. Its files stay on its disk.
     </p>
-    {#if only.length}
+    {#if soleReplicas.length}
       <p class="bad">
-        {listed(only)}
-        {only.length === 1 ? "has" : "have"} no replica elsewhere, and will no longer be available in the cluster.
+        {joinWithAnd(soleReplicas)}
+        {soleReplicas.length === 1 ? "has" : "have"} no replica elsewhere, and will no longer be available in the cluster.
       </p>
     {/if}
   </Confirm>
 {:else if unsafe}
   <Confirm
     title="{VERBS[unsafe.action]} node {unsafe.tag} anyway?"
-    act="{VERBS[unsafe.action]} anyway"
-    word={unsafe.tag}
-    yes={() => send(unsafe!.action, unsafe!.tag, true)}
+    confirmLabel="{VERBS[unsafe.action]} anyway"
+    confirmText={unsafe.tag}
+    onConfirm={() => send(unsafe!.action, unsafe!.tag, true)}
     close={() => (unsafe = null)}
   >
-    <p class="bad">{sentence(unsafe.reason)}</p>
+    <p class="bad">{toSentence(unsafe.reason)}</p>
     <p>Without a majority, the cluster can't change databases, indexes or nodes, and you can't undo this until enough nodes are back.</p>
   </Confirm>
 {/if}

@@ -3,16 +3,16 @@
   reasons.
 -->
 <script lang="ts">
-  import Problem from "../../components/Problem.svelte";
-  import Sideways from "../../components/Sideways.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import HorizontalScroll from "../../components/HorizontalScroll.svelte";
   import Tabs from "../../components/Tabs.svelte";
-  import Verdict from "../../components/Verdict.svelte";
-  import { time } from "../../lib/format";
+  import StatusSummary from "../../components/StatusSummary.svelte";
+  import { formatTime } from "../../lib/format";
   import { Polled } from "../../lib/polled.svelte";
-  import { sentence, TABS, type Tone } from "./cluster";
-  import Letter from "./Letter.svelte";
-  import Live from "./Live.svelte";
-  import Suspend from "./Suspend.svelte";
+  import { toSentence, TABS, type Tone } from "./cluster";
+  import NodeBadge from "./NodeBadge.svelte";
+  import LiveIndicator from "./LiveIndicator.svelte";
+  import ObserverToggle from "./ObserverToggle.svelte";
 
   interface Decisions {
     LeaderNode: string | null;
@@ -34,7 +34,7 @@
 
   const decisions = new Polled<Decisions>("admin/cluster/observer/decisions", undefined, 1000);
 
-  function judge({ LeaderNode, Suspended }: Decisions) {
+  function summarizeStatus({ LeaderNode, Suspended }: Decisions) {
     if (Suspended)
       return {
         good: false,
@@ -55,37 +55,37 @@
   <Tabs label="Cluster" tabs={TABS} />
   {#if decisions.value}
     <div class="bar">
-      <Suspend suspended={decisions.value.Suspended} />
-      <span class="push"><Live of={decisions} /></span>
+      <ObserverToggle suspended={decisions.value.Suspended} />
+      <span class="push"><LiveIndicator polled={decisions} /></span>
     </div>
     <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
     <div class="body" tabindex="0">
-      <Verdict {...judge(decisions.value)} />
+      <StatusSummary {...summarizeStatus(decisions.value)} />
       {#if decisions.value.ObserverLog.length}
         <section class="card">
-          <Sideways>
+          <HorizontalScroll>
             <table class="plain">
               <thead><tr><th>Time</th><th>Database</th><th>Node</th><th>Decision</th><th>Reason</th></tr></thead>
               <tbody>
                 {#each decisions.value.ObserverLog as d, i (i)}
                   {@const [label, tone] = ACTIONS[d.Action] ?? [d.Action, ""]}
                   <tr>
-                    <td class="soft when">{time(d.Date)}</td>
+                    <td class="soft when">{formatTime(d.Date)}</td>
                     <td>{d.Database}</td>
                     <td>
-                      {#if d.Node}<Letter tag={d.Node} />{/if}
+                      {#if d.Node}<NodeBadge tag={d.Node} />{/if}
                     </td>
                     <td><span class="tag {tone}" title={d.Message}>{label}</span></td>
-                    <td class="reason">{d.Reason && sentence(d.Reason)}</td>
+                    <td class="reason">{d.Reason && toSentence(d.Reason)}</td>
                   </tr>
                 {/each}
               </tbody>
             </table>
-          </Sideways>
+          </HorizontalScroll>
         </section>
       {:else}<p class="soft">No decisions yet. They appear here when a node fails or a replica catches up.</p>{/if}
     </div>
-  {:else if decisions.failure}<Problem error={decisions.failure} />{/if}
+  {:else if decisions.failure}<ErrorMessage error={decisions.failure} />{/if}
 </div>
 
 <style>

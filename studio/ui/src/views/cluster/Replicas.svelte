@@ -4,43 +4,43 @@
   import Plus from "@lucide/svelte/icons/plus";
 
   import Confirm from "../../components/Confirm.svelte";
-  import Form from "../../components/Form.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import Verdict from "../../components/Verdict.svelte";
+  import FormDialog from "../../components/FormDialog.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import StatusSummary from "../../components/StatusSummary.svelte";
   import { del, post, put } from "../../lib/api";
-  import { count, many } from "../../lib/format";
-  import { done, problem } from "../../lib/notices.svelte";
-  import { place } from "../../lib/router.svelte";
-  import Copies from "../databases/Copies.svelte";
-  import { group, stateOf, watchCluster } from "./cluster";
-  import Lag from "./Lag.svelte";
-  import Letter from "./Letter.svelte";
-  import Live from "./Live.svelte";
-  import { judgeGroup, whyCatchingUp } from "./replicas";
+  import { formatCount, pluralize } from "../../lib/format";
+  import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
+  import { currentRoute } from "../../lib/router.svelte";
+  import RemainingCopies from "../databases/RemainingCopies.svelte";
+  import { replicaNodes, getNodeState, watchCluster } from "./cluster";
+  import LagMatrix from "./LagMatrix.svelte";
+  import NodeBadge from "./NodeBadge.svelte";
+  import LiveIndicator from "./LiveIndicator.svelte";
+  import { summarizeReplicas, catchUpReason } from "./replicas";
 
-  const name = place.database;
+  const name = currentRoute.database;
   const cluster = watchCluster();
 
   let adding = $state<{ node: string; mentor: string } | null>(null);
   let removing = $state("");
-  let wanted = $state<boolean | null>(null); // the state of the checkbox until the server responds
+  let pendingDistribution = $state<boolean | null>(null); // the state of the checkbox until the server responds
 
   const status = $derived(cluster.value);
   const nodes = $derived(status?.Nodes ?? []);
   const d = $derived(status?.Databases.find((d) => d.Name.toLowerCase() === name.toLowerCase()));
-  const free = $derived(d ? nodes.filter((n) => !group(d).includes(n.Tag) && !d.Leaving.includes(n.Tag)) : []);
+  const availableNodes = $derived(d ? nodes.filter((n) => !replicaNodes(d).includes(n.Tag) && !d.Leaving.includes(n.Tag)) : []);
 
   const documentsOn = (tag: string | null) => d?.Replicas.find((r) => r.Node === tag)?.Documents;
 
   async function add() {
     await put("admin/databases/node", { query: { name, ...adding } });
-    done(`Replica on node ${adding!.node} added.`);
+    notifySuccess(`Replica on node ${adding!.node} added.`);
     adding = null;
   }
 
   async function remove() {
     await del("admin/databases", { body: { DatabaseNames: [name], HardDelete: true, FromNodes: [removing] } });
-    done(`Replica on node ${removing} removed.`);
+    notifySuccess(`Replica on node ${removing} removed.`);
   }
 
   async function moveUp(i: number) {
@@ -50,19 +50,19 @@
       await post("admin/databases/reorder", { query: { name }, body: { MembersOrder: order } });
       await cluster.refresh();
     } catch (e) {
-      problem(e, "Couldn't change the order");
+      notifyError(e, "Couldn't change the order");
     }
   }
 
-  async function distribute(enabled: boolean) {
-    wanted = enabled;
+  async function setDynamicDistribution(enabled: boolean) {
+    pendingDistribution = enabled;
     try {
       await post("admin/databases/dynamic-node-distribution", { query: { name, enabled } });
       await cluster.refresh();
     } catch (e) {
-      problem(e, `Couldn't turn dynamic distribution ${enabled ? "on" : "off"}`);
+      notifyError(e, `Couldn't turn dynamic distribution ${enabled ? "on" : "off"}`);
     }
-    wanted = null;
+    pendingDistribution = null;
   }
 </script>
 
@@ -71,49 +71,49 @@
     <div class="bar">
       <button
         class="button main"
-        disabled={free.length === 0}
-        title={free.length ? undefined : "Every node has a replica. Add a node to the cluster first."}
-        onclick={() => (adding = { node: free[0]!.Tag, mentor: "" })}
+        disabled={availableNodes.length === 0}
+        title={availableNodes.length ? undefined : "Every node has a replica. Add a node to the cluster first."}
+        onclick={() => (adding = { node: availableNodes[0]!.Tag, mentor: "" })}
       >
         <Plus size={15} /> Add replica
       </button>
       <span class="factor" title="Add or remove a replica to change it">Replication factor: <b>{d.ReplicationFactor}</b></span>
       <label class="check">
-        <input type="checkbox" bind:checked={() => wanted ?? d.DynamicNodesDistribution, distribute} />
+        <input type="checkbox" bind:checked={() => pendingDistribution ?? d.DynamicNodesDistribution, setDynamicDistribution} />
         Dynamic distribution <span class="soft">(replace lost replicas automatically)</span>
       </label>
-      <span class="push"><Live of={cluster} /></span>
+      <span class="push"><LiveIndicator polled={cluster} /></span>
     </div>
     <div class="body">
-      <Verdict {...judgeGroup(d, status)} />
+      <StatusSummary {...summarizeReplicas(d, status)} />
       <section class="card sideways">
         <table class="plain" aria-label="Replicas">
           <thead>
             <tr><th>Node</th><th>Role</th><th>Data</th><th>Mentor</th><th>Why</th><th><span class="hidden-text">Actions</span></th></tr>
           </thead>
           <tbody>
-            {#each group(d) as tag, i (tag)}
+            {#each replicaNodes(d) as tag, i (tag)}
               {@const node = nodes.find((n) => n.Tag === tag)}
-              {@const now = node && stateOf(node)}
+              {@const nodeState = node && getNodeState(node)}
               {@const c = d.CatchingUp.find((c) => c.Node === tag)}
-              {@const [has, all] = [documentsOn(tag), documentsOn(c?.Mentor ?? null)]}
+              {@const [documentCount, mentorCount] = [documentsOn(tag), documentsOn(c?.Mentor ?? null)]}
               <tr>
-                <td class="whole"><Letter {tag} {nodes} />{node?.Url}</td>
+                <td class="whole"><NodeBadge {tag} {nodes} />{node?.Url}</td>
                 <td class="whole">
                   <span class="tag {c ? 'warn' : 'good'}">{c?.Role ?? "Member"}</span>
-                  {#if now && now.name !== "up"}<span class="tag {now.tone}">{now.label}</span>{/if}
+                  {#if nodeState && nodeState.name !== "up"}<span class="tag {nodeState.tone}">{nodeState.label}</span>{/if}
                 </td>
                 <td class="whole">
-                  {#if has === undefined || !node?.Responds}<span class="soft">Unknown</span>
-                  {:else if all && has < all}
-                    <progress value={has} max={all} aria-label="Documents on node {tag}"></progress>
-                    <div class="soft small">{count(has)} of {many(all, "document")}</div>
-                  {:else}{many(has, "document")}{/if}
+                  {#if documentCount === undefined || !node?.Responds}<span class="soft">Unknown</span>
+                  {:else if mentorCount && documentCount < mentorCount}
+                    <progress value={documentCount} max={mentorCount} aria-label="Documents on node {tag}"></progress>
+                    <div class="soft small">{formatCount(documentCount)} of {pluralize(mentorCount, "document")}</div>
+                  {:else}{pluralize(documentCount, "document")}{/if}
                 </td>
                 <td>
-                  {#if c?.Mentor}<Letter tag={c.Mentor} {nodes} />{:else if c}<span class="warn">None</span>{/if}
+                  {#if c?.Mentor}<NodeBadge tag={c.Mentor} {nodes} />{:else if c}<span class="warn">None</span>{/if}
                 </td>
-                <td class="why">{c ? whyCatchingUp(c) : i === 0 ? "First choice of clients" : ""}</td>
+                <td class="why">{c ? catchUpReason(c) : i === 0 ? "First choice of clients" : ""}</td>
                 <td class="buttons">
                   {#if !c && i > 0}
                     <button class="button bare icon" aria-label="Move node {tag} up" title="Move up" onclick={() => moveUp(i)}>
@@ -130,7 +130,7 @@
             {/each}
             {#each d.Leaving as tag (tag)}
               <tr>
-                <td class="whole"><Letter {tag} {nodes} />{nodes.find((n) => n.Tag === tag)?.Url}</td>
+                <td class="whole"><NodeBadge {tag} {nodes} />{nodes.find((n) => n.Tag === tag)?.Url}</td>
                 <td><span class="tag">Leaving</span></td>
                 <td></td><td></td>
                 <td colspan="2">It is deleted after it has handed over its last writes.</td>
@@ -139,21 +139,21 @@
           </tbody>
         </table>
       </section>
-      {#if group(d).length > 1}
+      {#if replicaNodes(d).length > 1}
         <section class="card">
           <h2>Replication lag</h2>
-          <Lag database={d} {nodes} />
+          <LagMatrix database={d} {nodes} />
         </section>
       {/if}
     </div>
   </div>
   {#if adding}
-    <Form title="Add replica" act="Add replica" send={add} close={() => (adding = null)}>
+    <FormDialog title="Add replica" submitLabel="Add replica" onSubmit={add} close={() => (adding = null)}>
       <p class="soft">The mentor sends all data to the new replica, which becomes a member when it is up to date.</p>
       <label class="field">
         <span>Node</span>
         <select class="input" bind:value={adding.node}>
-          {#each free as n (n.Tag)}<option value={n.Tag}>{n.Tag} ({n.Url})</option>{/each}
+          {#each availableNodes as n (n.Tag)}<option value={n.Tag}>{n.Tag} ({n.Url})</option>{/each}
         </select>
       </label>
       <label class="field">
@@ -163,16 +163,22 @@
           {#each d.Members as tag (tag)}<option>{tag}</option>{/each}
         </select>
       </label>
-    </Form>
+    </FormDialog>
   {/if}
   {#if removing}
-    <Confirm title="Remove the replica on node {removing}?" act="Remove replica" word={removing} yes={remove} close={() => (removing = "")}>
+    <Confirm
+      title="Remove the replica on node {removing}?"
+      confirmLabel="Remove replica"
+      confirmText={removing}
+      onConfirm={remove}
+      close={() => (removing = "")}
+    >
       <p>Node {removing} hands over its last writes, and then deletes its files of {d.Name}.</p>
-      <Copies database={d.Name} node={removing} />
+      <RemainingCopies database={d.Name} node={removing} />
     </Confirm>
   {/if}
-{:else if status}<Problem error="The database {name} doesn't exist." />
-{:else if cluster.failure}<Problem error={cluster.failure} />{/if}
+{:else if status}<ErrorMessage error="The database {name} doesn't exist." />
+{:else if cluster.failure}<ErrorMessage error={cluster.failure} />{/if}
 
 <style>
   .factor {

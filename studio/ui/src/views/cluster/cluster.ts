@@ -1,7 +1,7 @@
 // The cluster status that any node reports, and its summary for operators.
 
-import { bytes, count, duration } from "../../lib/format";
-import { LIVE_MS, Polled } from "../../lib/polled.svelte";
+import { formatBytes, formatCount, formatDuration } from "../../lib/format";
+import { LIVE_POLL_MS, Polled } from "../../lib/polled.svelte";
 
 export interface Status {
   NodeTag: string; // the node that responded
@@ -74,23 +74,24 @@ export interface Database {
 
 export const TABS = { cluster: "Nodes", observer: "Observer", events: "Events" };
 
-export const watchCluster = () => new Polled<Status>("admin/cluster/status", undefined, LIVE_MS);
+export const watchCluster = () => new Polled<Status>("admin/cluster/status", undefined, LIVE_POLL_MS);
 
-export const group = (d: Database) => [...d.Members, ...d.Promotables, ...d.Rehabs];
+export const replicaNodes = (d: Database) => [...d.Members, ...d.Promotables, ...d.Rehabs];
 
 // joinWithAnd joins names as in a sentence: "A, B and C".
-export const listed = (names: string[]) => (names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`);
+export const joinWithAnd = (names: string[]) =>
+  names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
 
 // toSentence capitalizes a reason from the server, and ends it with a period.
-export const sentence = (text: string) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.…]$/.test(text) ? "" : ".");
+export const toSentence = (text: string) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.…]$/.test(text) ? "" : ".");
 
-const nodesNamed = (nodes: Node[]) => (nodes.length === 1 ? "Node " : "Nodes ") + listed(nodes.map((n) => n.Tag));
+const nodesNamed = (nodes: Node[]) => (nodes.length === 1 ? "Node " : "Nodes ") + joinWithAnd(nodes.map((n) => n.Tag));
 
 export const problemText = (p: Node["Problems"][number]) => (p.Database ? `${p.Database}: ${p.Text}` : p.Text);
 
 export type Tone = "good" | "warn" | "bad" | "";
 
-const SICKNESS: Record<string, string> = {
+const PROBLEM_LABELS: Record<string, string> = {
   DiskFull: "Disk full",
   SlowDisk: "Slow disk",
   LowMemory: "Low memory",
@@ -101,22 +102,22 @@ const SICKNESS: Record<string, string> = {
 
 // getNodeState returns the most severe known state of a node. An unresponsive node is "suspect"
 // until the leader declares it away.
-export function stateOf(n: Node): { name: "away" | "suspect" | "sick" | "draining" | "differs" | "up"; label: string; tone: Tone } {
+export function getNodeState(n: Node): { name: "away" | "suspect" | "sick" | "draining" | "differs" | "up"; label: string; tone: Tone } {
   if (n.AwaySince) return { name: "away", label: "Away", tone: "bad" };
   if (!n.Responds) return { name: "suspect", label: "No response", tone: "warn" };
-  const sick = n.Problems.find((p) => p.Kind !== "SettingDiffers");
-  if (sick) return { name: "sick", label: SICKNESS[sick.Kind] ?? "Needs attention", tone: "warn" };
+  const unhealthy = n.Problems.find((p) => p.Kind !== "SettingDiffers");
+  if (unhealthy) return { name: "sick", label: PROBLEM_LABELS[unhealthy.Kind] ?? "Needs attention", tone: "warn" };
   if (n.Draining) return { name: "draining", label: "Draining", tone: "" };
   if (n.Problems.length) return { name: "differs", label: "Settings differ", tone: "warn" };
   return { name: "up", label: "Up", tone: "good" };
 }
 
 // isUnreachable reports whether one node cannot connect to another although both are up.
-export const isCut = (from: Node, to: Node) => from.Responds && to.Responds && from.Unreached.includes(to.Tag);
+export const isUnreachable = (from: Node, to: Node) => from.Responds && to.Responds && from.Unreached.includes(to.Tag);
 
 // laggingLinks returns the replication links that have pending changes, or that are disconnected
 // although both nodes respond.
-export function lagging(links: Link[], nodes: Node[]): Link[] {
+export function laggingLinks(links: Link[], nodes: Node[]): Link[] {
   const up = (tag: string) => nodes.find((n) => n.Tag === tag)?.Responds ?? false;
   return links.filter((l) => l.Pending > 0 || (!l.Connected && up(l.From) && up(l.To)));
 }
@@ -124,10 +125,10 @@ export function lagging(links: Link[], nodes: Node[]): Link[] {
 // lagText describes how far a replica is behind another.
 export function lagText(l: Link): string {
   if (l.Pending === 0) return "no connection";
-  return `${count(l.Pending)} pending, ${bytes(l.PendingBytes)}${l.LagInMs ? `, ${duration(l.LagInMs)} behind` : ""}`;
+  return `${formatCount(l.Pending)} pending, ${formatBytes(l.PendingBytes)}${l.LagInMs ? `, ${formatDuration(l.LagInMs)} behind` : ""}`;
 }
 
-export interface Verdict {
+export interface HealthSummary {
   good: boolean;
   bad?: boolean;
   title: string;
@@ -136,10 +137,10 @@ export interface Verdict {
 
 // summarizeCluster returns a title with the health of the cluster, and a text with the
 // consequences.
-export function judge(status: Status): Verdict {
+export function summarizeCluster(status: Status): HealthSummary {
   const { Nodes: nodes, Leader } = status;
   const warn = (title: string, text: string) => ({ good: false, title, text });
-  const be = (list: Node[], one: string, more: string) => `${nodesNamed(list)} ${list.length === 1 ? one : more}`;
+  const withVerb = (list: Node[], item: string, more: string) => `${nodesNamed(list)} ${list.length === 1 ? item : more}`;
   if (!Leader)
     return {
       good: false,
@@ -148,13 +149,13 @@ export function judge(status: Status): Verdict {
       text: "You can still read and write documents. Tasks and changes to databases, indexes and members wait for a majority.",
     };
   const down = nodes.filter((n) => !n.Responds);
-  if (down.length) return { good: false, title: `${be(down, "does", "do")} not respond`, ...withoutNodes(status, down) };
-  const sick = nodes.filter((n) => stateOf(n).name === "sick");
-  if (sick.length) return warn(`${be(sick, "needs", "need")} attention`, problemText(sick[0]!.Problems[0]!));
-  const cuts = nodes.flatMap((a) => nodes.filter((b) => isCut(a, b)).map((b) => `${a.Tag} can't connect to ${b.Tag}`));
-  if (cuts.length) return warn("Some nodes can't reach each other", `${listed(cuts.slice(0, 6))}. Check the network between them.`);
+  if (down.length) return { good: false, title: `${withVerb(down, "does", "do")} not respond`, ...describeOutage(status, down) };
+  const unhealthy = nodes.filter((n) => getNodeState(n).name === "sick");
+  if (unhealthy.length) return warn(`${withVerb(unhealthy, "needs", "need")} attention`, problemText(unhealthy[0]!.Problems[0]!));
+  const cuts = nodes.flatMap((a) => nodes.filter((b) => isUnreachable(a, b)).map((b) => `${a.Tag} can't connect to ${b.Tag}`));
+  if (cuts.length) return warn("Some nodes can't reach each other", `${joinWithAnd(cuts.slice(0, 6))}. Check the network between them.`);
   const away = nodes.filter((n) => n.AwaySince);
-  if (away.length) return warn(`${be(away, "is", "are")} away`, "The leader has no steady contact. Tasks run on the other nodes.");
+  if (away.length) return warn(`${withVerb(away, "is", "are")} away`, "The leader has no steady contact. Tasks run on the other nodes.");
   const differs = nodes.flatMap((n) => n.Problems);
   if (differs.length)
     return warn(
@@ -162,31 +163,31 @@ export function judge(status: Status): Verdict {
       `${differs[0]!.Text} Set the same value everywhere, and restart the nodes that you change.`,
     );
   const draining = nodes.filter((n) => n.Draining);
-  if (draining.length) return warn(be(draining, "is draining", "are draining"), "Tasks and clients move to the other nodes.");
+  if (draining.length) return warn(withVerb(draining, "is draining", "are draining"), "Tasks and clients move to the other nodes.");
   const voters = nodes.filter((n) => n.Role === "Leader" || n.Role === "Member");
   // how many voters can fail while a majority remains
-  const spare = Math.ceil(voters.length / 2) - 1;
+  const tolerableFailures = Math.ceil(voters.length / 2) - 1;
   return {
     good: true,
     title: nodes.length === 2 ? "Both nodes are up" : `All ${nodes.length} nodes are up`,
-    text: spare
-      ? `${spare === 1 ? "One member" : `${spare} members`} can fail, and the others still have a majority of ${voters.length} votes.`
+    text: tolerableFailures
+      ? `${tolerableFailures === 1 ? "One member" : `${tolerableFailures} members`} can fail, and the others still have a majority of ${voters.length} votes.`
       : `If a member fails, databases, indexes and members can't be changed until it is back. A cluster of three can do without one.`,
   };
 }
 
 // describeOutage explains the consequences of some nodes being down.
-function withoutNodes({ Databases }: Status, down: Node[]): { bad: boolean; text: string } {
+function describeOutage({ Databases }: Status, down: Node[]): { bad: boolean; text: string } {
   const isDown = (tag: string | null) => down.some((n) => n.Tag === tag);
   const lost = Databases.filter((d) => d.Members.every(isDown)).map((d) => d.Name);
   if (lost.length)
     return {
       bad: true,
-      text: `${listed(lost)} ${lost.length === 1 ? "has" : "have"} no other up-to-date replica, and can't be used until then.`,
+      text: `${joinWithAnd(lost)} ${lost.length === 1 ? "has" : "have"} no other up-to-date replica, and can't be used until then.`,
     };
   const replaced = Databases.filter((d) => d.CatchingUp.some((c) => isDown(c.Replaces))).map((d) => d.Name);
   const others = replaced.length
-    ? `Other nodes get new replicas of ${listed(replaced)}.`
+    ? `Other nodes get new replicas of ${joinWithAnd(replaced)}.`
     : "The other nodes continue, and send the changes when the connection is back.";
-  return { bad: false, text: `${others} Writes that reached only ${listed(down.map((n) => n.Tag))} are missing until then.` };
+  return { bad: false, text: `${others} Writes that reached only ${joinWithAnd(down.map((n) => n.Tag))} are missing until then.` };
 }

@@ -1,7 +1,7 @@
 // Summarizes the state of a database's replicas for operators.
 
-import { many } from "../../lib/format";
-import { listed, sentence, type CatchingUp, type Database, type Status, type Verdict } from "./cluster";
+import { pluralize } from "../../lib/format";
+import { joinWithAnd, toSentence, type CatchingUp, type Database, type Status, type HealthSummary } from "./cluster";
 
 const WAITS_FOR: Record<string, string> = {
   NotResponding: "The node does not respond.",
@@ -12,12 +12,12 @@ const WAITS_FOR: Record<string, string> = {
 };
 
 // catchUpReason explains why a replica is not a member, and what it is waiting for.
-export function whyCatchingUp(c: CatchingUp): string {
-  const cause = c.Replaces ? `Replaces ${c.Replaces}.` : c.Reason ? sentence(c.Reason) : c.Role === "Promotable" ? "New replica." : "";
+export function catchUpReason(c: CatchingUp): string {
+  const cause = c.Replaces ? `Replaces ${c.Replaces}.` : c.Reason ? toSentence(c.Reason) : c.Role === "Promotable" ? "New replica." : "";
   return `${cause} ${c.Reason && c.Status === "NotResponding" ? "" : (WAITS_FOR[c.Status] ?? "")}`.trim();
 }
 
-export function judgeGroup(d: Database, { Nodes, Leader, ObserverSuspended }: Status): Verdict {
+export function summarizeReplicas(d: Database, { Nodes, Leader, ObserverSuspended }: Status): HealthSummary {
   const up = d.Members.filter((tag) => Nodes.find((n) => n.Tag === tag)?.Responds);
   if (d.Disabled) return { good: false, title: `${d.Name} is disabled`, text: "Its replicas keep their data, and answer no requests." };
   if (up.length === 0)
@@ -40,7 +40,7 @@ export function judgeGroup(d: Database, { Nodes, Leader, ObserverSuspended }: St
         : "The others serve clients once they are up to date.";
   return {
     good: false,
-    title: `${up.length} of ${many(d.ReplicationFactor, "replica")} ${up.length === 1 ? "is" : "are"} available`,
-    text: `Clients use ${listed(up)}. ${next}`,
+    title: `${up.length} of ${pluralize(d.ReplicationFactor, "replica")} ${up.length === 1 ? "is" : "are"} available`,
+    text: `Clients use ${joinWithAnd(up)}. ${next}`,
   };
 }

@@ -2,14 +2,14 @@
 <script lang="ts">
   import AddCollection from "../../components/AddCollection.svelte";
   import ConfigurationForm from "../../components/ConfigurationForm.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import Sideways from "../../components/Sideways.svelte";
-  import { of } from "../../lib/api";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import HorizontalScroll from "../../components/HorizontalScroll.svelte";
+  import { databasePath } from "../../lib/api";
   import { Configuration } from "../../lib/configuration.svelte";
-  import { bytes, count } from "../../lib/format";
-  import { done } from "../../lib/notices.svelte";
+  import { formatBytes, formatCount } from "../../lib/format";
+  import { notifySuccess } from "../../lib/notifications.svelte";
   import { Polled } from "../../lib/polled.svelte";
-  import { place } from "../../lib/router.svelte";
+  import { currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
 
   interface Stored {
@@ -27,16 +27,16 @@
 
   const c = new Configuration({
     path: "documents-compression",
-    draftOf: (stored: Stored | null) => ({
+    toDraft: (stored: Stored | null) => ({
       ...stored,
       Collections: [...(stored?.Collections ?? [])].sort(),
       CompressAllCollections: stored?.CompressAllCollections ?? false,
       // the server's default
       CompressRevisions: stored === null || (stored.CompressRevisions ?? false),
     }),
-    storedOf: (draft) => draft,
+    toStored: (draft) => draft,
   });
-  const sizes = new Polled<{ Collections: Record<string, Sizes> }>(of(place.database, "collections/stats/detailed"));
+  const sizes = new Polled<{ Collections: Record<string, Sizes> }>(databasePath(currentRoute.database, "collections/stats/detailed"));
   let added = $state<string[]>([]);
 
   const same = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();
@@ -62,11 +62,11 @@
   }
 
   async function save() {
-    if (await c.save()) done("Compression saved. It applies to each document the next time it is written.");
+    if (await c.save()) notifySuccess("Compression saved. It applies to each document the next time it is written.");
   }
 </script>
 
-<ConfigurationForm of={c} {save}>
+<ConfigurationForm configuration={c} {save}>
   {@const draft = c.draft!}
   <section>
     <h2>Document compression</h2>
@@ -81,9 +81,9 @@
   </section>
   <section>
     <h2>Collections</h2>
-    {#if sizes.failure}<Problem error={sizes.failure} />{/if}
+    {#if sizes.failure}<ErrorMessage error={sizes.failure} />{/if}
     {#if rows.length}
-      <Sideways card>
+      <HorizontalScroll card>
         <table class="plain" aria-label="Collections">
           <thead>
             <tr>
@@ -105,21 +105,21 @@
                     {name}
                   </label>
                 </td>
-                <td class="number">{count(sizes?.CountOfDocuments ?? 0)}</td>
-                <td class="number">{bytes(sizes?.DocumentsSizeBeforeCompression.SizeInBytes ?? 0)}</td>
-                <td class="number">{bytes(sizes?.DocumentsSize.SizeInBytes ?? 0)}</td>
+                <td class="number">{formatCount(sizes?.CountOfDocuments ?? 0)}</td>
+                <td class="number">{formatBytes(sizes?.DocumentsSizeBeforeCompression.SizeInBytes ?? 0)}</td>
+                <td class="number">{formatBytes(sizes?.DocumentsSize.SizeInBytes ?? 0)}</td>
                 <td class="number">{sizes ? savings(sizes) : "–"}</td>
               </tr>
             {/each}
           </tbody>
         </table>
-      </Sideways>
+      </HorizontalScroll>
       <p class="soft small">Documents of 2 KiB and more are always compressed, with a faster method that saves less.</p>
     {:else if sizes.value}
       <p class="soft">No collections yet. You can choose one before it has documents.</p>
     {/if}
     {#if may("admin") && !draft.CompressAllCollections}
-      <AddCollection taken={rows.map((row) => row.name)} add={(name) => (added.push(name), choose(name, true))} />
+      <AddCollection existing={rows.map((row) => row.name)} add={(name) => (added.push(name), choose(name, true))} />
     {/if}
   </section>
 </ConfigurationForm>

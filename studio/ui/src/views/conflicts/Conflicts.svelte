@@ -3,56 +3,56 @@
   of each other's change.
 -->
 <script lang="ts">
-  import Problem from "../../components/Problem.svelte";
-  import { get, isAborted, of } from "../../lib/api";
-  import { many, time } from "../../lib/format";
-  import { link, place, setQuery } from "../../lib/router.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { get, isAborted, databasePath } from "../../lib/api";
+  import { pluralize, formatTime } from "../../lib/format";
+  import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import { current } from "../../lib/state.svelte";
-  import Policy from "./Policy.svelte";
-  import Resolve from "./Resolve.svelte";
+  import { currentDatabase } from "../../lib/state.svelte";
+  import ResolutionPolicy from "./ResolutionPolicy.svelte";
+  import ResolveConflict from "./ResolveConflict.svelte";
 
-  const PAGE = 100; // counts versions, not documents
+  const PAGE_SIZE = 100; // counts versions, not documents
 
   let ids = $state.raw<string[] | null>(null);
-  let read = $state(0); // the number of versions in the last response
+  let loadedVersions = $state(0); // the number of versions in the last response
   let total = $state(0);
-  let wanted = $state(PAGE);
-  let open = $state<Resolve>();
+  let limit = $state(PAGE_SIZE);
+  let resolver = $state<ResolveConflict>();
   let configuring = $state(false);
   let scriptFailure = $state.raw<{ Start: string; Error: string } | null>(null);
   let failure = $state<unknown>(null);
 
-  const conflicts = $derived(current.stats?.CountOfDocumentsConflicts);
-  const chosen = $derived(place.query.id ?? "");
+  const conflicts = $derived(currentDatabase.stats?.CountOfDocumentsConflicts);
+  const selected = $derived(currentRoute.query.id ?? "");
 
   // The URL names the open conflict, so that the user's draft survives changes to the list.
   $effect(() => {
-    if (!chosen && ids?.[0]) setQuery({ id: ids[0] });
+    if (!selected && ids?.[0]) setQuery({ id: ids[0] });
   });
 
-  function resolved() {
-    ids = ids!.filter((id) => id.toLowerCase() !== chosen.toLowerCase());
+  function onResolved() {
+    ids = ids!.filter((id) => id.toLowerCase() !== selected.toLowerCase());
     setQuery({ id: ids[0] });
-    void look();
+    void load();
   }
 
   $effect(() => {
     void conflicts; // reload when the number of conflicts changes
-    const stop = new AbortController();
-    void look(wanted, stop.signal);
-    return () => stop.abort();
+    const controller = new AbortController();
+    void load(limit, controller.signal);
+    return () => controller.abort();
   });
 
-  async function look(pageSize = wanted, signal?: AbortSignal) {
+  async function load(pageSize = limit, signal?: AbortSignal) {
     try {
-      const found = await get(of(place.database, "replication/conflicts"), { query: { pageSize }, signal });
-      const wasListed = ids?.includes(chosen);
+      const found = await get(databasePath(currentRoute.database, "replication/conflicts"), { query: { pageSize }, signal });
+      const wasListed = ids?.includes(selected);
       ids = [...new Set<string>(found.Results.map((v: { Id: string }) => v.Id))];
-      [read, total, failure] = [found.Results.length, found.TotalResults, null];
+      [loadedVersions, total, failure] = [found.Results.length, found.TotalResults, null];
       // A script or another user has resolved the open conflict.
-      if (wasListed && !ids.includes(chosen) && !open?.isInUse()) setQuery({ id: ids[0] });
-      const { Jobs } = await get(of(place.database, "debug/jobs"), { signal });
+      if (wasListed && !ids.includes(selected) && !resolver?.isInUse()) setQuery({ id: ids[0] });
+      const { Jobs } = await get(databasePath(currentRoute.database, "debug/jobs"), { signal });
       scriptFailure = Jobs.find((j: { Name: string }) => j.Name === "ConflictResolution").LastFailure;
     } catch (e) {
       if (!isAborted(e)) failure = e;
@@ -64,29 +64,31 @@
   {#if scriptFailure || may("operator")}<div class="bar">
       {#if scriptFailure}<span class="small">
           <b class="tag warn">Last failure</b>
-          {time(scriptFailure.Start)}: {scriptFailure.Error}
+          {formatTime(scriptFailure.Start)}: {scriptFailure.Error}
         </span>{/if}
       {#if may("operator")}<button class="button push" onclick={() => (configuring = true)}>Conflict resolution</button>{/if}
     </div>{/if}
   <div class="both">
-    {#if failure}<Problem error={failure} retry={look} />{/if}
-    {#if ids?.length === 0 && !place.query.id}
+    {#if failure}<ErrorMessage error={failure} retry={load} />{/if}
+    {#if ids?.length === 0 && !currentRoute.query.id}
       <p class="soft">No conflicts.</p>
     {:else if ids}
       <nav aria-label="Documents in conflict">
         {#each ids as id (id)}
-          <a href={link("conflicts", { id })} aria-current={id === chosen ? "page" : undefined}>{id}</a>
+          <a href={link("conflicts", { id })} aria-current={id === selected ? "page" : undefined}>{id}</a>
         {/each}
-        {#if total > read}<button class="button" onclick={() => (wanted += PAGE)}>Show more ({many(total, "version")} total)</button>{/if}
+        {#if total > loadedVersions}<button class="button" onclick={() => (limit += PAGE_SIZE)}>
+            Show more ({pluralize(total, "version")} total)
+          </button>{/if}
       </nav>
       <div class="one">
-        {#key chosen}{#if chosen}<Resolve bind:this={open} id={chosen} {resolved} />{/if}{/key}
+        {#key selected}{#if selected}<ResolveConflict bind:this={resolver} id={selected} {onResolved} />{/if}{/key}
       </div>
     {/if}
   </div>
 </div>
 
-{#if configuring}<Policy close={() => (configuring = false)} />{/if}
+{#if configuring}<ResolutionPolicy close={() => (configuring = false)} />{/if}
 
 <style>
   .both {

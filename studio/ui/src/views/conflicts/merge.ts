@@ -1,10 +1,10 @@
 // Builds a proposed resolution for a document in conflict.
 
-import { format, isNested, members, object } from "../../lib/json";
+import { formatJson, isNested, rawProperties, rawObject } from "../../lib/json";
 
 export interface Merged {
   text: string; // formatted JSON
-  differ: string[]; // the paths at which the versions differ
+  differingPaths: string[]; // the paths at which the versions differ
 }
 
 const isObject = (value: string) => value[0] === "{";
@@ -12,41 +12,43 @@ const isObject = (value: string) => value[0] === "{";
 // merge combines versions of a document, given newest first. The result has the fields of all
 // versions, and the newest value wins where they differ.
 export function merge(versions: string[]): Merged {
-  const differ: string[] = [];
+  const differingPaths: string[] = [];
 
   function join(values: string[], path: string): string {
     const newest = values[0]!;
     if (values.every((v) => v === newest)) return newest;
     if (!values.every(isObject)) {
-      if (!values.every((v) => isNested(v) && format(v) === format(newest))) differ.push(path);
+      if (!values.every((v) => isNested(v) && formatJson(v) === formatJson(newest))) differingPaths.push(path);
       return newest;
     }
-    const all = values.map(members);
+    const all = values.map(rawProperties);
     const names = [...new Set(all.flatMap((m) => [...m.keys()]))].sort((a, b) => Number(a === "@metadata") - Number(b === "@metadata"));
-    return object(
+    return rawObject(
       names.map((name): [string, string] => {
-        const having = all.filter((m) => m.has(name)).map((m) => m.get(name)!);
-        const below = path ? `${path}.${name}` : name;
-        if (having.length < all.length) differ.push(below);
-        return [name, join(having, below)];
+        const present = all.filter((m) => m.has(name)).map((m) => m.get(name)!);
+        const childPath = path ? `${path}.${name}` : name;
+        if (present.length < all.length) differingPaths.push(childPath);
+        return [name, join(present, childPath)];
       }),
     );
   }
 
-  return { text: format(join(versions, "")), differ: [...new Set(differ)] };
+  return { text: formatJson(join(versions, "")), differingPaths: [...new Set(differingPaths)] };
 }
 
 // withCollection adds collection to the document's metadata unless the metadata already names one.
 // Without it, saving would remove the document from its collection.
-export function inCollection(text: string, collection: string | undefined): string {
+export function withCollection(text: string, collection: string | undefined): string {
   try {
     const { "@metadata": metadata = {} } = JSON.parse(text);
     if (!collection || !isObject(text.trim()) || "@collection" in metadata) return text;
   } catch {
     return text; // the server reports the position of the error
   }
-  const fields = members(text);
-  return object(fields.set("@metadata", object(members(fields.get("@metadata") ?? "{}").set("@collection", JSON.stringify(collection)))));
+  const fields = rawProperties(text);
+  return rawObject(
+    fields.set("@metadata", rawObject(rawProperties(fields.get("@metadata") ?? "{}").set("@collection", JSON.stringify(collection)))),
+  );
 }
 
 // mergeVectors returns the change vector that has the highest etag of each replica.

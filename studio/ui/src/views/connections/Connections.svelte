@@ -4,37 +4,37 @@
   import { SvelteMap } from "svelte/reactivity";
 
   import Confirm from "../../components/Confirm.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import Sideways from "../../components/Sideways.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import HorizontalScroll from "../../components/HorizontalScroll.svelte";
   import Tabs from "../../components/Tabs.svelte";
   import { del } from "../../lib/api";
-  import { done } from "../../lib/notices.svelte";
+  import { notifySuccess } from "../../lib/notifications.svelte";
   import { Polled } from "../../lib/polled.svelte";
-  import { route } from "../tasks/draft.svelte";
-  import { kindOf, pageOf, tabs } from "../tasks/kinds";
+  import { apiPath } from "../tasks/draft.svelte";
+  import { kindOf, taskLink, tabs } from "../tasks/kinds";
   import type { TaskList } from "../tasks/tasks";
-  import { Trial } from "../tasks/trial.svelte";
-  import { listOf, systemOf, testStored, type Connection, type Report, type Stored } from "./connections";
+  import { TestRun } from "../tasks/test-run.svelte";
+  import { listConnections, systemOf, testStored, type Connection, type TestReport, type Stored } from "./connections";
   import EditConnection from "./EditConnection.svelte";
-  import Reports from "./Reports.svelte";
+  import TestReports from "./TestReports.svelte";
 
-  const stored = new Polled<Stored>(route("admin/connection-strings"));
-  const tasks = new Polled<TaskList>(route("tasks/status"));
-  const trials = new SvelteMap<string, Trial<Report[]>>();
+  const stored = new Polled<Stored>(apiPath("admin/connection-strings"));
+  const tasks = new Polled<TaskList>(apiPath("tasks/status"));
+  const trials = new SvelteMap<string, TestRun<TestReport[]>>();
 
   let editing = $state.raw<{ before?: Connection } | null>(null);
   let deleting = $state.raw<Connection | null>(null);
 
-  const list = $derived(listOf(stored.value));
+  const list = $derived(listConnections(stored.value));
 
   const keyOf = (c: Connection) => `${c.Type}/${c.Name}`;
   const usersOf = (c: Connection) =>
     tasks.value?.Tasks.filter((t) => kindOf(t).connection === c.Type && t.ConnectionString?.toLowerCase() === c.Name.toLowerCase());
 
   function test(c: Connection) {
-    const trial = new Trial<Report[]>();
-    trials.set(keyOf(c), trial);
-    void trial.run("", (signal) => testStored(c.Name, c.Type, signal));
+    const testRun = new TestRun<TestReport[]>();
+    trials.set(keyOf(c), testRun);
+    void testRun.run("", (signal) => testStored(c.Name, c.Type, signal));
   }
 
   function changed() {
@@ -43,8 +43,8 @@
   }
 
   async function remove({ Name, Type }: Connection) {
-    await del(route("admin/connection-strings"), { query: { connectionString: Name, type: Type } });
-    done(`${Name} deleted.`);
+    await del(apiPath("admin/connection-strings"), { query: { connectionString: Name, type: Type } });
+    notifySuccess(`${Name} deleted.`);
     await changed();
   }
 </script>
@@ -55,10 +55,10 @@
     <button class="button main" onclick={() => (editing = {})}><Plus size={15} /> New connection string</button>
     <span class="soft">Secrets stay in the cluster. Tasks only name a connection string, so their definitions fit every environment.</span>
   </div>
-  {#if stored.failure}<Problem error={stored.failure} />{/if}
+  {#if stored.failure}<ErrorMessage error={stored.failure} />{/if}
   <div class="body">
     {#if list.length > 0}
-      <Sideways card>
+      <HorizontalScroll card>
         <table class="plain">
           <thead>
             <tr><th>Name</th><th>System</th><th>Location</th><th>Used by</th><th><span class="hidden-text">Actions</span></th></tr>
@@ -66,7 +66,7 @@
           <tbody>
             {#each list as { connection: c, location, serverWide } (keyOf(c))}
               {@const users = usersOf(c)}
-              {@const trial = trials.get(keyOf(c))}
+              {@const testRun = trials.get(keyOf(c))}
               <tr>
                 <td class="long">
                   <b>{c.Name}</b>
@@ -75,7 +75,7 @@
                 <td>{systemOf(c).title}</td>
                 <td class="long">{location}</td>
                 <td>
-                  {#each users ?? [] as t (t.Name)}<a href={pageOf(t)}>{t.Name}</a>{/each}
+                  {#each users ?? [] as t (t.Name)}<a href={taskLink(t)}>{t.Name}</a>{/each}
                   {#if users?.length === 0}<span class="soft">No task</span>{/if}
                 </td>
                 <td class="buttons">
@@ -94,11 +94,11 @@
                   </button>
                 </td>
               </tr>
-              {#if trial}<tr class="details"><td colspan="5"><Reports {trial} /></td></tr>{/if}
+              {#if testRun}<tr class="details"><td colspan="5"><TestReports {testRun} /></td></tr>{/if}
             {/each}
           </tbody>
         </table>
-      </Sideways>
+      </HorizontalScroll>
     {:else if stored.value}
       <h2>No connection strings yet</h2>
       <p class="soft">A connection string has the address and credentials of another system, for ETL, queue sinks and replication.</p>
@@ -107,13 +107,18 @@
 </div>
 
 {#if editing}<EditConnection
-    before={editing.before}
-    all={list.map((one) => one.connection)}
-    saved={changed}
+    original={editing.before}
+    all={list.map((item) => item.connection)}
+    onSaved={changed}
     close={() => (editing = null)}
   />{/if}
 {#if deleting}
-  <Confirm title="Delete connection string?" act="Delete connection string" yes={() => remove(deleting!)} close={() => (deleting = null)}>
+  <Confirm
+    title="Delete connection string?"
+    confirmLabel="Delete connection string"
+    onConfirm={() => remove(deleting!)}
+    close={() => (deleting = null)}
+  >
     <p class="long"><b>{deleting.Name}</b> is deleted with its secrets.</p>
   </Confirm>
 {/if}

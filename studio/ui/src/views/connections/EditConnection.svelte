@@ -2,54 +2,54 @@
 <script lang="ts">
   import { untrack } from "svelte";
 
-  import Fields from "../../components/Fields.svelte";
-  import Form from "../../components/Form.svelte";
+  import FieldsForm from "../../components/FieldsForm.svelte";
+  import FormDialog from "../../components/FormDialog.svelte";
   import { post, put } from "../../lib/api";
-  import { done } from "../../lib/notices.svelte";
-  import { route } from "../tasks/draft.svelte";
-  import { Trial } from "../tasks/trial.svelte";
-  import { connectionOf, formOf, systemOf, systemsOf, type Connection, type Report } from "./connections";
-  import Reports from "./Reports.svelte";
+  import { notifySuccess } from "../../lib/notifications.svelte";
+  import { apiPath } from "../tasks/draft.svelte";
+  import { TestRun } from "../tasks/test-run.svelte";
+  import { toConnection, toForm, systemOf, systemsOf, type Connection, type TestReport } from "./connections";
+  import TestReports from "./TestReports.svelte";
 
   let {
-    before,
+    original,
     type,
     all,
-    saved,
+    onSaved,
     close,
-  }: { before?: Connection; type?: string; all: Connection[]; saved: (name: string) => unknown; close: () => void } = $props();
+  }: { original?: Connection; type?: string; all: Connection[]; onSaved: (name: string) => unknown; close: () => void } = $props();
 
-  const stored = untrack(() => before);
+  const stored = untrack(() => original);
   const systems = systemsOf(untrack(() => stored?.Type ?? type));
-  const trial = new Trial<Report[]>();
+  const testRun = new TestRun<TestReport[]>();
 
   let name = $state(stored?.Name ?? "");
-  let chosen = $state(stored ? systems.indexOf(systemOf(stored)) : 0);
-  let forms = $state(systems.map((s) => formOf(s, stored && systemOf(stored) === s ? stored : undefined)));
+  let selected = $state(stored ? systems.indexOf(systemOf(stored)) : 0);
+  let forms = $state(systems.map((s) => toForm(s, stored && systemOf(stored) === s ? stored : undefined)));
 
-  const system = $derived(systems[chosen]!);
-  const body = $derived(connectionOf(system, name.trim(), $state.snapshot(forms[chosen]!), stored));
+  const system = $derived(systems[selected]!);
+  const body = $derived(toConnection(system, name.trim(), $state.snapshot(forms[selected]!), stored));
   // The server treats saving under an existing name as an update.
   const isTaken = $derived(!stored && all.some((c) => c.Type === body.Type && c.Name.toLowerCase() === body.Name.toLowerCase()));
 
   const test = () =>
-    trial.run(JSON.stringify(body), async (signal) => [
-      await post(route("admin/connection-strings/test"), { body: { ...body, Name: body.Name || "new" }, signal }),
+    testRun.run(JSON.stringify(body), async (signal) => [
+      await post(apiPath("admin/connection-strings/test"), { body: { ...body, Name: body.Name || "new" }, signal }),
     ]);
 
   async function save() {
-    await put(route("admin/connection-strings"), { body });
-    done(`${body.Name} saved.`);
-    await saved(body.Name);
+    await put(apiPath("admin/connection-strings"), { body });
+    notifySuccess(`${body.Name} saved.`);
+    await onSaved(body.Name);
     close();
   }
 </script>
 
-<Form
+<FormDialog
   title={stored ? `Connection string ${stored.Name}` : "New connection string"}
-  act="Save"
+  submitLabel="Save"
   ready={body.Name !== "" && !isTaken}
-  send={save}
+  onSubmit={save}
   {close}
 >
   {#if !stored}
@@ -59,19 +59,19 @@
   {#if systems.length > 1}
     <label class="field">
       <span>System</span>
-      <select class="input" bind:value={chosen}>
+      <select class="input" bind:value={selected}>
         {#each systems as { title }, i (title)}<option value={i}>{title}</option>{/each}
       </select>
     </label>
   {/if}
-  {#key chosen}<Fields fields={system.fields} bind:settings={forms[chosen]!} />{/key}
-  {#if system.help && (stored || system.members.Type === "Olap")}<p class="soft small">{system.help}</p>{/if}
+  {#key selected}<FieldsForm fields={system.fields} bind:settings={forms[selected]!} />{/key}
+  {#if system.help && (stored || system.defaults.Type === "Olap")}<p class="soft small">{system.help}</p>{/if}
   <div class="test">
     <button type="button" class="button" onclick={test}>Test connection</button>
     <!-- An error stays visible while the user corrects the settings. -->
-    {#if trial.busy || trial.of === JSON.stringify(body) || !trial.result?.[0]?.Reachable}<Reports {trial} />{/if}
+    {#if testRun.busy || testRun.inputKey === JSON.stringify(body) || !testRun.result?.[0]?.Reachable}<TestReports {testRun} />{/if}
   </div>
-</Form>
+</FormDialog>
 
 <style>
   .test {

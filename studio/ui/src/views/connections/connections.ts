@@ -3,8 +3,8 @@
 
 import { get, post } from "../../lib/api";
 import type { Field } from "../../lib/fields";
-import { KINDS, memberOf, TARGETS, type Kind } from "../backups/targets";
-import { route } from "../tasks/draft.svelte";
+import { KINDS, settingsKey, TARGETS, type TargetKind } from "../backups/targets";
+import { apiPath } from "../tasks/draft.svelte";
 
 export interface Connection {
   Name: string;
@@ -13,7 +13,7 @@ export interface Connection {
 }
 
 // TestReport is the result of a connection test.
-export interface Report {
+export interface TestReport {
   Transform?: string;
   Reachable: boolean;
   Server: string;
@@ -24,43 +24,43 @@ export interface Report {
 }
 
 // TargetSystem describes the form for one external system. Its field names are dotted paths.
-export interface System {
+export interface TargetSystem {
   title: string;
-  members: Omit<Connection, "Name">; // the properties of every new connection string
-  is?: (c: Connection) => boolean; // distinguishes this system from others of the same type
+  defaults: Omit<Connection, "Name">; // the properties of every new connection string
+  matches?: (c: Connection) => boolean; // distinguishes this system from others of the same type
   fields: Field[];
   help?: string;
 }
 
 const OPTIONS = "KafkaConnectionSettings.ConnectionOptions";
-const MASKS = "Secrets show as ***. Leave that in place to keep them, unless you change the server or the account.";
+const SECRETS_HELP = "Secrets show as ***. Leave that in place to keep them, unless you change the server or the account.";
 
-const sql = (title: string, FactoryName: string, factories: RegExp, hint: string): System => ({
+const sql = (title: string, FactoryName: string, factories: RegExp, hint: string): TargetSystem => ({
   title,
-  members: { Type: "Sql", FactoryName },
-  is: (c) => factories.test(c.FactoryName),
+  defaults: { Type: "Sql", FactoryName },
+  matches: (c) => factories.test(c.FactoryName),
   fields: [{ name: "ConnectionString", label: "Connection string", type: "lines", hint }],
-  help: MASKS,
+  help: SECRETS_HELP,
 });
 
-const parquet = (kind: Kind): System => ({
+const parquet = (kind: TargetKind): TargetSystem => ({
   title: kind === "Local" ? "Parquet in a folder" : `Parquet on ${TARGETS[kind].title}`,
-  members: { Type: "Olap" },
-  is: (c) => c[memberOf(kind)] && !c[memberOf(kind)].Disabled,
-  fields: TARGETS[kind].fields.map((f) => ({ ...f, name: `${memberOf(kind)}.${f.name}`, hint: f.hint?.replace("backups", "lake") })),
+  defaults: { Type: "Olap" },
+  matches: (c) => c[settingsKey(kind)] && !c[settingsKey(kind)].Disabled,
+  fields: TARGETS[kind].fields.map((f) => ({ ...f, name: `${settingsKey(kind)}.${f.name}`, hint: f.hint?.replace("backups", "lake") })),
   help: kind === "Local" ? "Only operators may name a folder. In a cluster, every node needs to see the same one." : undefined,
 });
 
-export const SYSTEMS: System[] = [
+export const SYSTEMS: TargetSystem[] = [
   {
     title: "Rookery or RavenDB",
-    members: { Type: "Raven" },
+    defaults: { Type: "Raven" },
     fields: [
       { name: "TopologyDiscoveryUrls", label: "URLs, one on each line", type: "list", hint: "https://a.example.com:8443", required: true },
       { name: "Database", label: "Database", required: true },
       { name: "ApiKey", label: "API key", type: "secret", hint: "For a secured cluster" },
-      { name: "Certificate", label: "Client certificate with its key, instead of an API key", type: "lines", hint: "PEM", rare: true },
-      { name: "Authority", label: "Certificate authority to trust", type: "lines", hint: "PEM", rare: true },
+      { name: "Certificate", label: "Client certificate with its key, instead of an API key", type: "lines", hint: "PEM", advanced: true },
+      { name: "Authority", label: "Certificate authority to trust", type: "lines", hint: "PEM", advanced: true },
     ],
   },
   sql("PostgreSQL", "Npgsql", /npgsql|postgres/i, "Host=db.example.com;Port=5432;Database=reports;Username=etl;Password=…"),
@@ -74,50 +74,50 @@ export const SYSTEMS: System[] = [
   ...KINDS.map(parquet),
   {
     title: "Elasticsearch or OpenSearch",
-    members: { Type: "ElasticSearch" },
+    defaults: { Type: "ElasticSearch" },
     fields: [
       { name: "Nodes", label: "URLs, one on each line", type: "list", hint: "https://search.example.com:9200", required: true },
       { name: "Authentication.Basic.Username", label: "User name" },
       { name: "Authentication.Basic.Password", label: "Password", type: "secret" },
-      { name: "Authentication.ApiKey.ApiKeyId", label: "API key ID", rare: true },
-      { name: "Authentication.ApiKey.ApiKey", label: "API key", type: "secret", rare: true },
-      { name: "Authentication.ApiKey.EncodedApiKey", label: "Encoded API key", type: "secret", rare: true },
+      { name: "Authentication.ApiKey.ApiKeyId", label: "API key ID", advanced: true },
+      { name: "Authentication.ApiKey.ApiKey", label: "API key", type: "secret", advanced: true },
+      { name: "Authentication.ApiKey.EncodedApiKey", label: "Encoded API key", type: "secret", advanced: true },
       {
         name: "Authentication.Certificate.CertificatesBase64",
         label: "Certificates in base64, one on each line",
         type: "list",
-        rare: true,
+        advanced: true,
       },
     ],
   },
   {
     title: "Kafka",
-    members: { Type: "Queue", BrokerType: "Kafka" },
-    is: (c) => c.BrokerType === "Kafka",
+    defaults: { Type: "Queue", BrokerType: "Kafka" },
+    matches: (c) => c.BrokerType === "Kafka",
     fields: [
       { name: "KafkaConnectionSettings.BootstrapServers", label: "Bootstrap servers", hint: "k1:9092,k2:9092", required: true, wide: true },
       { name: OPTIONS, label: "Options, one on each line", type: "list", hint: "security.protocol=SASL_SSL" },
       { name: "KafkaConnectionSettings.UseRavenCertificate", label: "Sign in with the node's certificate", type: "check", wide: true },
     ],
-    help: MASKS,
+    help: SECRETS_HELP,
   },
   {
     title: "RabbitMQ",
-    members: { Type: "Queue", BrokerType: "RabbitMq" },
+    defaults: { Type: "Queue", BrokerType: "RabbitMq" },
     fields: [
       { name: "RabbitMqConnectionSettings.ConnectionString", label: "URL", hint: "amqps://user:password@host/vhost", required: true },
     ],
-    help: MASKS,
+    help: SECRETS_HELP,
   },
 ];
 
-export const systemsOf = (type?: string) => SYSTEMS.filter((s) => !type || s.members.Type === type);
+export const systemsOf = (type?: string) => SYSTEMS.filter((s) => !type || s.defaults.Type === type);
 
-export const systemOf = (c: Connection) => systemsOf(c.Type).find((s) => s.is?.(c) ?? true) ?? systemsOf(c.Type)[0]!;
+export const systemOf = (c: Connection) => systemsOf(c.Type).find((s) => s.matches?.(c) ?? true) ?? systemsOf(c.Type)[0]!;
 
 // toForm returns the values of a system's form fields.
-export function formOf(system: System, c?: Connection): Record<string, any> {
-  const valueOf = (path: string) => path.split(".").reduce<any>((within, name) => within?.[name], c);
+export function toForm(system: TargetSystem, c?: Connection): Record<string, any> {
+  const valueOf = (path: string) => path.split(".").reduce<any>((parent, name) => parent?.[name], c);
   const form = Object.fromEntries(system.fields.map(({ name }) => [name, valueOf(name) ?? undefined]));
   if (form[OPTIONS]) form[OPTIONS] = Object.entries(form[OPTIONS]).map(([name, value]) => `${name}=${value}`);
   return form;
@@ -125,23 +125,23 @@ export function formOf(system: System, c?: Connection): Record<string, any> {
 
 // setPath sets the property at a path. An empty value removes the property, along with any objects
 // that this leaves empty, because the server treats an object that is present as selected.
-function assign(within: Record<string, any>, [name, ...rest]: string[], value: unknown) {
-  if (rest.length) value = assign(within[name!] ?? {}, rest, value);
+function setPath(parent: Record<string, any>, [name, ...rest]: string[], value: unknown) {
+  if (rest.length) value = setPath(parent[name!] ?? {}, rest, value);
   const isEmpty = !value || (typeof value === "object" && Object.values(value).every((member) => !member));
-  if (isEmpty) delete within[name!];
-  else within[name!] = value;
-  return within;
+  if (isEmpty) delete parent[name!];
+  else parent[name!] = value;
+  return parent;
 }
 
-const pairOf = (line: string) => [line.split("=", 1)[0]!.trim(), line.split("=").slice(1).join("=").trim()];
+const parseOption = (line: string) => [line.split("=", 1)[0]!.trim(), line.split("=").slice(1).join("=").trim()];
 
 // toConnection applies form values to a connection string, and preserves the properties that the
 // form lacks.
-export function connectionOf(system: System, Name: string, form: Record<string, any>, before?: Connection): Connection {
-  const c = { ...structuredClone(before && systemOf(before) === system ? before : system.members), Name } as Connection;
+export function toConnection(system: TargetSystem, Name: string, form: Record<string, any>, before?: Connection): Connection {
+  const c = { ...structuredClone(before && systemOf(before) === system ? before : system.defaults), Name } as Connection;
   for (const { name, type } of system.fields) {
-    const value = name === OPTIONS ? Object.fromEntries((form[name] ?? []).map(pairOf)) : form[name];
-    assign(c, name.split("."), typeof value === "string" && type !== "secret" ? value.trim() : value);
+    const value = name === OPTIONS ? Object.fromEntries((form[name] ?? []).map(parseOption)) : form[name];
+    setPath(c, name.split("."), typeof value === "string" && type !== "secret" ? value.trim() : value);
   }
   return c;
 }
@@ -153,7 +153,7 @@ export interface Stored {
   [map: `${string}ConnectionStrings`]: Record<string, Connection>;
 }
 
-export const listOf = (stored: Stored | null) =>
+export const listConnections = (stored: Stored | null) =>
   (stored?.Results ?? [])
     .map(({ Name, Type, Target, ServerWide }) => ({
       connection: { ...stored![`${Type}ConnectionStrings`]![Name], Name, Type } as Connection,
@@ -162,8 +162,8 @@ export const listOf = (stored: Stored | null) =>
     }))
     .sort((a, b) => a.connection.Name.localeCompare(b.connection.Name));
 
-export const readConnections = async () => listOf(await get(route("admin/connection-strings"))).map((one) => one.connection);
+export const readConnections = async () => listConnections(await get(apiPath("admin/connection-strings"))).map((item) => item.connection);
 
-export const testStored = async (name: string, type: string, signal: AbortSignal, taskType = ""): Promise<Report[]> => [
-  await post(route("admin/connection-strings/test"), { query: { name, type, taskType }, signal }),
+export const testStored = async (name: string, type: string, signal: AbortSignal, taskType = ""): Promise<TestReport[]> => [
+  await post(apiPath("admin/connection-strings/test"), { query: { name, type, taskType }, signal }),
 ];

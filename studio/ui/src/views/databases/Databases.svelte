@@ -4,27 +4,27 @@
   import Plus from "@lucide/svelte/icons/plus";
 
   import Confirm from "../../components/Confirm.svelte";
-  import { del, get, messageOf, of, post, put } from "../../lib/api";
-  import { bytes, count, many } from "../../lib/format";
-  import { done, finished, problem } from "../../lib/notices.svelte";
-  import { go, link, place, setQuery } from "../../lib/router.svelte";
+  import { del, get, errorMessage, databasePath, post, put } from "../../lib/api";
+  import { formatBytes, formatCount, pluralize } from "../../lib/format";
+  import { notifySuccess, waitForOperation, notifyError } from "../../lib/notifications.svelte";
+  import { navigate, link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import { isOpen, isRestoring, refreshDatabases, server, type Database, type Stats } from "../../lib/state.svelte";
-  import Proof from "../backups/Proof.svelte";
-  import Copies from "./Copies.svelte";
+  import BackupStatusLink from "../backups/BackupStatusLink.svelte";
+  import RemainingCopies from "./RemainingCopies.svelte";
   import NewDatabase from "./NewDatabase.svelte";
-  import OneReplica from "./OneReplica.svelte";
+  import SingleReplicaTag from "./SingleReplicaTag.svelte";
   import { countNodes, defaultReplicas } from "./replicas";
 
-  const PAUSE_MS = 3000;
+  const POLL_MS = 3000;
 
   let creating = $state(false);
   let busy = $state(false);
   let deleting = $state("");
   // a string is the error that prevented loading
-  let figures = $state<Record<string, Stats | string>>({});
+  let statsByName = $state<Record<string, Stats | string>>({});
 
-  const filter = $derived(place.query.filter ?? "");
+  const filter = $derived(currentRoute.query.filter ?? "");
   const list = $derived((server.databases ?? []).filter((d) => d.Name.toLowerCase().includes(filter.toLowerCase())));
   const names = $derived(
     list
@@ -36,36 +36,36 @@
   $effect(() => {
     const open = names.split("\n").filter(Boolean);
     let timer: ReturnType<typeof setTimeout>;
-    let over = false;
-    async function look() {
+    let stopped = false;
+    async function load() {
       for (const name of open) {
-        await read(name).catch((e) => (figures[name] = messageOf(e)));
-        if (over) return;
+        await read(name).catch((e) => (statsByName[name] = errorMessage(e)));
+        if (stopped) return;
       }
-      timer = setTimeout(look, PAUSE_MS);
+      timer = setTimeout(load, POLL_MS);
     }
-    void look();
+    void load();
     return () => {
-      over = true;
+      stopped = true;
       clearTimeout(timer);
     };
   });
 
-  const read = async (name: string) => (figures[name] = await get<Stats>(of(name, "stats")));
+  const read = async (name: string) => (statsByName[name] = await get<Stats>(databasePath(name, "stats")));
 
   // createSampleDatabase creates a database with the sample data and opens it.
-  async function sample() {
+  async function createSampleDatabase() {
     busy = true;
     try {
       let name = "Northwind";
       for (let i = 2; server.databases?.some((d) => d.Name === name); i++) name = `Northwind${i}`;
       const replicationFactor = defaultReplicas(await countNodes());
       await put("admin/databases", { query: { name, replicationFactor }, body: { DatabaseName: name } });
-      await post(of(name, "studio/sample-data"));
+      await post(databasePath(name, "studio/sample-data"));
       await refreshDatabases();
-      go(link("documents", {}, name));
+      navigate(link("documents", {}, name));
     } catch (e) {
-      problem(e, "Couldn't create the sample database");
+      notifyError(e, "Couldn't create the sample database");
     }
     busy = false;
   }
@@ -75,22 +75,22 @@
       await post(`admin/databases/${d.Disabled ? "enable" : "disable"}`, { body: { DatabaseNames: [d.Name] } });
       await refreshDatabases();
     } catch (e) {
-      problem(e, d.Disabled ? "Couldn't enable the database" : "Couldn't disable the database");
+      notifyError(e, d.Disabled ? "Couldn't enable the database" : "Couldn't disable the database");
     }
   }
 
-  const sizeOf = (f: Stats) => bytes(f.SizeOnDisk.SizeInBytes);
+  const sizeOf = (f: Stats) => formatBytes(f.SizeOnDisk.SizeInBytes);
 
   async function compact(d: Database) {
     try {
       const before = await read(d.Name);
       const { OperationId } = await post("admin/compact", { body: { DatabaseName: d.Name, Documents: true } });
-      await finished("", OperationId);
+      await waitForOperation("", OperationId);
       // this size includes the indexes, which the operation does not report
-      const now = await read(d.Name);
-      done(`${d.Name} compacted from ${sizeOf(before)} to ${sizeOf(now)}.`);
+      const after = await read(d.Name);
+      notifySuccess(`${d.Name} compacted from ${sizeOf(before)} to ${sizeOf(after)}.`);
     } catch (e) {
-      problem(e, `Compaction of ${d.Name}`);
+      notifyError(e, `Compaction of ${d.Name}`);
     }
   }
 
@@ -111,7 +111,7 @@
     <p class="soft">Create a database, or explore Rookery with a sample store of about 1,000 documents.</p>
     <p>
       <button class="button main" onclick={() => (creating = true)}>Create database</button>
-      <button class="button" disabled={busy} onclick={sample}>Use sample data</button>
+      <button class="button" disabled={busy} onclick={createSampleDatabase}>Use sample data</button>
       <a class="button" href={link("restore")}>Restore from a backup</a>
     </p>
   </section>
@@ -119,7 +119,7 @@
   <div class="view">
     <div class="bar">
       {#if may("operator")}<button class="button main" onclick={() => (creating = true)}><Plus size={15} /> New database</button>
-        <button class="button" disabled={busy} onclick={sample}>New sample database</button>
+        <button class="button" disabled={busy} onclick={createSampleDatabase}>New sample database</button>
         <a class="button" href={link("restore")}>Restore from a backup</a>{/if}
       <input
         class="input push"
@@ -141,13 +141,13 @@
         </thead>
         <tbody>
           {#each list as d (d.Name)}
-            {@const f = figures[d.Name]}
+            {@const f = statsByName[d.Name]}
             <tr>
               <td>
                 <div class="database">
                   {#if !isOpen(d)}<b>{d.Name}</b>{:else}<a href={link("documents", {}, d.Name)}><b>{d.Name}</b></a>{/if}
                   {#if d.IsEncrypted}<span title="Encrypted"><Lock size={13} aria-label="Encrypted" /></span>{/if}
-                  {#if !d.SurvivesNodeLoss && !isRestoring(d)}<OneReplica members={d.NodesTopology.Members} />{/if}
+                  {#if !d.SurvivesNodeLoss && !isRestoring(d)}<SingleReplicaTag members={d.NodesTopology.Members} />{/if}
                 </div>
               </td>
               {#if isRestoring(d)}
@@ -170,9 +170,9 @@
                       Tasks off
                     </a>{/if}
                 </td>
-                <td class="number">{count(f.CountOfDocuments)}</td>
+                <td class="number">{formatCount(f.CountOfDocuments)}</td>
                 <td>
-                  {count(f.CountOfIndexes)}
+                  {formatCount(f.CountOfIndexes)}
                   {#if stale}<span class="tag warn">{stale} stale</span>{/if}
                   {#if failing}<span class="tag bad">{failing} errored</span>{/if}
                 </td>
@@ -181,7 +181,7 @@
                 <td colspan="4" class="soft">…</td>
               {/if}
               <td>
-                {#if !isRestoring(d)}<Proof database={d} />{/if}
+                {#if !isRestoring(d)}<BackupStatusLink database={d} />{/if}
               </td>
               <td class="actions">
                 {#if may("operator") && !isRestoring(d)}<button class="button bare" disabled={d.Disabled} onclick={() => compact(d)}>
@@ -204,13 +204,19 @@
 
 {#if creating}<NewDatabase close={() => (creating = false)} />{/if}
 {#if deleting}
-  {@const f = figures[deleting]}
-  <Confirm title="Delete {deleting}?" act="Delete database" word={deleting} yes={remove} close={() => (deleting = "")}>
+  {@const f = statsByName[deleting]}
+  <Confirm
+    title="Delete {deleting}?"
+    confirmLabel="Delete database"
+    confirmText={deleting}
+    onConfirm={remove}
+    close={() => (deleting = "")}
+  >
     <p>
-      This permanently deletes the database{typeof f === "object" ? ` and its ${many(f.CountOfDocuments, "document")}` : ""}. You can
+      This permanently deletes the database{typeof f === "object" ? ` and its ${pluralize(f.CountOfDocuments, "document")}` : ""}. You can
       recover it only from an export or a backup.
     </p>
-    <Copies database={deleting} />
+    <RemainingCopies database={deleting} />
   </Confirm>
 {/if}
 

@@ -4,9 +4,9 @@
 -->
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
-  import { messageOf, post, put, send } from "../../lib/api";
+  import { errorMessage, post, put, send } from "../../lib/api";
   import { copy } from "../../lib/clipboard";
-  import { go, link } from "../../lib/router.svelte";
+  import { navigate, link } from "../../lib/router.svelte";
   import { refreshDatabases } from "../../lib/state.svelte";
   import { countNodes, defaultReplicas } from "./replicas";
   import ReplicasField from "./ReplicasField.svelte";
@@ -17,25 +17,25 @@
   const name = $derived(typed.trim());
   let replicas = $state<number>();
   let key = $state(""); // set if the database will be encrypted
-  let kept = $state(false); // the user has confirmed that they saved the key
+  let keySaved = $state(false); // the user has confirmed that they saved the key
   let busy = $state(false);
   let failure = $state("");
 
   async function encrypt(event: Event) {
     failure = "";
-    kept = false;
+    keySaved = false;
     key = "";
     if (!(event.target as HTMLInputElement).checked) return;
     try {
       key = await (await send("GET", "admin/secrets/generate")).text();
     } catch (e) {
-      failure = messageOf(e);
+      failure = errorMessage(e);
       (event.target as HTMLInputElement).checked = false;
     }
   }
 
   async function create() {
-    if (busy || !name || (key && !kept)) return;
+    if (busy || !name || (key && !keySaved)) return;
     busy = true;
     failure = "";
     try {
@@ -44,9 +44,9 @@
       await put("admin/databases", { query: { name, replicationFactor }, body: { DatabaseName: name, Encrypted: key !== "" } });
       await refreshDatabases();
       close();
-      go(link("documents", {}, name));
+      navigate(link("documents", {}, name));
     } catch (e) {
-      failure = messageOf(e);
+      failure = errorMessage(e);
     }
     busy = false;
   }
@@ -65,13 +65,13 @@
       <code class="key">{key}</code>
       <p><button type="button" class="button" onclick={() => copy(key)}>Copy key</button></p>
       <p class="soft">This key is shown only once. Without it, you can't read the data on another machine.</p>
-      <label class="check"><input type="checkbox" bind:checked={kept} /> I have saved the key in a safe place</label>
+      <label class="check"><input type="checkbox" bind:checked={keySaved} /> I have saved the key in a safe place</label>
     </div>
   {/if}
   {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
   {#snippet actions()}
     <button type="button" class="button" onclick={close}>Cancel</button>
-    <button type="submit" class="button main" disabled={busy || !name || (key !== "" && !kept)}>Create</button>
+    <button type="submit" class="button main" disabled={busy || !name || (key !== "" && !keySaved)}>Create</button>
   {/snippet}
 </Dialog>
 

@@ -3,7 +3,7 @@
   nodes is known.
 -->
 <script lang="ts">
-  import { messageOf } from "../../lib/api";
+  import { errorMessage } from "../../lib/api";
   import { countNodes, defaultReplicas } from "./replicas";
 
   let { value = $bindable() }: { value?: number } = $props();
@@ -16,7 +16,7 @@
       nodes = n;
       value ??= defaultReplicas(n);
     },
-    (e) => (failure = messageOf(e)),
+    (e) => (failure = errorMessage(e)),
   );
 </script>
 

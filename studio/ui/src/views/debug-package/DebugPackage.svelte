@@ -5,11 +5,11 @@
 <script lang="ts">
   import Download from "@lucide/svelte/icons/download";
 
-  import Names, { list, listed } from "../../components/Names.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import { address, get, isAborted, of } from "../../lib/api";
-  import { many } from "../../lib/format";
-  import { link, place, setQuery } from "../../lib/router.svelte";
+  import CheckboxList, { formatNameList, parseNameList } from "../../components/CheckboxList.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { apiUrl, get, isAborted, databasePath } from "../../lib/api";
+  import { pluralize } from "../../lib/format";
+  import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import { server } from "../../lib/state.svelte";
 
@@ -22,21 +22,21 @@
   let failure = $state<unknown>(null);
 
   const names = $derived((server.databases ?? []).filter((d) => !d.Disabled).map((d) => ({ name: d.Name, title: d.Name })));
-  const chosen = $derived(listed(place.query.databases)); // empty means all databases
+  const selected = $derived(parseNameList(currentRoute.query.databases)); // empty means all databases
   const archive = $derived(
-    place.database
-      ? address(of(place.database, "debug/info-package")).href
-      : address("admin/debug/info-package", { database: chosen }).href,
+    currentRoute.database
+      ? apiUrl(databasePath(currentRoute.database, "debug/info-package")).href
+      : apiUrl("admin/debug/info-package", { database: selected }).href,
   );
 
   $effect(() => {
-    const stop = new AbortController();
+    const controller = new AbortController();
     failure = null;
-    get<{ Files: File[] }>(archive, { query: { list: true }, signal: stop.signal }).then(
+    get<{ Files: File[] }>(archive, { query: { list: true }, signal: controller.signal }).then(
       ({ Files }) => (files = Files),
       (e) => isAborted(e) || (failure = e),
     );
-    return () => stop.abort();
+    return () => controller.abort();
   });
 </script>
 
@@ -46,18 +46,24 @@
       <p>
         Send this archive to whoever is helping you troubleshoot. It contains no documents or secrets, but may include index names and
         document IDs.
-        {#if place.database && may("operator")}<a href={link("debug-package", {}, "")}>The server's debug package</a> also includes logs and memory
-          details.{/if}
+        {#if currentRoute.database && may("operator")}<a href={link("debug-package", {}, "")}>The server's debug package</a> also includes logs
+          and memory details.{/if}
       </p>
-      {#if !place.database && names.length > 1}
-        <Names title="Databases" all="All databases" {names} {chosen} choose={(chosen) => setQuery({ databases: list(chosen) })} />
+      {#if !currentRoute.database && names.length > 1}
+        <CheckboxList
+          title="Databases"
+          allLabel="All databases"
+          {names}
+          {selected}
+          onChange={(selected) => setQuery({ databases: formatNameList(selected) })}
+        />
       {/if}
       <div><a class="button main" href={archive} download><Download size={15} /> Download</a></div>
     </div>
-    {#if failure}<Problem error={failure} />{/if}
+    {#if failure}<ErrorMessage error={failure} />{/if}
     {#if files}
       <table class="plain">
-        <thead><tr><th>{many(files.length, "file")}</th><th>Contents</th></tr></thead>
+        <thead><tr><th>{pluralize(files.length, "file")}</th><th>Contents</th></tr></thead>
         <tbody>
           {#each files as file (file.Name)}<tr><td class="mono">{file.Name}</td><td>{file.Holds}</td></tr>{/each}
         </tbody>

@@ -6,21 +6,21 @@
   import Download from "@lucide/svelte/icons/download";
 
   import Confirm from "../../components/Confirm.svelte";
-  import Problem from "../../components/Problem.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
   import Tabs from "../../components/Tabs.svelte";
-  import Verdict from "../../components/Verdict.svelte";
-  import { save } from "../../lib/files";
-  import { count, many } from "../../lib/format";
+  import StatusSummary from "../../components/StatusSummary.svelte";
+  import { saveFile } from "../../lib/files";
+  import { formatCount, pluralize } from "../../lib/format";
   import { manualLink } from "../../lib/manual";
-  import { done, mention, problem } from "../../lib/notices.svelte";
-  import { place } from "../../lib/router.svelte";
+  import { notifySuccess, showToast, notifyError } from "../../lib/notifications.svelte";
+  import { currentRoute } from "../../lib/router.svelte";
   import { zip } from "../../lib/zip";
   import { tabs } from "../tasks/kinds";
-  import { Trial } from "../tasks/trial.svelte";
-  import { ACTIONS, apply, exported, FOLDERS, guessFolder, readFiles, type Change, type DefinitionFile } from "./definitions";
+  import { TestRun } from "../tasks/test-run.svelte";
+  import { ACTIONS, apply, exportDefinitions, FOLDERS, guessFolder, readFiles, type Change, type DefinitionFile } from "./definitions";
 
-  const database = place.database;
-  const trial = new Trial<{ files: DefinitionFile[]; prune: boolean; changes: Change[]; plan: string }>();
+  const database = currentRoute.database;
+  const testRun = new TestRun<{ files: DefinitionFile[]; prune: boolean; changes: Change[]; plan: string }>();
   const ORDER = Object.keys(ACTIONS);
 
   let files = $state.raw<Promise<DefinitionFile[]> | null>(null);
@@ -28,44 +28,44 @@
   let isFolder = $state(false);
   let folder = $state(""); // the folder that individual files belong in
   let prune = $state(false);
-  let asking = $state(false);
+  let confirming = $state(false);
   let folderInput: HTMLInputElement;
   let filesInput: HTMLInputElement;
 
   const changes = $derived(
-    (trial.result?.changes ?? [])
+    (testRun.result?.changes ?? [])
       .filter((c) => isFolder || c.Action !== "Keep")
       .sort((a, b) => ORDER.indexOf(a.Action) - ORDER.indexOf(b.Action)),
   );
-  const having = (action: Change["Action"]) => changes.filter((c) => c.Action === action).length;
+  const countOf = (action: Change["Action"]) => changes.filter((c) => c.Action === action).length;
   const pending = $derived(changes.filter((c) => ACTIONS[c.Action].applies).length);
 
-  const verdict = $derived.by(() => {
-    const [refused, locked] = [having("Refused"), having("Locked")];
+  const summary = $derived.by(() => {
+    const [refused, locked] = [countOf("Refused"), countOf("Locked")];
     if (refused)
       return {
         good: false,
         bad: true,
-        title: `${many(refused, "definition")} can't be applied`,
+        title: `${pluralize(refused, "definition")} can't be applied`,
         text: "Nothing is applied until that is corrected.",
       };
-    const text = `Compared ${many(trial.result?.files.length ?? 0, "file")}.${locked ? ` What is locked stays as it is.` : ""}`;
+    const text = `Compared ${pluralize(testRun.result?.files.length ?? 0, "file")}.${locked ? ` What is locked stays as it is.` : ""}`;
     if (changes.length === 0) return { good: true, title: `${database} matches the files`, text };
-    return { good: false, title: `${many(changes.length, "difference")} between the files and ${database}`, text };
+    return { good: false, title: `${pluralize(changes.length, "difference")} between the files and ${database}`, text };
   });
 
   async function download() {
-    const all = await exported();
-    if (all.length === 0) return mention(`${database} has no definitions yet.`);
-    save(`${database}-definitions.zip`, zip(all.map((f) => [f.path, f.text])), "application/zip");
+    const all = await exportDefinitions();
+    if (all.length === 0) return showToast(`${database} has no definitions yet.`);
+    saveFile(`${database}-definitions.zip`, zip(all.map((f) => [f.path, f.text])), "application/zip");
   }
 
   const compare = () =>
-    trial.run("", async (signal) => {
-      const chosen = await files!;
-      if (!isFolder) folder ||= await guessFolder(chosen[0]!.path);
+    testRun.run("", async (signal) => {
+      const selected = await files!;
+      if (!isFolder) folder ||= await guessFolder(selected[0]!.path);
       if (!isFolder && !folder) throw new Error("Choose the folder that these files belong in: it says what they define.");
-      const list = isFolder ? chosen : chosen.map((f) => ({ ...f, path: `${folder}/${f.path}` }));
+      const list = isFolder ? selected : selected.map((f) => ({ ...f, path: `${folder}/${f.path}` }));
       const prunes = isFolder && prune;
       const { Changes, Plan } = await apply(list, { dryRun: true, prune: prunes }, signal);
       return { files: list, prune: prunes, changes: Changes, plan: Plan };
@@ -78,11 +78,11 @@
   }
 
   async function applyAll() {
-    const compared = trial.result!;
+    const compared = testRun.result!;
     try {
       const { Applied, Changes } = await apply(compared.files, { dryRun: false, prune: compared.prune, plan: compared.plan });
       if (!Applied) throw new Error(Changes.find((c) => c.Action === "Refused")?.Note ?? "Nothing was applied.");
-      done(`${many(Changes.filter((c) => ACTIONS[c.Action].applies).length, "change")} applied to ${database}.`);
+      notifySuccess(`${pluralize(Changes.filter((c) => ACTIONS[c.Action].applies).length, "change")} applied to ${database}.`);
     } finally {
       await compare();
     }
@@ -92,7 +92,7 @@
 <div class="view">
   <Tabs label="Tasks" tabs={tabs()} />
   <div class="bar">
-    <button class="button" onclick={() => download().catch((e) => problem(e, "Couldn't download the definitions"))}>
+    <button class="button" onclick={() => download().catch((e) => notifyError(e, "Couldn't download the definitions"))}>
       <Download size={15} /> Download all
     </button>
     <button class="button" onclick={() => folderInput.click()}>Compare a folder…</button>
@@ -112,14 +112,14 @@
         </select>
       </label>
     {/if}
-    <button class="button main push" disabled={trial.busy || pending === 0 || having("Refused") > 0} onclick={() => (asking = true)}>
+    <button class="button main push" disabled={testRun.busy || pending === 0 || countOf("Refused") > 0} onclick={() => (confirming = true)}>
       Apply
     </button>
   </div>
-  {#if trial.failure}<Problem error={trial.failure} />{/if}
-  <div class="body" aria-busy={trial.busy}>
-    {#if trial.result}
-      <Verdict {...verdict} />
+  {#if testRun.failure}<ErrorMessage error={testRun.failure} />{/if}
+  <div class="body" aria-busy={testRun.busy}>
+    {#if testRun.result}
+      <StatusSummary {...summary} />
       {#each changes as c (c)}
         <section class="card flush" aria-label={c.File || c.Name}>
           <header>
@@ -141,7 +141,7 @@
           {/if}
         </section>
       {/each}
-    {:else if trial.busy}<p class="soft" role="status">Comparing…</p>
+    {:else if testRun.busy}<p class="soft" role="status">Comparing…</p>
     {:else}
       <h2>Take definitions from one environment to the next</h2>
       <p class="soft intro">
@@ -153,17 +153,17 @@
   </div>
 </div>
 
-{#if asking}
+{#if confirming}
   <Confirm
     title="Apply to {database}?"
-    act="Apply {many(pending, 'change')}"
-    word={having("Delete") ? database : ""}
-    yes={applyAll}
-    close={() => (asking = false)}
+    confirmLabel="Apply {pluralize(pending, 'change')}"
+    confirmText={countOf("Delete") ? database : ""}
+    onConfirm={applyAll}
+    close={() => (confirming = false)}
   >
     <p>
-      This creates {count(having("Create"))}, updates {count(having("Update"))} and deletes {count(having("Delete"))}. A changed index is
-      built beside the old one, which answers queries until then.
+      This creates {formatCount(countOf("Create"))}, updates {formatCount(countOf("Update"))} and deletes {formatCount(countOf("Delete"))}.
+      A changed index is built beside the old one, which answers queries until then.
     </p>
   </Confirm>
 {/if}

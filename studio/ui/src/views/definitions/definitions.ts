@@ -1,9 +1,9 @@
 // Exports the definitions of a database as files, and applies such files or previews the changes.
 
 import { post, send } from "../../lib/api";
-import { elements, format, members, object } from "../../lib/json";
+import { rawElements, formatJson, rawProperties, rawObject } from "../../lib/json";
 import type { Tone } from "../cluster/cluster";
-import { route } from "../tasks/draft.svelte";
+import { apiPath } from "../tasks/draft.svelte";
 
 export interface DefinitionFile {
   path: string; // relative to the definitions folder, such as etl/orders.json
@@ -32,36 +32,36 @@ export const ACTIONS = {
 // determines what the file defines.
 export const FOLDERS = "indexes etl queue-sinks replications hubs sinks subscriptions backups settings analyzers sorters".split(" ");
 
-const BYTES = 16 << 20; // a larger total suggests that the user chose the wrong folder
+const TOTAL_BYTES_MAX = 16 << 20; // a larger total suggests that the user chose the wrong folder
 
 // exportDefinitions returns the same bytes that "rookery definitions export" writes, so that
 // version control sees no difference between the two.
-export async function exported(): Promise<DefinitionFile[]> {
-  const answer = await (await send("GET", route("admin/definitions"))).text();
+export async function exportDefinitions(): Promise<DefinitionFile[]> {
+  const response = await (await send("GET", apiPath("admin/definitions"))).text();
   const unescaped = (json: string) => json.replace(/"(?:[^"\\]|\\.)*"/g, (text) => JSON.stringify(JSON.parse(text)));
-  return elements(members(answer).get("Definitions")!)
-    .map(members)
-    .map((d) => ({ path: JSON.parse(d.get("File")!), text: format(unescaped(d.get("Definition")!), "", 0) + "\n" }));
+  return rawElements(rawProperties(response).get("Definitions")!)
+    .map(rawProperties)
+    .map((d) => ({ path: JSON.parse(d.get("File")!), text: formatJson(unescaped(d.get("Definition")!), "", 0) + "\n" }));
 }
 
 // guessFolder returns the folder in which the database has a definition file with this name.
 export async function guessFolder(name: string): Promise<string> {
-  const same = (await exported()).find((f) => f.path.toLowerCase().endsWith(`/${name.toLowerCase()}`));
+  const same = (await exportDefinitions()).find((f) => f.path.toLowerCase().endsWith(`/${name.toLowerCase()}`));
   return same?.path.split("/")[0] ?? "";
 }
 
 // relativePath strips the name of the chosen folder. A file that was chosen individually has no
 // folder.
-const pathOf = (file: File) => (file.webkitRelativePath ? file.webkitRelativePath.replace(/^[^/]*\//, "") : file.name);
+const relativePath = (file: File) => (file.webkitRelativePath ? file.webkitRelativePath.replace(/^[^/]*\//, "") : file.name);
 
-export async function readFiles(chosen: File[]): Promise<DefinitionFile[]> {
-  const files = chosen.filter((f) => /\.json$/i.test(f.name) && !/(^|\/)\./.test(pathOf(f)));
+export async function readFiles(selected: File[]): Promise<DefinitionFile[]> {
+  const files = selected.filter((f) => /\.json$/i.test(f.name) && !/(^|\/)\./.test(relativePath(f)));
   if (files.length === 0) throw new Error("There are no JSON files in what you chose.");
-  if (files.reduce((sum, f) => sum + f.size, 0) > BYTES)
+  if (files.reduce((sum, f) => sum + f.size, 0) > TOTAL_BYTES_MAX)
     throw new Error("These files have more than 16 MiB. Choose a folder of definitions.");
   return Promise.all(
     files.map(async (file) => {
-      const [path, text] = [pathOf(file), await file.text()];
+      const [path, text] = [relativePath(file), await file.text()];
       try {
         JSON.parse(text);
       } catch (e) {
@@ -75,8 +75,8 @@ export async function readFiles(chosen: File[]): Promise<DefinitionFile[]> {
 // apply sends the files as raw text. Given the plan from a dry run, the server refuses to make any
 // other changes.
 export function apply(files: DefinitionFile[], query: { dryRun: boolean; prune: boolean; plan?: string }, signal?: AbortSignal) {
-  const list = files.map(({ path, text }) => object(Object.entries({ File: JSON.stringify(path), Definition: text })));
-  return post<{ Changes: Change[]; Plan: string; Applied: boolean }>(route("admin/definitions"), {
+  const list = files.map(({ path, text }) => rawObject(Object.entries({ File: JSON.stringify(path), Definition: text })));
+  return post<{ Changes: Change[]; Plan: string; Applied: boolean }>(apiPath("admin/definitions"), {
     query,
     body: `{"Definitions":[${list}]}`,
     signal,

@@ -3,9 +3,9 @@
   import Upload from "@lucide/svelte/icons/upload";
 
   import Confirm from "../../components/Confirm.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import { address, del, of, put } from "../../lib/api";
-  import { bytes } from "../../lib/format";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { apiUrl, del, databasePath, put } from "../../lib/api";
+  import { formatBytes } from "../../lib/format";
   import { may } from "../../lib/session.svelte";
   import type { Draft } from "./draft.svelte";
 
@@ -13,39 +13,39 @@
 
   const list = $derived(draft.stored?.metadata["@attachments"] ?? []);
   let input = $state<HTMLInputElement>();
-  let sending = $state(""); // the name of the file that is being uploaded
+  let uploading = $state(""); // the name of the file that is being uploaded
   let deleting = $state("");
   let replacing = $state<File[]>([]); // files that have the name of an existing attachment
   let failure = $state<unknown>(null);
 
   // svelte-ignore state_referenced_locally (the view is recreated for another document)
-  const path = of(draft.db, "attachments");
+  const path = databasePath(draft.db, "attachments");
   const isTaken = (file: File) => list.some((a) => a.Name.toLowerCase() === file.name.toLowerCase());
 
   async function add(files: File[]) {
     failure = null;
     try {
       for (const file of files) {
-        sending = file.name;
+        uploading = file.name;
         await put(path, { query: { id: draft.id, name: file.name, contentType: file.type }, body: file });
       }
     } catch (e) {
       failure = e;
     }
-    sending = "";
-    await draft.look();
+    uploading = "";
+    await draft.reload();
   }
 
   function choose(files: File[]) {
     if (!may("write")) return; // files can be dropped even without the upload button
     replacing = files.filter(isTaken);
-    const fresh = files.filter((file) => !isTaken(file));
-    if (fresh.length > 0) void add(fresh);
+    const newFiles = files.filter((file) => !isTaken(file));
+    if (newFiles.length > 0) void add(newFiles);
   }
 
   async function remove() {
     await del(path, { query: { id: draft.id, name: deleting } });
-    await draft.look();
+    await draft.reload();
   }
 </script>
 
@@ -57,10 +57,10 @@
   ondrop={(event) => (event.preventDefault(), choose([...event.dataTransfer!.files]))}
 >
   {#if may("write")}<p class="add">
-      <button class="button" disabled={!draft.stored || sending !== ""} onclick={() => input!.click()}>
+      <button class="button" disabled={!draft.stored || uploading !== ""} onclick={() => input!.click()}>
         <Upload size={14} /> Add files
       </button>
-      <span class="soft">{sending ? `Uploading ${sending}…` : ""}</span>
+      <span class="soft">{uploading ? `Uploading ${uploading}…` : ""}</span>
       <input
         type="file"
         multiple
@@ -70,16 +70,16 @@
         onchange={() => (choose([...input!.files!]), (input!.value = ""))}
       />
     </p>{/if}
-  {#if failure}<Problem error={failure} />{/if}
+  {#if failure}<ErrorMessage error={failure} />{/if}
   <table class="plain">
     <tbody>
       {#each list as a (a.Name)}
         <tr>
           <td>
-            <a href={address(path, { id: draft.id, name: a.Name }).href} download={a.Name}>{a.Name}</a>
+            <a href={apiUrl(path, { id: draft.id, name: a.Name }).href} download={a.Name}>{a.Name}</a>
             <div class="soft small">{a.ContentType}</div>
           </td>
-          <td class="number">{bytes(a.Size)}</td>
+          <td class="number">{formatBytes(a.Size)}</td>
           <td class="act">
             {#if may("write")}<button class="button bare danger" aria-label="Delete {a.Name}" onclick={() => (deleting = a.Name)}>
                 Delete
@@ -93,12 +93,12 @@
   </table>
 </div>
 
-{#if deleting}<Confirm title="Delete {deleting}?" act="Delete" yes={remove} close={() => (deleting = "")} />{/if}
+{#if deleting}<Confirm title="Delete {deleting}?" confirmLabel="Delete" onConfirm={remove} close={() => (deleting = "")} />{/if}
 {#if replacing.length > 0}
   <Confirm
     title="Replace {replacing.map((f) => f.name).join(', ')}?"
-    act="Replace"
-    yes={() => add(replacing)}
+    confirmLabel="Replace"
+    onConfirm={() => add(replacing)}
     close={() => (replacing = [])}
   />
 {/if}

@@ -4,9 +4,9 @@
 -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import { isAborted, of, post, send } from "../../lib/api";
-  import { elements, members, plain } from "../../lib/json";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { isAborted, databasePath, post, send } from "../../lib/api";
+  import { rawElements, rawProperties, displayValue } from "../../lib/json";
   import { may } from "../../lib/session.svelte";
   import type { Draft } from "./draft.svelte";
 
@@ -15,7 +15,7 @@
   interface Counter {
     name: string;
     value: string;
-    copies: [string, string][]; // the amount that each replica has contributed
+    byReplica: [string, string][]; // the amount that each replica has contributed
   }
 
   let list = $state.raw<Counter[]>([]);
@@ -25,38 +25,42 @@
   let failure = $state<unknown>(null);
 
   // svelte-ignore state_referenced_locally (the view is recreated for another document)
-  const path = of(draft.db, "counters");
-  const isWhole = $derived(/^-?\d+$/.test(value.trim()));
+  const path = databasePath(draft.db, "counters");
+  const isInteger = $derived(/^-?\d+$/.test(value.trim()));
 
   $effect(() => {
-    void [draft.beat, draft.stored];
-    const stop = new AbortController();
-    void load(stop.signal);
-    return () => stop.abort();
+    void [draft.changeCount, draft.stored];
+    const controller = new AbortController();
+    void load(controller.signal);
+    return () => controller.abort();
   });
 
   async function load(signal?: AbortSignal) {
     try {
-      const answer = await send("GET", path, { query: { docId: draft.id, full: true }, signal });
-      list = elements(members(await answer.text()).get("Counters")!).map((text) => {
-        const c = members(text);
-        return { name: plain(c.get("CounterName")), value: c.get("TotalValue")!, copies: [...members(c.get("CounterValues") ?? "{}")] };
+      const response = await send("GET", path, { query: { docId: draft.id, full: true }, signal });
+      list = rawElements(rawProperties(await response.text()).get("Counters")!).map((text) => {
+        const c = rawProperties(text);
+        return {
+          name: displayValue(c.get("CounterName")),
+          value: c.get("TotalValue")!,
+          byReplica: [...rawProperties(c.get("CounterValues") ?? "{}")],
+        };
       });
     } catch (e) {
       if (!isAborted(e)) failure = e;
     }
   }
 
-  async function act(type: string, counter: string, delta = "0") {
+  async function applyOperation(type: string, counter: string, delta = "0") {
     const operation = `{"Type":"${type}","CounterName":${JSON.stringify(counter)},"Delta":${delta}}`;
     await post(path, { body: `{"Documents":[{"DocumentId":${JSON.stringify(draft.id)},"Operations":[${operation}]}]}` });
-    await Promise.all([load(), draft.look()]);
+    await Promise.all([load(), draft.reload()]);
   }
 
   async function submit(type: string) {
     failure = null;
     try {
-      await act(type, name.trim(), BigInt(value.trim()).toString());
+      await applyOperation(type, name.trim(), BigInt(value.trim()).toString());
       [name, value] = ["", "1"];
     } catch (e) {
       failure = e;
@@ -69,18 +73,18 @@
 {#if may("write")}<form onsubmit={(event) => (event.preventDefault(), submit("Put"))}>
     <input class="input name" aria-label="Counter name" placeholder="Name" bind:value={name} autocomplete="off" />
     <input class="input value" aria-label="Value" inputmode="numeric" bind:value autocomplete="off" />
-    <button class="button" disabled={!name.trim() || !isWhole || !draft.stored}>Set</button>
-    <button type="button" class="button" disabled={!name.trim() || !isWhole || !draft.stored} onclick={() => submit("Increment")}>
+    <button class="button" disabled={!name.trim() || !isInteger || !draft.stored}>Set</button>
+    <button type="button" class="button" disabled={!name.trim() || !isInteger || !draft.stored} onclick={() => submit("Increment")}>
       Increment
     </button>
   </form>{/if}
-{#if failure}<Problem error={failure} />{/if}
+{#if failure}<ErrorMessage error={failure} />{/if}
 <table class="plain">
   <tbody>
     {#each list as c (c.name)}
       <tr>
         <td>{c.name}</td>
-        <td class="number" title={c.copies.map(([copy, part]) => `${copy}: ${part}`).join("\n")}>{c.value}</td>
+        <td class="number" title={c.byReplica.map(([copy, part]) => `${copy}: ${part}`).join("\n")}>{c.value}</td>
         <td class="act">
           {#if may("write")}<button class="button bare" aria-label="Edit {c.name}" onclick={() => edit(c)}>Edit</button>
             <button class="button bare danger" aria-label="Delete {c.name}" onclick={() => (deleting = c.name)}>Delete</button>{/if}
@@ -92,7 +96,12 @@
   </tbody>
 </table>
 
-{#if deleting}<Confirm title="Delete {deleting}?" act="Delete" yes={() => act("Delete", deleting)} close={() => (deleting = "")} />{/if}
+{#if deleting}<Confirm
+    title="Delete {deleting}?"
+    confirmLabel="Delete"
+    onConfirm={() => applyOperation("Delete", deleting)}
+    close={() => (deleting = "")}
+  />{/if}
 
 <style>
   form {

@@ -1,20 +1,20 @@
 <!-- Shows an existing or a new document. Each document gets its own editor instance. -->
 <script lang="ts">
-  import Problem from "../../components/Problem.svelte";
-  import { place } from "../../lib/router.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import Editing from "./Editing.svelte";
-  import New from "./New.svelte";
+  import DocumentEditor from "./DocumentEditor.svelte";
+  import NewDocument from "./NewDocument.svelte";
 
-  const { id = "", new: collection = "", like = "" } = $derived(place.query);
+  const { id = "", new: collection = "", like = "" } = $derived(currentRoute.query);
 </script>
 
 {#key `${id}\n${collection}\n${like}`}
   {#if id && (!collection || !may("write"))}
-    <Editing {id} />
+    <DocumentEditor {id} />
   {:else if may("write")}
-    <New collection={collection || "@empty"} {like} {id} />
+    <NewDocument collection={collection || "@empty"} cloneFrom={like} {id} />
   {:else}
-    <Problem error="Creating a document requires read-write access to {place.database}. Ask an operator for access." />
+    <ErrorMessage error="Creating a document requires read-write access to {currentRoute.database}. Ask an operator for access." />
   {/if}
 {/key}

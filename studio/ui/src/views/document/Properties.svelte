@@ -1,8 +1,8 @@
 <!-- The metadata of the document. -->
 <script lang="ts">
-  import { address, of } from "../../lib/api";
+  import { apiUrl, databasePath } from "../../lib/api";
   import { copy } from "../../lib/clipboard";
-  import { ago, bytes, time } from "../../lib/format";
+  import { formatAgo, formatBytes, formatTime } from "../../lib/format";
   import type { Draft } from "./draft.svelte";
 
   let { draft }: { draft: Draft } = $props();
@@ -18,7 +18,7 @@
     <dt>Collection</dt>
     <dd>{m["@collection"] ?? "@empty"}</dd>
     <dt>Modified</dt>
-    <dd>{time(m["@last-modified"])} <span class="soft">{ago(m["@last-modified"])}</span></dd>
+    <dd>{formatTime(m["@last-modified"])} <span class="soft">{formatAgo(m["@last-modified"])}</span></dd>
     <dt>Change vector</dt>
     <dd class="mono">{m["@change-vector"]}</dd>
     {#if m["@flags"]}
@@ -26,10 +26,10 @@
       <dd>{m["@flags"]}</dd>
     {/if}
     <dt>Size</dt>
-    <dd>{bytes(stored.size)}</dd>
+    <dd>{formatBytes(stored.size)}</dd>
   </dl>
   <p>
-    <a href={address(of(draft.db, "docs"), { id: draft.id }).href} target="_blank" rel="noreferrer">View raw JSON</a>
+    <a href={apiUrl(databasePath(draft.db, "docs"), { id: draft.id }).href} target="_blank" rel="noreferrer">View raw JSON</a>
   </p>
 {:else}
   <p class="soft">This document doesn't exist.</p>

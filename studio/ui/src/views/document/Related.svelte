@@ -1,36 +1,40 @@
 <!-- Lists the documents whose IDs appear in this document. -->
 <script lang="ts">
-  import Problem from "../../components/Problem.svelte";
-  import { isAborted, of, post } from "../../lib/api";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { isAborted, databasePath, post } from "../../lib/api";
   import { link } from "../../lib/router.svelte";
   import type { Draft } from "./draft.svelte";
 
   let { draft }: { draft: Draft } = $props();
 
-  const MOST = 500; // the most IDs to look up
+  const IDS_MAX = 500; // the most IDs to look up
 
   let list = $state.raw<{ id: string; path: string; collection: string }[] | null>(null);
   let failure = $state<unknown>(null);
 
   // candidateIds yields every string that could be a document ID, with its path.
-  function* texts(value: unknown, path = ""): Generator<[string, string]> {
+  function* candidateIds(value: unknown, path = ""): Generator<[string, string]> {
     if (typeof value === "string") {
       if (value.length <= 512 && /^\S*[/-]\S*$/.test(value)) yield [value, path];
     } else if (value && typeof value === "object") {
-      for (const [name, one] of Object.entries(value)) {
-        if (name !== "@metadata") yield* texts(one, Array.isArray(value) ? `${path}[]` : path ? `${path}.${name}` : name);
+      for (const [name, item] of Object.entries(value)) {
+        if (name !== "@metadata") yield* candidateIds(item, Array.isArray(value) ? `${path}[]` : path ? `${path}.${name}` : name);
       }
     }
   }
 
   $effect(() => {
-    const paths = new Map([...texts(JSON.parse(draft.stored?.text || "{}"))].reverse().slice(-MOST));
+    const paths = new Map([...candidateIds(JSON.parse(draft.stored?.text || "{}"))].reverse().slice(-IDS_MAX));
     if (paths.size === 0) {
       list = [];
       return;
     }
-    const stop = new AbortController();
-    post(of(draft.db, "docs"), { query: { metadataOnly: true }, body: { Ids: [...paths.keys()] }, signal: stop.signal }).then(
+    const controller = new AbortController();
+    post(databasePath(draft.db, "docs"), {
+      query: { metadataOnly: true },
+      body: { Ids: [...paths.keys()] },
+      signal: controller.signal,
+    }).then(
       ({ Results }) => {
         list = Results.filter(Boolean)
           .map(({ "@metadata": m }: any) => ({ id: m["@id"], path: paths.get(m["@id"]) ?? "", collection: m["@collection"] ?? "" }))
@@ -38,11 +42,11 @@
       },
       (e) => isAborted(e) || (failure = e),
     );
-    return () => stop.abort();
+    return () => controller.abort();
   });
 </script>
 
-{#if failure}<Problem error={failure} />{/if}
+{#if failure}<ErrorMessage error={failure} />{/if}
 <table class="plain">
   <tbody>
     {#each list ?? [] as r (r.id)}

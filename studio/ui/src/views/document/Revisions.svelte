@@ -1,34 +1,34 @@
 <!-- Lists the revisions of the document. Clicking one compares it with the current version. -->
 <script lang="ts">
-  import Problem from "../../components/Problem.svelte";
-  import { get, isAborted, of } from "../../lib/api";
-  import { ago, count, time } from "../../lib/format";
-  import { link, place, setQuery } from "../../lib/router.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { get, isAborted, databasePath } from "../../lib/api";
+  import { formatAgo, formatCount, formatTime } from "../../lib/format";
+  import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import type { Draft } from "./draft.svelte";
   import type { Metadata } from "./stored";
 
   let { draft }: { draft: Draft } = $props();
 
-  const PAGE = 50;
+  const PAGE_SIZE = 50;
 
   let list = $state.raw<Metadata[]>([]);
   let total = $state<number>();
-  let wanted = $state(PAGE);
+  let limit = $state(PAGE_SIZE);
   let failure = $state<unknown>(null);
 
   $effect(() => {
     void draft.stored;
-    const stop = new AbortController();
-    const query = { id: draft.id, pageSize: wanted, metadataOnly: true };
-    get(of(draft.db, "revisions"), { query, signal: stop.signal }).then(
+    const controller = new AbortController();
+    const query = { id: draft.id, pageSize: limit, metadataOnly: true };
+    get(databasePath(draft.db, "revisions"), { query, signal: controller.signal }).then(
       (found) => {
         list = found.Results.map((r: { "@metadata": Metadata }) => r["@metadata"]);
         total = found.TotalResults;
       },
       (e) => isAborted(e) || (failure = e),
     );
-    return () => stop.abort();
+    return () => controller.abort();
   });
 
   const kind = (m: Metadata) =>
@@ -40,15 +40,15 @@
     ].find(([flag]) => m["@flags"]?.includes(flag!))?.[1] ?? "";
 </script>
 
-{#if failure}<Problem error={failure} />{/if}
+{#if failure}<ErrorMessage error={failure} />{/if}
 <ul>
   {#each list as m (m["@change-vector"])}
     {@const vector = m["@change-vector"]}
     <li>
-      <button aria-pressed={vector === place.query.revision} onclick={() => setQuery({ revision: vector })}>
-        <span>{time(m["@last-modified"])}</span>
+      <button aria-pressed={vector === currentRoute.query.revision} onclick={() => setQuery({ revision: vector })}>
+        <span>{formatTime(m["@last-modified"])}</span>
         <span class="soft">{kind(m)}</span>
-        <span class="soft small">{vector === draft.stored?.metadata["@change-vector"] ? "Current" : ago(m["@last-modified"])}</span>
+        <span class="soft small">{vector === draft.stored?.metadata["@change-vector"] ? "Current" : formatAgo(m["@last-modified"])}</span>
       </button>
     </li>
   {/each}
@@ -58,7 +58,7 @@
     No revisions. {#if may("admin")}<a href={link("keeping")}>Configure revisions</a>{/if}
   </p>
 {:else if total && total > list.length}
-  <p><button class="button" onclick={() => (wanted += PAGE)}>Show more ({count(total)} total)</button></p>
+  <p><button class="button" onclick={() => (limit += PAGE_SIZE)}>Show more ({formatCount(total)} total)</button></p>
 {/if}
 
 <style>

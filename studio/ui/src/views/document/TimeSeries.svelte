@@ -3,36 +3,36 @@
   and add or delete entries.
 -->
 <script lang="ts">
-  import Problem from "../../components/Problem.svelte";
-  import { get, isAborted, of } from "../../lib/api";
-  import { count } from "../../lib/format";
-  import { place, setQuery } from "../../lib/router.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { get, isAborted, databasePath } from "../../lib/api";
+  import { formatCount } from "../../lib/format";
+  import { currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import type { Draft } from "./draft.svelte";
-  import NewEntry from "./NewEntry.svelte";
-  import Series from "./Series.svelte";
+  import EntryDialog from "./EntryDialog.svelte";
+  import SeriesEntries from "./SeriesEntries.svelte";
 
   let { draft }: { draft: Draft } = $props();
 
-  interface Found {
+  interface SeriesStats {
     Name: string;
     NumberOfEntries: number;
   }
 
-  let list = $state.raw<Found[]>([]);
+  let list = $state.raw<SeriesStats[]>([]);
   let adding = $state(false);
   let failure = $state<unknown>(null);
 
-  const chosen = $derived(list.find((s) => s.Name.toLowerCase() === place.query.series?.toLowerCase()) ?? list[0]);
+  const selected = $derived(list.find((s) => s.Name.toLowerCase() === currentRoute.query.series?.toLowerCase()) ?? list[0]);
 
   $effect(() => {
-    void [draft.beat, draft.stored];
-    const stop = new AbortController();
-    get(of(draft.db, "timeseries/stats"), { query: { docId: draft.id }, signal: stop.signal }).then(
+    void [draft.changeCount, draft.stored];
+    const controller = new AbortController();
+    get(databasePath(draft.db, "timeseries/stats"), { query: { docId: draft.id }, signal: controller.signal }).then(
       (found) => (list = found.TimeSeries),
       (e) => isAborted(e) || (failure = e),
     );
-    return () => stop.abort();
+    return () => controller.abort();
   });
 </script>
 
@@ -42,23 +42,23 @@
       <select
         class="input"
         aria-label="Time series"
-        value={chosen?.Name}
+        value={selected?.Name}
         onchange={(event) => setQuery({ series: event.currentTarget.value })}
       >
-        {#each list as s (s.Name)}<option value={s.Name}>{s.Name} ({count(s.NumberOfEntries)})</option>{/each}
+        {#each list as s (s.Name)}<option value={s.Name}>{s.Name} ({formatCount(s.NumberOfEntries)})</option>{/each}
       </select>
     {/if}
     {#if may("write")}<button class="button" disabled={!draft.stored} onclick={() => (adding = true)}>Add entry</button>{/if}
   </div>
-  {#if failure}<Problem error={failure} />{/if}
-  {#if chosen}
-    {#key chosen.Name}<Series {draft} name={chosen.Name} total={chosen.NumberOfEntries} />{/key}
+  {#if failure}<ErrorMessage error={failure} />{/if}
+  {#if selected}
+    {#key selected.Name}<SeriesEntries {draft} name={selected.Name} total={selected.NumberOfEntries} />{/key}
   {:else if !may("write")}
     <p class="soft">No time series.</p>
   {/if}
 </div>
 
-{#if adding}<NewEntry {draft} series={chosen?.Name ?? ""} close={() => (adding = false)} />{/if}
+{#if adding}<EntryDialog {draft} series={selected?.Name ?? ""} close={() => (adding = false)} />{/if}
 
 <style>
   .all {

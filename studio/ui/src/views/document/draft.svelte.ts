@@ -3,14 +3,14 @@
 
 import { untrack } from "svelte";
 
-import type { Mark } from "../../components/Editor.svelte";
-import { ApiError, isAborted, of, send } from "../../lib/api";
-import { format } from "../../lib/json";
-import { listen } from "../../lib/live";
-import { read, type Stored } from "./stored";
+import type { ErrorMarker } from "../../components/Editor.svelte";
+import { ApiError, isAborted, databasePath, send } from "../../lib/api";
+import { formatJson } from "../../lib/json";
+import { openFeed } from "../../lib/live";
+import { loadDocument, type StoredDocument } from "./stored";
 
 // delay between a change notification and the reload, because changes come in bursts
-const PAUSE_MS = 300;
+const RELOAD_DELAY_MS = 300;
 
 export class Draft {
   readonly db: string;
@@ -18,86 +18,86 @@ export class Draft {
 
   text = $state(""); // the text in the editor
   // the version that the edits are based on; null if the document does not exist
-  stored = $state.raw<Stored | null>(null);
+  stored = $state.raw<StoredDocument | null>(null);
   // the version written elsewhere since then; null if the document was deleted
-  newer = $state.raw<Stored | null | undefined>();
-  refused = $state(false); // a save was rejected because of a newer version
-  taken = $state(""); // the ID that a new document could not use, because it already exists
-  known = $state(false);
+  newer = $state.raw<StoredDocument | null | undefined>();
+  saveRejected = $state(false); // a save was rejected because of a newer version
+  takenId = $state(""); // the ID that a new document could not use, because it already exists
+  loaded = $state(false);
   busy = $state(false);
   failure = $state<unknown>(null);
-  marks = $state.raw<Mark[]>([]);
-  beginning = $state(0); // incremented to recreate the editor with a new text
-  beat = $state(0); // incremented when counters or time series change
+  markers = $state.raw<ErrorMarker[]>([]);
+  editorKey = $state(0); // incremented to recreate the editor with a new text
+  changeCount = $state(0); // incremented when counters or time series change
 
-  #clean = $state(""); // the text as of the last load or save
-  #stop = new AbortController();
+  #savedText = $state(""); // the text as of the last load or save
+  #controller = new AbortController();
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #looks = 0;
+  #reloadCount = 0;
 
   constructor(db: string, id: string) {
     [this.db, this.id] = [db, id];
   }
 
   get dirty() {
-    return this.text !== this.#clean;
+    return this.text !== this.#savedText;
   }
 
   // start puts a text into the editor and treats it as unmodified.
   start(text: string) {
-    this.text = this.#clean = text;
-    this.known = true;
-    this.beginning++;
+    this.text = this.#savedText = text;
+    this.loaded = true;
+    this.editorKey++;
   }
 
   // reset shows the given server version and discards the user's edits.
-  take(found: Stored | null) {
+  reset(found: StoredDocument | null) {
     this.stored = found;
-    [this.newer, this.refused, this.failure, this.marks] = [undefined, false, null, []];
+    [this.newer, this.saveRejected, this.failure, this.markers] = [undefined, false, null, []];
     this.start(found?.text ?? "");
   }
 
   // watch loads the document, and reloads it whenever the document or its extensions change, until
   // the returned function is called.
   // a calling effect must not depend on this state
-  follow = (): (() => void) => untrack(() => this.#follow());
+  watch = (): (() => void) => untrack(() => this.#watch());
 
-  #follow(): () => void {
-    const feed = listen(of(this.db, "changes"), {
+  #watch(): () => void {
+    const feed = openFeed(databasePath(this.db, "changes"), {
       opened: (feed) => {
         const commands = ["watch-doc", "watch-document-counters", "watch-all-document-timeseries"];
         commands.forEach((Command, i) => feed.send({ CommandId: i + 1, Command, Param: this.id }));
-        this.soon(); // changes made while disconnected are not replayed
+        this.scheduleReload(); // changes made while disconnected are not replayed
       },
       message: (m) => {
-        if (m.Type !== "Confirm" && m.Value?.ChangeVector !== this.stored?.metadata["@change-vector"]) this.soon();
+        if (m.Type !== "Confirm" && m.Value?.ChangeVector !== this.stored?.metadata["@change-vector"]) this.scheduleReload();
       },
     });
-    void this.look();
+    void this.reload();
     return () => {
       feed.close();
       clearTimeout(this.#timer);
-      this.#stop.abort();
+      this.#controller.abort();
     };
   }
 
-  soon() {
+  scheduleReload() {
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
-      this.beat++;
-      void this.look();
-    }, PAUSE_MS);
+      this.changeCount++;
+      void this.reload();
+    }, RELOAD_DELAY_MS);
   }
 
   // reload fetches the document again. If only its extensions, such as counters, have changed, the
   // user continues editing on top of the new version.
-  async look() {
+  async reload() {
     if (this.busy) return;
-    const mine = ++this.#looks;
+    const reloadId = ++this.#reloadCount;
     try {
-      const found = await read(this.db, this.id, this.#stop.signal);
-      if (this.busy || mine !== this.#looks) return; // a later reload has newer data
-      if (!this.known || (!this.stored && !this.dirty)) this.take(found);
+      const found = await loadDocument(this.db, this.id, this.#controller.signal);
+      if (this.busy || reloadId !== this.#reloadCount) return; // a later reload has newer data
+      if (!this.loaded || (!this.stored && !this.dirty)) this.reset(found);
       else if (found?.text === this.stored?.text) [this.stored, this.newer] = [found, undefined];
       else this.newer = found;
     } catch (e) {
@@ -110,37 +110,37 @@ export class Draft {
   async save(id = this.id): Promise<string | undefined> {
     if (this.busy) return;
     this.busy = true;
-    [this.failure, this.marks, this.refused] = [null, [], false];
+    [this.failure, this.markers, this.saveRejected] = [null, [], false];
     const text = this.text;
     const vector = this.stored?.metadata["@change-vector"];
     try {
       const headers: Record<string, string> = vector ? { "If-Match": `"${vector}"` } : { "If-None-Match": "*" };
-      const put = await (await send("PUT", of(this.db, "docs"), { query: { id }, body: text, headers })).json();
-      this.#clean = text;
-      const found = await read(this.db, put.Id);
+      const put = await (await send("PUT", databasePath(this.db, "docs"), { query: { id }, body: text, headers })).json();
+      this.#savedText = text;
+      const found = await loadDocument(this.db, put.Id);
       if (found?.metadata["@change-vector"] === put.ChangeVector) [this.stored, this.newer] = [found, undefined];
       else this.newer = found; // another write followed at once
       return put.Id;
     } catch (e) {
-      await this.#explain(e, id);
+      await this.#handleSaveError(e, id);
     } finally {
       this.busy = false;
     }
   }
 
   // clearStaleErrors drops the server's error markers when the text changes. Run it as an effect.
-  forget = () => {
+  clearStaleErrors = () => {
     void this.text;
     untrack(() => {
-      if (this.marks.length > 0) [this.failure, this.marks] = [null, []];
+      if (this.markers.length > 0) [this.failure, this.markers] = [null, []];
     });
   };
 
   // formatText pretty-prints the text. Invalid JSON is left unchanged.
-  layOut() {
+  formatText() {
     try {
       JSON.parse(this.text);
-      this.text = format(this.text);
+      this.text = formatJson(this.text);
     } catch {
       /* The editor already marks the syntax error. */
     }
@@ -153,15 +153,15 @@ export class Draft {
     return this.save();
   }
 
-  async #explain(e: unknown, id: string) {
+  async #handleSaveError(e: unknown, id: string) {
     if (e instanceof ApiError && e.type === "ConcurrencyException") {
       if (!this.id) {
-        this.taken = id;
+        this.takenId = id;
         return;
       }
       try {
-        this.newer = await read(this.db, id);
-        this.refused = true;
+        this.newer = await loadDocument(this.db, id);
+        this.saveRejected = true;
       } catch (reason) {
         // for example a conflict, which does not mean that the document was deleted
         this.failure = reason;
@@ -169,6 +169,6 @@ export class Draft {
       return;
     }
     this.failure = e;
-    if (e instanceof ApiError && e.line) this.marks = [{ line: e.line, column: e.column!, message: e.message }];
+    if (e instanceof ApiError && e.line) this.markers = [{ line: e.line, column: e.column!, message: e.message }];
   }
 }

@@ -1,7 +1,7 @@
 // Loads a document from the server, and converts it to the form that users edit.
 
-import { ApiError, of, send, type Query } from "../../lib/api";
-import { elements, format, members, object } from "../../lib/json";
+import { ApiError, databasePath, send, type Query } from "../../lib/api";
+import { rawElements, formatJson, rawProperties, rawObject } from "../../lib/json";
 
 export interface Attachment {
   Name: string;
@@ -23,7 +23,7 @@ export interface Metadata {
   "@timeseries"?: string[];
 }
 
-const SERVERS = new Set([
+const SERVER_METADATA = new Set([
   "@id",
   "@change-vector",
   "@last-modified",
@@ -36,30 +36,30 @@ const SERVERS = new Set([
   "@attachments-snapshot",
 ]);
 
-export interface Stored {
+export interface StoredDocument {
   text: string; // formatted JSON, without the server-managed metadata
   size: number; // the length of the server's JSON, in characters
   metadata: Metadata;
 }
 
 // stripServerMetadata returns the JSON of a document without the server-managed metadata.
-export function bare(fields: Map<string, string>): string {
-  const metadata = [...members(fields.get("@metadata") ?? "{}")].filter(([name]) => !SERVERS.has(name));
+export function stripServerMetadata(fields: Map<string, string>): string {
+  const metadata = [...rawProperties(fields.get("@metadata") ?? "{}")].filter(([name]) => !SERVER_METADATA.has(name));
   const rest = [...fields].filter(([name]) => name !== "@metadata");
-  return object(metadata.length > 0 ? [...rest, ["@metadata", object(metadata)]] : rest);
+  return rawObject(metadata.length > 0 ? [...rest, ["@metadata", rawObject(metadata)]] : rest);
 }
 
 // parseDocument parses a document from a response.
-export function stored(json: string): Stored {
-  const fields = members(json);
-  return { text: format(bare(fields)), size: json.length, metadata: JSON.parse(fields.get("@metadata") ?? "{}") };
+export function parseDocument(json: string): StoredDocument {
+  const fields = rawProperties(json);
+  return { text: formatJson(stripServerMetadata(fields)), size: json.length, metadata: JSON.parse(fields.get("@metadata") ?? "{}") };
 }
 
-async function one(path: string, query: Query, signal?: AbortSignal): Promise<Stored | null> {
+async function fetchOne(path: string, query: Query, signal?: AbortSignal): Promise<StoredDocument | null> {
   try {
-    const answer = await send("GET", path, { query, signal });
-    const [found] = elements(members(await answer.text()).get("Results")!);
-    return found && found !== "null" ? stored(found) : null;
+    const response = await send("GET", path, { query, signal });
+    const [found] = rawElements(rawProperties(await response.text()).get("Results")!);
+    return found && found !== "null" ? parseDocument(found) : null;
   } catch (e) {
     if (e instanceof ApiError && e.status === 404 && !e.type) return null;
     throw e;
@@ -67,7 +67,8 @@ async function one(path: string, query: Query, signal?: AbortSignal): Promise<St
 }
 
 // loadDocument returns a document, or null if it does not exist.
-export const read = (db: string, id: string, signal?: AbortSignal) => one(of(db, "docs"), { id }, signal);
+export const loadDocument = (db: string, id: string, signal?: AbortSignal) => fetchOne(databasePath(db, "docs"), { id }, signal);
 
 // loadRevision returns the revision with this change vector, or null if it is not kept.
-export const revision = (db: string, changeVector: string, signal?: AbortSignal) => one(of(db, "revisions"), { changeVector }, signal);
+export const loadRevision = (db: string, changeVector: string, signal?: AbortSignal) =>
+  fetchOne(databasePath(db, "revisions"), { changeVector }, signal);

@@ -1,9 +1,9 @@
 // The initial content of a new document: the emptied fields of another document in the collection,
 // or a copy of a document.
 
-import { format } from "../../lib/json";
-import { preview } from "../documents/table";
-import { read } from "./stored";
+import { formatJson } from "../../lib/json";
+import { loadPreview } from "../documents/table";
+import { loadDocument } from "./stored";
 
 export interface Template {
   id: string; // the ID prefix that the other document uses, such as "orders/"
@@ -16,24 +16,27 @@ function emptied(value: unknown): unknown {
   return { string: "", number: 0, boolean: false }[typeof value as string] ?? null;
 }
 
-const beginning = (id: string) => id.slice(0, id.lastIndexOf("/") + 1);
+const idPrefix = (id: string) => id.slice(0, id.lastIndexOf("/") + 1);
 
 // cloneTemplate returns a copy of document id.
-export async function copy(db: string, id: string): Promise<Template> {
-  const found = await read(db, id);
+export async function cloneTemplate(db: string, id: string): Promise<Template> {
+  const found = await loadDocument(db, id);
   if (!found) throw new Error(`Document ${id} no longer exists.`);
-  return { id: beginning(id), text: found.text };
+  return { id: idPrefix(id), text: found.text };
 }
 
 // blankTemplate returns the fields of the collection's most recently written document, with empty
 // values.
-export async function blank(db: string, collection: string): Promise<Template> {
+export async function blankTemplate(db: string, collection: string): Promise<Template> {
   // Without a collection, the template shows the user where its name goes.
-  const own = collection === "@empty" ? { Name: "", "@metadata": { "@collection": "" } } : { "@metadata": { "@collection": collection } };
-  const [sibling] = collection === "@empty" ? [] : (await preview(db, collection, ["@id"], 0, 1)).rows;
-  const found = sibling && (await read(db, sibling.id));
-  if (!found) return { id: collection === "@empty" ? "" : `${collection.toLowerCase()}/`, text: format(JSON.stringify(own)) };
+  const fallback =
+    collection === "@empty" ? { Name: "", "@metadata": { "@collection": "" } } : { "@metadata": { "@collection": collection } };
+  const [sibling] = collection === "@empty" ? [] : (await loadPreview(db, collection, ["@id"], 0, 1)).rows;
+  const found = sibling && (await loadDocument(db, sibling.id));
+  if (!found) return { id: collection === "@empty" ? "" : `${collection.toLowerCase()}/`, text: formatJson(JSON.stringify(fallback)) };
   const { "@metadata": metadata, ...fields } = JSON.parse(found.text);
-  const kept = Object.fromEntries(Object.entries(metadata ?? {}).filter(([name]) => name === "@collection" || !name.startsWith("@")));
-  return { id: beginning(sibling!.id), text: format(JSON.stringify({ ...(emptied(fields) as object), "@metadata": kept })) };
+  const userMetadata = Object.fromEntries(
+    Object.entries(metadata ?? {}).filter(([name]) => name === "@collection" || !name.startsWith("@")),
+  );
+  return { id: idPrefix(sibling!.id), text: formatJson(JSON.stringify({ ...(emptied(fields) as object), "@metadata": userMetadata })) };
 }

@@ -3,17 +3,17 @@
   the selected collection.
 -->
 <script lang="ts" module>
-  import { current } from "../../lib/state.svelte";
+  import { currentDatabase } from "../../lib/state.svelte";
 
   // System collections, whose names start with "@", come last.
   export const collectionNames = () =>
-    Object.keys(current.collections).sort((a, b) => Number(a[0] === "@") - Number(b[0] === "@") || a.localeCompare(b));
+    Object.keys(currentDatabase.collections).sort((a, b) => Number(a[0] === "@") - Number(b[0] === "@") || a.localeCompare(b));
 </script>
 
 <script lang="ts">
   import type { Snippet } from "svelte";
 
-  import { count } from "../../lib/format";
+  import { formatCount } from "../../lib/format";
   import { link } from "../../lib/router.svelte";
 
   let { view, chosen, children }: { view: "documents" | "schema"; chosen: string; children: Snippet } = $props();
@@ -33,12 +33,14 @@
   <nav aria-label="Collections" bind:this={nav}>
     {#if view === "documents"}
       <a href={link(view)} aria-current={isChosen("")}>
-        <span>All documents</span><span class="soft">{current.stats ? count(current.stats.CountOfDocuments) : ""}</span>
+        <span>All documents</span><span class="soft">
+          {currentDatabase.stats ? formatCount(currentDatabase.stats.CountOfDocuments) : ""}
+        </span>
       </a>
     {/if}
     {#each names as name (name)}
       <a href={link(view, { collection: name })} aria-current={isChosen(name)} title={name}>
-        <span>{name}</span><span class="soft">{count(current.collections[name]!)}</span>
+        <span>{name}</span><span class="soft">{formatCount(currentDatabase.collections[name]!)}</span>
       </a>
     {/each}
   </nav>

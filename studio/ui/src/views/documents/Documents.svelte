@@ -3,13 +3,13 @@
   documents on the right.
 -->
 <script lang="ts">
-  import { place } from "../../lib/router.svelte";
+  import { currentRoute } from "../../lib/router.svelte";
   import Collections from "./Collections.svelte";
-  import Table from "./Table.svelte";
+  import DocumentTable from "./DocumentTable.svelte";
 
-  const collection = $derived(place.query.collection ?? "");
+  const collection = $derived(currentRoute.query.collection ?? "");
 </script>
 
 <Collections view="documents" chosen={collection}>
-  {#key collection}<Table {collection} />{/key}
+  {#key collection}<DocumentTable {collection} />{/key}
 </Collections>

@@ -2,16 +2,16 @@
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
   import Editor from "../../components/Editor.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import { go, link, place } from "../../lib/router.svelte";
-  import { read } from "../document/stored";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { navigate, link, currentRoute } from "../../lib/router.svelte";
+  import { loadDocument } from "../document/stored";
 
   let { id, close }: { id: string; close: () => void } = $props();
 
-  const document = $derived(read(place.database, id));
+  const document = $derived(loadDocument(currentRoute.database, id));
 </script>
 
-<Dialog title={id} width={760} {close} submit={() => (close(), go(link("document", { id })))}>
+<Dialog title={id} width={760} {close} submit={() => (close(), navigate(link("document", { id })))}>
   <div class="text">
     {#await document then found}
       {#if found}
@@ -20,7 +20,7 @@
         <p>This document was deleted.</p>
       {/if}
     {:catch e}
-      <Problem error={e} />
+      <ErrorMessage error={e} />
     {/await}
   </div>
   {#snippet actions()}

@@ -2,9 +2,9 @@
 // they produce. Fields are quoted and values are passed as parameters, so user input is never
 // parsed as RQL.
 
-import { isQueryable, source, stepsOf } from "../../editor/rql-names";
-import { brief, elements, object, plain } from "../../lib/json";
-import { isOnly, type Field } from "../schema/schema";
+import { isQueryable, querySource, parsePath } from "../../editor/rql-names";
+import { abbreviate, rawElements, rawObject, displayValue } from "../../lib/json";
+import { hasOnlyType, type Field } from "../schema/schema";
 
 interface Operator {
   title: string;
@@ -47,13 +47,13 @@ export const METADATA = new Map([
 ]);
 
 // serializeFilter encodes a filter for the URL: [["Freight",">",100]].
-export const written = (conditions: Condition[]) =>
+export const serializeFilter = (conditions: Condition[]) =>
   conditions.length === 0
     ? ""
     : `[${conditions.map((c) => `[${JSON.stringify(c.path)},"${c.operator}"${c.value && "," + c.value}]`).join(",")}]`;
 
 // parseFilter is the inverse of serializeFilter. It returns null if text is invalid.
-export function read(text: string): Condition[] | null {
+export function parseFilter(text: string): Condition[] | null {
   if (!text) return [];
   const isCondition = ([path, operator, value]: any[]) => {
     if (typeof path !== "string" || !isQueryable(path) || !Object.hasOwn(operators, operator)) return false;
@@ -69,52 +69,56 @@ export function read(text: string): Condition[] | null {
   } catch {
     return null;
   }
-  return elements(text)
-    .map(elements)
-    .map(([path, operator, value = ""]) => ({ path: plain(path), operator: plain(operator) as Condition["operator"], value }));
+  return rawElements(text)
+    .map(rawElements)
+    .map(([path, operator, value = ""]) => ({
+      path: displayValue(path),
+      operator: displayValue(operator) as Condition["operator"],
+      value,
+    }));
 }
 
 // conditionFromInput builds a condition from the user's input. Digits become a number only if the
 // field holds numbers, so that a postal code stays a string.
-export function typed(path: string, operator: Condition["operator"], text: string, field?: Field): Condition {
+export function conditionFromInput(path: string, operator: Condition["operator"], text: string, field?: Field): Condition {
   const { takes } = operators[operator];
-  const as = (value: string) => ({ path, operator, value });
-  if (takes === "nothing") return as("");
-  if (takes === "text" || path === "@id") return as(JSON.stringify(text));
+  const withValue = (value: string) => ({ path, operator, value });
+  if (takes === "nothing") return withValue("");
+  if (takes === "text" || path === "@id") return withValue(JSON.stringify(text));
   const word = text.trim();
   // A string also equals the number with the same digits, which suits a field that holds both
   // types.
   const isRange = operator !== "=" && operator !== "!=";
-  const wantsNumber = isRange ? !field || "number" in field.Types : field && isOnly(field, "number");
-  if (wantsNumber && /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i.test(word)) return as(word);
-  if (field && isOnly(field, "boolean") && /^(true|false)$/i.test(word)) return as(word.toLowerCase());
+  const wantsNumber = isRange ? !field || "number" in field.Types : field && hasOnlyType(field, "number");
+  if (wantsNumber && /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i.test(word)) return withValue(word);
+  if (field && hasOnlyType(field, "boolean") && /^(true|false)$/i.test(word)) return withValue(word.toLowerCase());
   // Tables show timestamps without the "T", so accept that format too.
   const hasTimes = path === "@last-modified" || field?.samples.some((sample) => /^"\d{4}-\d\d-\d\dT/.test(sample));
   const [, day, time, seconds = ":00", zone] = (hasTimes && /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d)(:\d\d)?(Z?)$/.exec(word)) || [];
-  return as(JSON.stringify(day ? `${day}T${time}${seconds}${zone}` : text));
+  return withValue(JSON.stringify(day ? `${day}T${time}${seconds}${zone}` : text));
 }
 
 export function describe({ path, operator, value }: Condition): string {
-  const shown = value[0] === '"' ? `"${brief(value, 40)}"` : value;
+  const shown = value[0] === '"' ? `"${abbreviate(value, 40)}"` : value;
   return `${METADATA.get(path) ?? path} ${operators[operator].title} ${shown}`.trim();
 }
 
 function isDay(json: string): boolean {
-  const text = plain(json);
+  const text = displayValue(json);
   return /^\d{4}-\d\d-\d\d$/.test(text) && new Date(text).toJSON()?.startsWith(text) === true;
 }
 
 // QueryWithParameters is a query (q) and its JSON parameters (p), named as in the URL of the query
 // view.
-export type Asked = { q: string; p: string };
+export type QueryWithParameters = { q: string; p: string };
 
-export function queryOf(collection: string, conditions: Condition[], order?: Order): Asked {
-  const { from, field } = source(collection, [...conditions.map((c) => c.path), order?.key ?? ""]);
+export function buildQuery(collection: string, conditions: Condition[], order?: Order): QueryWithParameters {
+  const { from, field } = querySource(collection, [...conditions.map((c) => c.path), order?.key ?? ""]);
   const name = (path: string) => (path === "@id" ? "id()" : field(METADATA.has(path) ? `@metadata.${path}` : path));
   const parameters = new Map<string, string>();
 
   function parameter(path: string, value: string): string {
-    const stem = /[A-Za-z]\w*/.exec(stepsOf(path).findLast(Boolean) ?? "")?.[0] ?? "value";
+    const stem = /[A-Za-z]\w*/.exec(parsePath(path).findLast(Boolean) ?? "")?.[0] ?? "value";
     let key = stem;
     for (let n = 2; parameters.has(key); n++) key = stem + n;
     parameters.set(key, value);
@@ -124,10 +128,10 @@ export function queryOf(collection: string, conditions: Condition[], order?: Ord
   const where = conditions.map(({ path, operator, value }) => {
     const { takes, rql } = operators[operator];
     if (takes === "nothing") return rql(name(path), "");
-    if (operator === "contains") value = JSON.stringify(plain(value).replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
+    if (operator === "contains") value = JSON.stringify(displayValue(value).replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
     // A date without a time matches the whole day.
     if (takes === "value" && path !== "@id" && isDay(value))
-      return rql(`${name(path)}.Date`, parameter(path, `"${plain(value)}T00:00:00"`));
+      return rql(`${name(path)}.Date`, parameter(path, `"${displayValue(value)}T00:00:00"`));
     return rql(name(path), parameter(path, value));
   });
   const clauses = [
@@ -135,5 +139,5 @@ export function queryOf(collection: string, conditions: Condition[], order?: Ord
     where.length > 0 && `where ${where.join(" and ")}`,
     order && `order by ${name(order.key)}${order.descending ? " desc" : ""}`,
   ];
-  return { q: clauses.filter(Boolean).join("\n"), p: parameters.size > 0 ? object(parameters) : "" };
+  return { q: clauses.filter(Boolean).join("\n"), p: parameters.size > 0 ? rawObject(parameters) : "" };
 }

@@ -3,74 +3,74 @@
 
 import { SvelteSet } from "svelte/reactivity";
 
-import { of, post } from "../../lib/api";
+import { databasePath, post } from "../../lib/api";
 import { isDate } from "../schema/schema";
 
-const GATHER_MS = 60; // rows that are scrolled past share one request
-const BATCH = 1000; // strings per request
-const REMEMBERED = 50_000; // beyond this many strings, the cache is cleared
-const ID_LENGTH = 512;
+const BATCH_DELAY_MS = 60; // rows that are scrolled past share one request
+const BATCH_SIZE = 1000; // strings per request
+const CACHE_MAX = 50_000; // beyond this many strings, the cache is cleared
+const ID_LENGTH_MAX = 512;
 
 // Prose is not worth looking up. A string with spaces is looked up only if it has an ID prefix.
-const mayBeID = (text: string) => text.length <= ID_LENGTH && /^(\S+$|[^\s/]+\/)/.test(text) && !isDate(text);
+const mayBeID = (text: string) => text.length <= ID_LENGTH_MAX && /^(\S+$|[^\s/]+\/)/.test(text) && !isDate(text);
 
 export class References {
   #found = new SvelteSet<string>(); // in lower case, because IDs are case-insensitive
-  #asked = new Set<string>();
-  #waiting: string[] = [];
-  #round = $state(0);
+  #requested = new Set<string>();
+  #queue: string[] = [];
+  #generation = $state(0);
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #stop = new AbortController();
+  #controller = new AbortController();
 
   constructor(readonly db: string) {}
 
   has = (text: string) => this.#found.has(text.toLowerCase());
 
   // lookUp queues text for a lookup. An effect that calls it runs again after recheck.
-  want(text: string) {
-    void this.#round;
-    if (this.#asked.has(text) || !mayBeID(text)) return;
-    this.#asked.add(text);
-    this.#waiting.push(text);
-    this.#timer ??= setTimeout(() => this.#ask(), GATHER_MS);
+  lookUp(text: string) {
+    void this.#generation;
+    if (this.#requested.has(text) || !mayBeID(text)) return;
+    this.#requested.add(text);
+    this.#queue.push(text);
+    this.#timer ??= setTimeout(() => this.#flush(), BATCH_DELAY_MS);
   }
 
   // recheck repeats the lookups after documents were written or deleted. Existing links stay until
   // the response arrives.
   recheck() {
-    this.#asked.clear();
-    this.#round++;
+    this.#requested.clear();
+    this.#generation++;
   }
 
   close = () => {
     clearTimeout(this.#timer);
-    this.#stop.abort();
+    this.#controller.abort();
   };
 
-  async #ask() {
-    const waiting = this.#waiting.splice(0);
+  async #flush() {
+    const waiting = this.#queue.splice(0);
     this.#timer = undefined;
-    if (Math.max(this.#asked.size, this.#found.size) > REMEMBERED) {
+    if (Math.max(this.#requested.size, this.#found.size) > CACHE_MAX) {
       this.#found.clear();
       return this.recheck();
     }
     while (waiting.length > 0) {
-      const ids = waiting.splice(-BATCH);
+      const ids = waiting.splice(-BATCH_SIZE);
       try {
         // Use a query, because a load by IDs fails entirely if one of the documents is in conflict.
-        const { Results } = await post(of(this.db, "queries"), {
+        const { Results } = await post(databasePath(this.db, "queries"), {
           query: { metadataOnly: true },
-          body: { Query: "from @all_docs where id() in ($ids)", QueryParameters: { ids }, PageSize: BATCH },
-          signal: this.#stop.signal,
+          body: { Query: "from @all_docs where id() in ($ids)", QueryParameters: { ids }, PageSize: BATCH_SIZE },
+          signal: this.#controller.signal,
         });
-        const there = new Set(Results.map((doc: any) => doc["@metadata"]["@id"].toLowerCase()));
+        const existing = new Set(Results.map((doc: any) => doc["@metadata"]["@id"].toLowerCase()));
         for (const id of ids.map((id) => id.toLowerCase())) {
-          if (there.has(id)) this.#found.add(id);
+          if (existing.has(id)) this.#found.add(id);
           else this.#found.delete(id);
         }
       } catch {
         // the cells stay plain text, and are looked up again when they next appear
-        for (const id of ids) this.#asked.delete(id);
+        for (const id of ids) this.#requested.delete(id);
       }
     }
   }

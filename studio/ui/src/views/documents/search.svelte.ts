@@ -1,20 +1,20 @@
 // Runs the query behind a filtered or sorted document table, a page at a time.
 
-import { pathOf, stepsOf } from "../../editor/rql-names";
-import { get, of, post, send } from "../../lib/api";
-import { elements, members } from "../../lib/json";
-import { asked } from "../../lib/rql";
-import { bare } from "../document/stored";
+import { joinPath, parsePath } from "../../editor/rql-names";
+import { get, databasePath, post, send } from "../../lib/api";
+import { rawElements, rawProperties } from "../../lib/json";
+import { queryRequestBody } from "../../lib/rql";
+import { stripServerMetadata } from "../document/stored";
 import type { Hint } from "../query/hints";
-import type { Asked } from "./filter";
+import type { QueryWithParameters } from "./filter";
 import type { Row } from "./table";
 
 // A click on a column header must not keep the server indexing for minutes without confirmation.
-const INDEXED_UNASKED = 100_000; // in documents
+const CONFIRM_INDEX_THRESHOLD = 100_000; // in documents
 
 export class Search {
   index = $state(""); // the index that served the query; empty until the first response
-  creates = $state(false); // the query creates an auto-index, because no index has the fields
+  createsIndex = $state(false); // the query creates an auto-index, because no index has the fields
   toIndex = $state(0); // the number of documents to index, while the user has not confirmed
   isStale = $state(false);
   hints = $state.raw<Hint[]>([]);
@@ -25,7 +25,7 @@ export class Search {
   constructor(
     readonly db: string,
     readonly collection: string,
-    readonly query: Asked,
+    readonly query: QueryWithParameters,
   ) {}
 
   // isReading reports whether a request is pending. A request may outlast the refresh interval, and
@@ -34,44 +34,55 @@ export class Search {
     return this.#requests > 0;
   }
 
-  agree() {
-    [this.toIndex, this.creates, this.#isPlanned] = [0, true, true];
+  confirmIndexing() {
+    [this.toIndex, this.createsIndex, this.#isPlanned] = [0, true, true];
   }
 
   async #plan(signal?: AbortSignal) {
-    const plan = await post(of(this.db, "queries"), { query: { debug: "explain" }, body: asked(this.query.q, this.query.p), signal });
+    const plan = await post(databasePath(this.db, "queries"), {
+      query: { debug: "explain" },
+      body: queryRequestBody(this.query.q, this.query.p),
+      signal,
+    });
     if (plan.IndexName) {
       [this.toIndex, this.#isPlanned] = [0, true];
       return;
     }
-    const { CountOfDocuments, Collections } = await get(of(this.db, "collections/stats"), { signal });
+    const { CountOfDocuments, Collections } = await get(databasePath(this.db, "collections/stats"), { signal });
     const name = Object.keys(Collections).find((name) => name.toLowerCase() === this.collection.toLowerCase());
     const documents = this.collection ? (Collections[name ?? ""] ?? 0) : CountOfDocuments;
-    if (documents > INDEXED_UNASKED) this.toIndex = documents;
-    else this.agree();
+    if (documents > CONFIRM_INDEX_THRESHOLD) this.toIndex = documents;
+    else this.confirmIndexing();
   }
 
   // read returns rows with the values at paths, and also with all top-level fields if withAll is
   // set.
   async read(paths: string[], withAll: boolean, start: number, size: number, signal: AbortSignal) {
-    const { results, total } = await this.#ask(start, size, false, signal);
+    const { results, total } = await this.#fetchPage(start, size, false, signal);
     return { rows: results.map((json) => rowOf(json, paths, withAll)), total };
   }
 
   async ids(start: number, size: number): Promise<string[]> {
-    return (await this.#ask(start, size, true)).results.map((json) => JSON.parse(json)["@metadata"]["@id"]);
+    return (await this.#fetchPage(start, size, true)).results.map((json) => JSON.parse(json)["@metadata"]["@id"]);
   }
 
-  async #ask(Start: number, PageSize: number, metadataOnly: boolean, signal?: AbortSignal): Promise<{ results: string[]; total: number }> {
+  async #fetchPage(
+    Start: number,
+    PageSize: number,
+    metadataOnly: boolean,
+    signal?: AbortSignal,
+  ): Promise<{ results: string[]; total: number }> {
     this.#requests++;
     try {
       if (!this.#isPlanned) await this.#plan(signal);
       if (!this.#isPlanned) return { results: [], total: 0 };
-      const body = asked(this.query.q, this.query.p, { Start, PageSize });
-      const answer = members(await (await send("POST", of(this.db, "queries"), { query: { metadataOnly }, body, signal })).text());
-      const parsed = (name: string) => JSON.parse(answer.get(name) ?? "null");
+      const body = queryRequestBody(this.query.q, this.query.p, { Start, PageSize });
+      const response = rawProperties(
+        await (await send("POST", databasePath(this.db, "queries"), { query: { metadataOnly }, body, signal })).text(),
+      );
+      const parsed = (name: string) => JSON.parse(response.get(name) ?? "null");
       [this.index, this.isStale, this.hints] = [parsed("IndexName"), parsed("IsStale"), parsed("Hints") ?? []];
-      return { results: elements(answer.get("Results")!), total: parsed("TotalResults") };
+      return { results: rawElements(response.get("Results")!), total: parsed("TotalResults") };
     } finally {
       this.#requests--;
     }
@@ -79,20 +90,20 @@ export class Search {
 }
 
 function rowOf(json: string, paths: string[], withAll: boolean): Row {
-  const fields = members(json);
+  const fields = rawProperties(json);
   const metadata = JSON.parse(fields.get("@metadata")!);
   const values = new Map<string, string>();
-  for (const [name, value] of fields) if (withAll && name !== "@metadata") values.set(pathOf(name), value);
+  for (const [name, value] of fields) if (withAll && name !== "@metadata") values.set(joinPath(name), value);
   for (const path of paths) {
-    const [name, ...below] = stepsOf(path).filter((step) => step !== null);
-    const value = below.reduce((at, step) => (at?.[0] === "{" ? members(at).get(step) : undefined), fields.get(name!));
+    const [name, ...below] = parsePath(path).filter((step) => step !== null);
+    const value = below.reduce((at, step) => (at?.[0] === "{" ? rawProperties(at).get(step) : undefined), fields.get(name!));
     if (value !== undefined) values.set(path, value);
   }
   return {
     id: metadata["@id"],
     collection: metadata["@collection"] ?? "@empty",
     modified: metadata["@last-modified"],
-    size: new TextEncoder().encode(bare(fields)).length,
+    size: new TextEncoder().encode(stripServerMetadata(fields)).length,
     values,
   };
 }

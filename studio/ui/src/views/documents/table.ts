@@ -1,13 +1,13 @@
 // Data loading and column definitions for the document table.
 
-import { stepsOf } from "../../editor/rql-names";
-import { of, send } from "../../lib/api";
-import { bytes, time } from "../../lib/format";
-import { brief, elements, isNested, isNumber, members, plain } from "../../lib/json";
-import { quoted } from "../../lib/rql";
+import { parsePath } from "../../editor/rql-names";
+import { databasePath, send } from "../../lib/api";
+import { formatBytes, formatTime } from "../../lib/format";
+import { abbreviate, rawElements, isNested, isNumber, rawProperties, displayValue } from "../../lib/json";
+import { quoteRql } from "../../lib/rql";
 import type { Column } from "../../components/Grid.svelte";
 
-const FIRST_COLUMNS = 7; // the number of fields shown until the user chooses columns
+const DEFAULT_FIELD_COUNT = 7; // the number of fields shown until the user chooses columns
 export const FIELDS_MAX = 128; // the most fields that the server's preview returns
 
 export interface Row {
@@ -26,7 +26,7 @@ export interface Page {
 
 // loadPreview loads a page of the documents in collection, or of all documents if it is empty, most
 // recently written first. Without columns, it returns all fields.
-export async function preview(
+export async function loadPreview(
   db: string,
   collection: string,
   column: string[],
@@ -34,16 +34,19 @@ export async function preview(
   pageSize: number,
   signal?: AbortSignal,
 ): Promise<Page> {
-  const answer = await send("GET", of(db, "studio/collections/preview"), { query: { collection, column, start, pageSize }, signal });
-  const page = members(await answer.text());
-  const rows = elements(page.get("Results")!).map((text) => {
-    const row = members(text);
+  const response = await send("GET", databasePath(db, "studio/collections/preview"), {
+    query: { collection, column, start, pageSize },
+    signal,
+  });
+  const page = rawProperties(await response.text());
+  const rows = rawElements(page.get("Results")!).map((text) => {
+    const row = rawProperties(text);
     return {
-      id: plain(row.get("Id")),
-      collection: plain(row.get("Collection")),
-      modified: plain(row.get("LastModified")),
+      id: displayValue(row.get("Id")),
+      collection: displayValue(row.get("Collection")),
+      modified: displayValue(row.get("LastModified")),
       size: Number(row.get("Size")),
-      values: members(row.get("Values")!),
+      values: rawProperties(row.get("Values")!),
     };
   });
   return { rows, total: Number(page.get("TotalResults")), available: JSON.parse(page.get("AvailableColumns")!) };
@@ -51,7 +54,7 @@ export async function preview(
 
 // BUILT_IN_COLUMNS are the columns that every document has. All other columns are keyed by field
 // path.
-export const own: Record<string, Column> = {
+export const BUILT_IN_COLUMNS: Record<string, Column> = {
   "@id": { key: "@id", title: "ID", width: 210 },
   "@collection": { key: "@collection", title: "Collection", width: 130 },
   "@last-modified": { key: "@last-modified", title: "Modified", width: 165 },
@@ -60,35 +63,35 @@ export const own: Record<string, Column> = {
 };
 
 // A name needs its quotes only as part of a longer path.
-const titleOf = (path: string) => (stepsOf(path).length === 1 && stepsOf(path)[0]) || path;
+const titleOf = (path: string) => (parsePath(path).length === 1 && parsePath(path)[0]) || path;
 
-export const column = (path: string, sample?: Row): Column =>
-  isField(path) ? { key: path, title: titleOf(path), width: 150, number: isNumber(sample?.values.get(path)) } : own[path]!;
+export const createColumn = (path: string, sample?: Row): Column =>
+  isField(path) ? { key: path, title: titleOf(path), width: 150, number: isNumber(sample?.values.get(path)) } : BUILT_IN_COLUMNS[path]!;
 
 // defaultColumns returns the columns to show until the user chooses some.
-export const standard = (collection: string, available: string[], sample?: Row): Column[] =>
+export const defaultColumns = (collection: string, available: string[], sample?: Row): Column[] =>
   (collection
-    ? ["@id", ...available.filter((path) => !isNested(sample?.values.get(path))).slice(0, FIRST_COLUMNS), "@last-modified"]
+    ? ["@id", ...available.filter((path) => !isNested(sample?.values.get(path))).slice(0, DEFAULT_FIELD_COUNT), "@last-modified"]
     : ["@id", "@collection", "@last-modified", "@size", "@contents"]
-  ).map((path) => column(path, sample));
+  ).map((path) => createColumn(path, sample));
 
-export const isField = (path: string) => !Object.hasOwn(own, path);
+export const isField = (path: string) => !Object.hasOwn(BUILT_IN_COLUMNS, path);
 
-export function text(row: Row, path: string): string {
+export function cellText(row: Row, path: string): string {
   if (path === "@id") return row.id;
   if (path === "@collection") return row.collection;
-  if (path === "@last-modified") return time(row.modified);
-  if (path === "@size") return bytes(row.size);
+  if (path === "@last-modified") return formatTime(row.modified);
+  if (path === "@size") return formatBytes(row.size);
   if (path === "@contents")
-    return Array.from(row.values, ([name, value]) => `${name}: ${plain(value)}`)
+    return Array.from(row.values, ([name, value]) => `${name}: ${displayValue(value)}`)
       .join(", ")
       .slice(0, 300);
-  return brief(row.values.get(path));
+  return abbreviate(row.values.get(path));
 }
 
 // documentsQuery returns a query for the documents with these IDs, or for the whole collection if
 // there are none.
-export function query(collection: string, ids: string[] = []): string {
-  const from = `from ${collection ? quoted(collection) : "@all_docs"}`;
-  return ids.length === 0 ? from : `${from} where id() in (${ids.map(quoted).join(", ")})`;
+export function documentsQuery(collection: string, ids: string[] = []): string {
+  const from = `from ${collection ? quoteRql(collection) : "@all_docs"}`;
+  return ids.length === 0 ? from : `${from} where id() in (${ids.map(quoteRql).join(", ")})`;
 }

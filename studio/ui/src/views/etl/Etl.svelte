@@ -2,14 +2,15 @@
 <script lang="ts">
   import { get } from "../../lib/api";
   import { exampleCollection } from "../subscriptions/draft";
-  import { route } from "../tasks/draft.svelte";
-  import Open from "../tasks/Open.svelte";
-  import Editing from "./Editing.svelte";
-  import { freshEtl } from "./etl";
+  import { apiPath } from "../tasks/draft.svelte";
+  import TaskLoader from "../tasks/TaskLoader.svelte";
+  import EtlEditor from "./EtlEditor.svelte";
+  import { newEtlDefinition } from "./etl";
 
-  const fresh = async (kind: string) => freshEtl(kind, exampleCollection((await get(route("collections/stats"))).Collections));
+  const createNew = async (kind: string) =>
+    newEtlDefinition(kind, exampleCollection((await get(apiPath("collections/stats"))).Collections));
 </script>
 
-<Open {fresh}>
-  {#snippet editor(draft)}<Editing {draft} />{/snippet}
-</Open>
+<TaskLoader {createNew}>
+  {#snippet editor(draft)}<EtlEditor {draft} />{/snippet}
+</TaskLoader>

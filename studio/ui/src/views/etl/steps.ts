@@ -1,8 +1,8 @@
 // Parses the response of a dry run. Values are kept as raw JSON, so that the dry run shows exactly
 // what would be sent, including long integers.
 
-import { elements, format, members } from "../../lib/json";
-import type { ScriptError } from "../tasks/trial.svelte";
+import { rawElements, formatJson, rawProperties } from "../../lib/json";
+import type { ScriptError } from "../tasks/test-run.svelte";
 
 export interface Step {
   Action: string;
@@ -19,29 +19,29 @@ export interface Outcome {
   Documents: { Id: string; Rows: number; Output: string[] | null; Error: ScriptError | null }[];
 }
 
-export const listIn = (object: string, name: string) => {
-  const value = members(object).get(name);
-  return value?.[0] === "[" ? elements(value) : [];
+export const rawArray = (object: string, name: string) => {
+  const value = rawProperties(object).get(name);
+  return value?.[0] === "[" ? rawElements(value) : [];
 };
 
-const stepOf = (text: string): Step => ({
+const parseStep = (text: string): Step => ({
   ...JSON.parse(text),
-  Parameters: listIn(text, "Parameters"),
-  Rows: listIn(text, "Rows").map(elements),
+  Parameters: rawArray(text, "Parameters"),
+  Rows: rawArray(text, "Rows").map(rawElements),
 });
 
 // parseOutcome parses the response for a single transform.
-export function outcomeOf(answer: string): Outcome {
-  const [first = "{}"] = listIn(answer, "Results");
-  return { Steps: listIn(first, "Steps").map(stepOf), Documents: JSON.parse(first).Documents ?? [] };
+export function parseOutcome(response: string): Outcome {
+  const [first = "{}"] = rawArray(response, "Results");
+  return { Steps: rawArray(first, "Steps").map(parseStep), Documents: JSON.parse(first).Documents ?? [] };
 }
 
 // formatIfJson pretty-prints a JSON body. Other text, such as an SQL statement, is returned
 // unchanged.
-export function readable(text: string): string {
+export function formatIfJson(text: string): string {
   try {
     JSON.parse(text);
-    return format(text);
+    return formatJson(text);
   } catch {
     return text;
   }

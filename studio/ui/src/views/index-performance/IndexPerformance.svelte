@@ -4,119 +4,125 @@
 <script lang="ts">
   import { untrack } from "svelte";
 
-  import Picture from "../../components/Picture.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import Sideways from "../../components/Sideways.svelte";
-  import TimelineArea, { type Over } from "../../components/Timeline.svelte";
+  import TimelineRow from "../../components/TimelineRow.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import HorizontalScroll from "../../components/HorizontalScroll.svelte";
+  import TimelineArea, { type HoverPoint } from "../../components/Timeline.svelte";
   import TimelineTools from "../../components/TimelineTools.svelte";
-  import { get, isAborted, of } from "../../lib/api";
-  import { bytes, clock, count, duration, many } from "../../lib/format";
-  import { listen } from "../../lib/live";
-  import { link, place } from "../../lib/router.svelte";
+  import { get, isAborted, databasePath } from "../../lib/api";
+  import { formatBytes, formatClock, formatCount, formatDuration, pluralize } from "../../lib/format";
+  import { openFeed } from "../../lib/live";
+  import { link, currentRoute } from "../../lib/router.svelte";
   import { Timeline } from "../../lib/timeline.svelte";
-  import Parts from "../indexes/Parts.svelte";
-  import { busy, ENDS, inSight, ORDER, STEPS, sumOf, Told, type Batch, type Index } from "./batches";
+  import IndexTabs from "../indexes/IndexTabs.svelte";
+  import { busyTime, END_REASONS, visibleBatches, ORDER, STEPS, sumOf, BatchHistory, type Batch, type Index } from "./batches";
   import { draw, HEIGHT } from "./draw";
 
-  const NEAR = 2; // in pixels
-  const LONGEST = 10; // the number of batches in the list of the slowest
+  const HOVER_RADIUS = 2; // in pixels
+  const SLOWEST_COUNT = 10; // the number of batches in the list of the slowest
 
-  const name = $derived(place.query.name ?? "");
+  const name = $derived(currentRoute.query.name ?? "");
 
-  let known = $state.raw(new Told());
-  let beat = $state(0); // incremented when history changes, because history is not reactive inside
+  let history = $state.raw(new BatchHistory());
+  let renderTick = $state(0); // incremented when history changes, because history is not reactive inside
   let failure = $state<unknown>(null);
-  const line = new Timeline(() => known.span());
+  const timeline = new Timeline(() => history.span());
 
   function add(message: { Results: any[] }) {
-    known.add(message);
+    history.add(message);
     failure = null;
-    beat++;
+    renderTick++;
   }
 
   $effect(() => {
     void name;
-    untrack(() => (known = new Told()));
+    untrack(() => (history = new BatchHistory()));
   });
 
   $effect(() => {
     const query = { name };
-    if (!line.still) {
-      const feed = listen(of(place.database, "indexes/performance/live"), { message: add }, query);
+    if (!timeline.paused) {
+      const feed = openFeed(databasePath(currentRoute.database, "indexes/performance/live"), { message: add }, query);
       return () => feed.close();
     }
-    if (untrack(() => known.indexes.length) > 0) return;
-    const stop = new AbortController();
-    get(of(place.database, "indexes/performance"), { query, signal: stop.signal }).then(add, (e) => isAborted(e) || (failure = e));
-    return () => stop.abort();
+    if (untrack(() => history.indexes.length) > 0) return;
+    const controller = new AbortController();
+    get(databasePath(currentRoute.database, "indexes/performance"), { query, signal: controller.signal }).then(
+      add,
+      (e) => isAborted(e) || (failure = e),
+    );
+    return () => controller.abort();
   });
 
-  const indexes = $derived((void beat, [...known.indexes]));
+  const indexes = $derived((void renderTick, [...history.indexes]));
   // While the timeline is moving, the statistics update once per second, and include the batches
   // that are about to scroll into view.
-  const second = $derived(Math.floor(line.span.from / 1000));
-  const span = $derived(line.still ? line.span : { from: second * 1000, to: Infinity });
+  const second = $derived(Math.floor(timeline.span.from / 1000));
+  const span = $derived(timeline.paused ? timeline.span : { from: second * 1000, to: Infinity });
   const sums = $derived(indexes.map((index) => ({ index, sum: sumOf(index, span) })));
   const steps = $derived(ORDER.filter((s) => sums.some(({ sum }) => sum.steps[s] > sum.time / 100)));
   const longest = $derived(
     indexes
-      .flatMap((index) => Array.from(inSight(index, span), (b) => ({ index, b })))
-      .sort((x, y) => busy(y.b) - busy(x.b))
-      .slice(0, LONGEST),
+      .flatMap((index) => Array.from(visibleBatches(index, span), (b) => ({ index, b })))
+      .sort((x, y) => busyTime(y.b) - busyTime(x.b))
+      .slice(0, SLOWEST_COUNT),
   );
 
   let area: TimelineArea;
-  let over = $state.raw<Over | null>(null);
-  let pointed = $state.raw<Batch | undefined>();
+  let hover = $state.raw<HoverPoint | null>(null);
+  let hoveredBatch = $state.raw<Batch | undefined>();
 
-  function look(index: Index, event: PointerEvent) {
-    over = area.find(event);
-    const near = (NEAR * line.length) / line.width;
-    [pointed] = line.dragging ? [] : inSight(index, { from: over.at - near, to: over.at + near });
+  function onHover(index: Index, event: PointerEvent) {
+    hover = area.find(event);
+    const near = (HOVER_RADIUS * timeline.length) / timeline.width;
+    [hoveredBatch] = timeline.dragging ? [] : visibleBatches(index, { from: hover.at - near, to: hover.at + near });
   }
 </script>
 
 <div class="view">
   <div class="bar">
-    {#if name}<Parts />{/if}
-    <TimelineTools {line} />
+    {#if name}<IndexTabs />{/if}
+    <TimelineTools {timeline} />
   </div>
-  {#if failure}<Problem error={failure} />{/if}
+  {#if failure}<ErrorMessage error={failure} />{/if}
   <div class="body tight">
-    <TimelineArea bind:this={area} {line} bind:over legend={[]}>
+    <TimelineArea bind:this={area} {timeline} bind:hover legend={[]}>
       {#each indexes as index (index)}
-        <Picture
+        <TimelineRow
           name={index.name}
           label="Indexing batches of {index.name}; see the table below for details"
           height={HEIGHT}
-          draw={(canvas, colour) => {
-            void beat;
-            draw(canvas, index, line.span, colour);
+          draw={(canvas, color) => {
+            void renderTick;
+            draw(canvas, index, timeline.span, color);
           }}
-          look={(event) => look(index, event)}
+          onHover={(event) => onHover(index, event)}
         />
       {/each}
-      {#snippet told()}
-        {#if pointed}
+      {#snippet tooltip()}
+        {#if hoveredBatch}
           <p>
-            <b>{many(pointed.documents, "document")}</b>, {many(pointed.entries, "entry", "entries")}
-            {#if pointed.removed}, {count(pointed.removed)} removed{/if}
-            {#if pointed.results}, {many(pointed.results, "result")} changed{/if}
-            {#if pointed.failed}<b class="bad">, {count(pointed.failed)} failed</b>{/if}
+            <b>{pluralize(hoveredBatch.documents, "document")}</b>, {pluralize(hoveredBatch.entries, "entry", "entries")}
+            {#if hoveredBatch.removed}, {formatCount(hoveredBatch.removed)} removed{/if}
+            {#if hoveredBatch.results}, {pluralize(hoveredBatch.results, "result")} changed{/if}
+            {#if hoveredBatch.failed}<b class="bad">, {formatCount(hoveredBatch.failed)} failed</b>{/if}
           </p>
-          {#each ORDER.filter((s) => (pointed!.steps[s] ?? 0) > busy(pointed!) / 100) as s (s)}
-            <p class="step"><i style:background="var({STEPS[s][1]})"></i> {STEPS[s][0]} <span>{duration(pointed.steps[s]!)}</span></p>
+          {#each ORDER.filter((s) => (hoveredBatch!.steps[s] ?? 0) > busyTime(hoveredBatch!) / 100) as s (s)}
+            <p class="step">
+              <i style:background="var({STEPS[s][1]})"></i>
+              {STEPS[s][0]} <span>{formatDuration(hoveredBatch.steps[s]!)}</span>
+            </p>
           {/each}
           <p class="soft small">
-            {#if pointed.batches > 1}{many(pointed.batches, "batch", "batches")} shown together.{:else}Outcome: {ENDS[
-                pointed.endedBy
+            {#if hoveredBatch.batches > 1}{pluralize(hoveredBatch.batches, "batch", "batches")} shown together.{:else}Outcome: {END_REASONS[
+                hoveredBatch.endedBy
               ]}.{/if}
           </p>
-          {#if pointed.error}<p class="bad">{pointed.error}</p>{/if}
+          {#if hoveredBatch.error}<p class="bad">{hoveredBatch.error}</p>{/if}
         {/if}
       {/snippet}
     </TimelineArea>
-    <Sideways>
+    <HorizontalScroll>
       <table class="plain figures">
         <thead>
           <tr>
@@ -128,15 +134,15 @@
         <tbody>
           {#each sums as { index, sum } (index)}
             <tr>
-              <td><a href={link("index-performance", { ...place.query, name: index.name })}>{index.name}</a></td>
-              <td class="number">{count(sum.batches)}</td>
+              <td><a href={link("index-performance", { ...currentRoute.query, name: index.name })}>{index.name}</a></td>
+              <td class="number">{formatCount(sum.batches)}</td>
               <td class="number">
-                {count(sum.documents)}{#if sum.failed}<a class="bad" href={link("index-errors", { name: index.name })}>
-                    , {count(sum.failed)} failed
+                {formatCount(sum.documents)}{#if sum.failed}<a class="bad" href={link("index-errors", { name: index.name })}>
+                    , {formatCount(sum.failed)} failed
                   </a>{/if}
               </td>
-              <td class="number">{count(sum.entries)}</td>
-              <td class="number">{sum.batches ? duration(sum.time) : ""}</td>
+              <td class="number">{formatCount(sum.entries)}</td>
+              <td class="number">{sum.batches ? formatDuration(sum.time) : ""}</td>
               {#each steps as s (s)}<td class="number">{sum.time ? `${Math.round((100 * sum.steps[s]) / sum.time)}%` : ""}</td>{/each}
             </tr>
           {:else}
@@ -144,9 +150,9 @@
           {/each}
         </tbody>
       </table>
-    </Sideways>
+    </HorizontalScroll>
     {#if longest.length}
-      <Sideways>
+      <HorizontalScroll>
         <table class="plain">
           <thead>
             <tr>
@@ -159,20 +165,20 @@
             {#each longest as { index, b } (b)}
               <tr>
                 <td>
-                  <button class="link" onclick={() => line.show(b.end + (b.end - b.start) / 2, (b.end - b.start) * 2)}>
-                    {clock(b.start)}
+                  <button class="link" onclick={() => timeline.show(b.end + (b.end - b.start) / 2, (b.end - b.start) * 2)}>
+                    {formatClock(b.start)}
                   </button>
                 </td>
                 <td>{index.name}</td>
-                <td class="number">{count(b.documents)}</td>
-                <td class="number">{bytes(b.size)}</td>
-                <td class="number">{duration(busy(b))}</td>
-                <td class:bad={b.error}>{b.error ?? ENDS[b.endedBy]}</td>
+                <td class="number">{formatCount(b.documents)}</td>
+                <td class="number">{formatBytes(b.size)}</td>
+                <td class="number">{formatDuration(busyTime(b))}</td>
+                <td class:bad={b.error}>{b.error ?? END_REASONS[b.endedBy]}</td>
               </tr>
             {/each}
           </tbody>
         </table>
-      </Sideways>
+      </HorizontalScroll>
     {/if}
   </div>
 </div>

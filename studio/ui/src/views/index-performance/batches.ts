@@ -1,9 +1,9 @@
 // The indexing batches that the server reports.
 
-import { instant } from "../../lib/format";
-import type { Span } from "../../lib/timeline.svelte";
+import { parseTimestamp } from "../../lib/format";
+import type { TimeRange } from "../../lib/timeline.svelte";
 
-const KEPT = 5000; // batches kept per index
+const HISTORY_MAX = 5000; // batches kept per index
 
 export interface Batch {
   start: number; // in Unix milliseconds
@@ -15,7 +15,7 @@ export interface Batch {
   results: number; // the number of reduce results that changed
   failed: number;
   size: number; // the size of the entries, in bytes
-  endedBy: keyof typeof ENDS;
+  endedBy: keyof typeof END_REASONS;
   error: string | null;
   steps: Partial<Record<Step, number>>; // in milliseconds
 }
@@ -39,7 +39,7 @@ export const STEPS = {
 export type Step = keyof typeof STEPS;
 export const ORDER = Object.keys(STEPS) as Step[];
 
-export const ENDS = {
+export const END_REASONS = {
   Done: "caught up",
   Bytes: "memory limit for a batch reached",
   Time: "time limit for a batch reached (1 s)",
@@ -47,9 +47,9 @@ export const ENDS = {
   Error: "failed",
 };
 
-const batchOf = (b: any): Batch => ({
-  start: instant(b.Started),
-  end: instant(b.Completed),
+const parseBatch = (b: any): Batch => ({
+  start: parseTimestamp(b.Started),
+  end: parseTimestamp(b.Completed),
   batches: b.Batches,
   documents: b.InputCount,
   entries: b.OutputCount,
@@ -62,7 +62,7 @@ const batchOf = (b: any): Batch => ({
   steps: Object.fromEntries(b.Details.Operations.map((o: any) => [o.Name, o.DurationInMs])),
 });
 
-export class Told {
+export class BatchHistory {
   indexes: Index[] = [];
 
   // add takes a feed message or an HTTP response. After a reconnect the feed repeats the server's
@@ -75,8 +75,8 @@ export class Told {
         this.indexes = [...this.indexes, index].sort((a, b) => a.name.localeCompare(b.name));
       }
       const last = index.batches.at(-1)?.end ?? 0;
-      index.batches.push(...Performance.map(batchOf).filter((b: Batch) => b.end > last));
-      if (index.batches.length > KEPT * 1.1) index.batches.splice(0, index.batches.length - KEPT);
+      index.batches.push(...Performance.map(parseBatch).filter((b: Batch) => b.end > last));
+      if (index.batches.length > HISTORY_MAX * 1.1) index.batches.splice(0, index.batches.length - HISTORY_MAX);
     }
   }
 
@@ -89,7 +89,7 @@ export class Told {
 }
 
 // visibleBatches yields the batches that overlap the range, newest first.
-export function* inSight(index: Index, { from, to }: Span): Generator<Batch> {
+export function* visibleBatches(index: Index, { from, to }: TimeRange): Generator<Batch> {
   for (let i = index.batches.length - 1; i >= 0; i--) {
     const b = index.batches[i]!;
     if (b.end < from) return;
@@ -97,7 +97,7 @@ export function* inSight(index: Index, { from, to }: Span): Generator<Batch> {
   }
 }
 
-export const busy = (b: Batch) => Object.values(b.steps).reduce((sum, ms) => sum + ms, 0);
+export const busyTime = (b: Batch) => Object.values(b.steps).reduce((sum, ms) => sum + ms, 0);
 
 export interface Sum {
   batches: number;
@@ -109,14 +109,14 @@ export interface Sum {
 }
 
 // sumOf totals the batches of an index within a time range.
-export function sumOf(index: Index, span: Span): Sum {
+export function sumOf(index: Index, span: TimeRange): Sum {
   const sum: Sum = { batches: 0, documents: 0, entries: 0, failed: 0, time: 0, steps: Object.fromEntries(ORDER.map((s) => [s, 0])) as any };
-  for (const b of inSight(index, span)) {
+  for (const b of visibleBatches(index, span)) {
     sum.batches += b.batches;
     sum.documents += b.documents;
     sum.entries += b.entries;
     sum.failed += b.failed;
-    sum.time += busy(b);
+    sum.time += busyTime(b);
     for (const s of ORDER) sum.steps[s] += b.steps[s] ?? 0;
   }
   return sum;

@@ -6,70 +6,70 @@
   import { untrack } from "svelte";
   import FlaskConical from "@lucide/svelte/icons/flask-conical";
 
-  import Editor, { type Mark } from "../../components/Editor.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import { ApiError, get, of, put } from "../../lib/api";
-  import { format } from "../../lib/json";
-  import { done } from "../../lib/notices.svelte";
-  import { go, guard, link, place, setQuery } from "../../lib/router.svelte";
+  import Editor, { type ErrorMarker } from "../../components/Editor.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { ApiError, get, databasePath, put } from "../../lib/api";
+  import { formatJson } from "../../lib/json";
+  import { notifySuccess } from "../../lib/notifications.svelte";
+  import { navigate, guardUnsaved, link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import Fields from "./Fields.svelte";
-  import Options from "./Options.svelte";
-  import Parts from "./Parts.svelte";
-  import Test, { type Failed } from "./Test.svelte";
+  import FieldOptions from "./FieldOptions.svelte";
+  import IndexOptions from "./IndexOptions.svelte";
+  import IndexTabs from "./IndexTabs.svelte";
+  import IndexTest, { type IndexingError } from "./IndexTest.svelte";
   import { isAutomatic, type Definition } from "./indexes";
 
-  const BEGINNINGS = {
+  const STARTER_MAPS = {
     javascript: "map('Orders', d => ({\n  Company: d.Company\n}))",
     csharp: "from d in docs.Orders\nselect new {\n  d.Company\n}",
   };
-  const EMPTY: Definition = { Name: "", Maps: [BEGINNINGS.javascript], Reduce: null, Fields: {} };
+  const EMPTY: Definition = { Name: "", Maps: [STARTER_MAPS.javascript], Reduce: null, Fields: {} };
 
   let definition = $state<Definition | null>(null);
-  let before = $state(""); // the definition as loaded, to detect changes
+  let savedJson = $state(""); // the definition as loaded, to detect changes
   let failure = $state<ApiError | null>(null); // the error of the last save or test
-  let failed = $state.raw<Failed[]>([]); // the documents that failed in the last test
-  let missing = $state<unknown>(null);
+  let failed = $state.raw<IndexingError[]>([]); // the documents that failed in the last test
+  let loadError = $state<unknown>(null);
   let busy = $state(false);
 
-  const name = $derived(place.query.name ?? "");
+  const name = $derived(currentRoute.query.name ?? "");
   const automatic = $derived(isAutomatic(name));
-  const testing = $derived(place.query.test !== undefined);
+  const testing = $derived(currentRoute.query.test !== undefined);
 
   $effect(() => {
-    const wanted = name;
-    untrack(() => void load(wanted));
+    const requested = name;
+    untrack(() => void load(requested));
   });
 
-  async function load(wanted: string) {
-    failure = missing = null;
+  async function load(requested: string) {
+    failure = loadError = null;
     try {
-      const read: Definition = wanted
-        ? (await get(of(place.database, "indexes"), { query: { name: wanted } })).Results[0]
+      const read: Definition = requested
+        ? (await get(databasePath(currentRoute.database, "indexes"), { query: { name: requested } })).Results[0]
         : structuredClone(EMPTY);
       definition = { ...read, Fields: read.Fields ?? {} };
-      before = JSON.stringify(definition);
+      savedJson = JSON.stringify(definition);
     } catch (e) {
-      missing = e;
+      loadError = e;
     }
   }
 
-  guard(() => may("write") && definition !== null && !automatic && before !== JSON.stringify(definition));
+  guardUnsaved(() => may("write") && definition !== null && !automatic && savedJson !== JSON.stringify(definition));
 
   const languageOf = (text: string) => (/^\s*(from|docs|timeSeries|counters)\b/.test(text) ? "csharp" : "javascript");
 
-  const PLACE = /line (\d+), column (\d+): ([^\n]*)/.source;
-  const markOf = (found: string[]): Mark => ({ line: Number(found[1]), column: Number(found[2]), message: found[3]! });
+  const POSITION_PATTERN = /line (\d+), column (\d+): ([^\n]*)/.source;
+  const toMarker = (found: string[]): ErrorMarker => ({ line: Number(found[1]), column: Number(found[2]), message: found[3]! });
 
   // markersFor returns the markers for one part of the definition. They come from the server's
   // error ("map 2 of 3: line 1, column 5: …"), or else from the documents that failed in that step.
-  function marksOf(part: RegExp, step: string): Mark[] {
-    const found = new RegExp(`${part.source}: ${PLACE}`).exec(failure?.message ?? "");
-    if (found) return [markOf(found)];
+  function markersFor(part: RegExp, step: string): ErrorMarker[] {
+    const found = new RegExp(`${part.source}: ${POSITION_PATTERN}`).exec(failure?.message ?? "");
+    if (found) return [toMarker(found)];
     // the error does not say which map failed
     if (step === "Map" && definition!.Maps.length > 1) return [];
-    const places = failed.filter((f) => f.Action === step).map((f) => new RegExp(`^${PLACE}`).exec(f.Error));
-    return [...new Map(places.filter((p) => p !== null).map((p) => [p[0], markOf(p)])).values()];
+    const positions = failed.filter((f) => f.Action === step).map((f) => new RegExp(`^${POSITION_PATTERN}`).exec(f.Error));
+    return [...new Map(positions.filter((p) => p !== null).map((p) => [p[0], toMarker(p)])).values()];
   }
 
   async function save() {
@@ -77,10 +77,12 @@
     busy = true;
     failure = null;
     try {
-      await put(of(place.database, "indexes"), { body: { Indexes: [{ ...definition, Reduce: definition.Reduce?.trim() || null }] } });
-      before = JSON.stringify(definition);
-      done(`${definition.Name} saved.`, { text: "View progress", to: link("indexes") });
-      if (definition.Name !== name) go(link("index", { name: definition.Name }));
+      await put(databasePath(currentRoute.database, "indexes"), {
+        body: { Indexes: [{ ...definition, Reduce: definition.Reduce?.trim() || null }] },
+      });
+      savedJson = JSON.stringify(definition);
+      notifySuccess(`${definition.Name} saved.`, { text: "View progress", to: link("indexes") });
+      if (definition.Name !== name) navigate(link("index", { name: definition.Name }));
     } catch (e) {
       failure = e as ApiError;
     }
@@ -90,25 +92,25 @@
 
 <div class="view">
   <div class="bar">
-    {#if name}<Parts />{:else}<b>New index</b>{/if}
+    {#if name}<IndexTabs />{:else}<b>New index</b>{/if}
     {#if !automatic}
       <button class="button push" aria-pressed={testing} onclick={() => setQuery({ test: testing ? null : "new" })}>
         <FlaskConical size={14} /> Test
       </button>
       {#if may("write")}<button
           class="button main"
-          disabled={busy || !definition?.Name || before === JSON.stringify(definition)}
+          disabled={busy || !definition?.Name || savedJson === JSON.stringify(definition)}
           onclick={save}
         >
           Save
         </button>{:else}<span class="tag" title="You can test changes, but not save them">Read-only</span>{/if}
     {/if}
   </div>
-  {#if missing}<Problem error={missing} />{/if}
-  {#if failure}<Problem error={failure} />{/if}
+  {#if loadError}<ErrorMessage error={loadError} />{/if}
+  {#if failure}<ErrorMessage error={failure} />{/if}
   {#if definition && automatic}
     <p class="note soft">Queries created this auto-index. The server extends or removes it as queries change.</p>
-    <div class="whole"><Editor label="Definition as JSON" language="json" readonly value={format(JSON.stringify(definition))} /></div>
+    <div class="whole"><Editor label="Definition as JSON" language="json" readonly value={formatJson(JSON.stringify(definition))} /></div>
   {:else if definition}
     <div class="body">
       {#if !name}
@@ -120,10 +122,10 @@
             <span>Language</span>
             <select
               class="input"
-              disabled={!Object.values(BEGINNINGS).includes(definition.Maps.join())}
+              disabled={!Object.values(STARTER_MAPS).includes(definition.Maps.join())}
               title="You can write maps in either language"
               value={languageOf(definition.Maps[0] ?? "")}
-              onchange={(e) => (definition!.Maps = [BEGINNINGS[e.currentTarget.value as keyof typeof BEGINNINGS]])}
+              onchange={(e) => (definition!.Maps = [STARTER_MAPS[e.currentTarget.value as keyof typeof STARTER_MAPS]])}
             >
               <option value="javascript">JavaScript</option>
               <option value="csharp">C# (LINQ)</option>
@@ -139,7 +141,7 @@
               label="Map {i + 1}"
               language={languageOf(map)}
               bind:value={definition.Maps[i]!}
-              marks={marksOf(new RegExp(`map ${i + 1} of \\d+`), "Map")}
+              markers={markersFor(new RegExp(`map ${i + 1} of \\d+`), "Map")}
               submit={save}
             />
           </div>
@@ -156,7 +158,7 @@
             label="Reduce"
             language={languageOf(definition.Reduce ?? "from")}
             bind:value={() => definition!.Reduce ?? "", (v) => (definition!.Reduce = v)}
-            marks={marksOf(/reduce/, "Reduce")}
+            markers={markersFor(/reduce/, "Reduce")}
             submit={save}
             hint="No reduce: one index entry per document"
           />
@@ -164,17 +166,17 @@
       </section>
       <section>
         <h2>Fields</h2>
-        <Fields bind:fields={definition.Fields!} />
+        <FieldOptions bind:fields={definition.Fields!} />
       </section>
       <section>
         <h2>Options</h2>
-        <Options bind:definition />
+        <IndexOptions bind:definition />
       </section>
     </div>
     {#if testing}
-      <Test
+      <IndexTest
         {definition}
-        told={(e, list) => {
+        onResult={(e, list) => {
           failure = e;
           failed = list;
         }}

@@ -3,27 +3,27 @@
   import Plus from "@lucide/svelte/icons/plus";
 
   import Confirm from "../../components/Confirm.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import { del, get, of, post, send } from "../../lib/api";
-  import { ago, count, many } from "../../lib/format";
-  import { problem } from "../../lib/notices.svelte";
-  import { link, place, setQuery } from "../../lib/router.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { del, get, databasePath, post, send } from "../../lib/api";
+  import { formatAgo, formatCount, pluralize } from "../../lib/format";
+  import { notifyError } from "../../lib/notifications.svelte";
+  import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import { progressOf, queryOf, TYPES, type IndexStats } from "./indexes";
+  import { indexProgress, indexQuery, TYPES, type IndexStats } from "./indexes";
 
-  const PAUSE_MS = 1000;
+  const POLL_MS = 1000;
 
   let list = $state.raw<IndexStats[] | null>(null);
   let failure = $state<unknown>(null);
-  let chosen = $state<string[]>([]);
-  let asking = $state<"delete" | "reset" | "">("");
-  const filter = $derived(place.query.filter ?? "");
+  let selected = $state<string[]>([]);
+  let dialog = $state<"delete" | "reset" | "">("");
+  const filter = $derived(currentRoute.query.filter ?? "");
   const shown = $derived((list ?? []).filter((i) => i.Name.toLowerCase().includes(filter.toLowerCase())));
-  const marked = $derived(shown.filter((i) => chosen.includes(i.Name)).map((i) => i.Name));
+  const visibleSelected = $derived(shown.filter((i) => selected.includes(i.Name)).map((i) => i.Name));
 
-  async function look() {
+  async function load() {
     try {
-      const { Results } = await get<{ Results: IndexStats[] }>(of(place.database, "indexes/stats"));
+      const { Results } = await get<{ Results: IndexStats[] }>(databasePath(currentRoute.database, "indexes/stats"));
       list = Results;
       failure = null;
     } catch (e) {
@@ -33,57 +33,58 @@
 
   $effect(() => {
     let timer: ReturnType<typeof setTimeout>;
-    let over = false;
-    const again = async () => {
-      if (!document.hidden) await look();
-      if (!over) timer = setTimeout(again, PAUSE_MS);
+    let stopped = false;
+    const poll = async () => {
+      if (!document.hidden) await load();
+      if (!stopped) timer = setTimeout(poll, POLL_MS);
     };
-    void again();
+    void poll();
     return () => {
-      over = true;
+      stopped = true;
       clearTimeout(timer);
     };
   });
 
   // forEachSelected runs an action on each selected index in turn.
-  async function each(act: (name: string) => Promise<unknown>) {
-    for (const name of marked) await act(name);
-    await look();
+  async function forEachSelected(action: (name: string) => Promise<unknown>) {
+    for (const name of visibleSelected) await action(name);
+    await load();
   }
 
-  async function tell(path: string, body: object) {
+  async function updateSelected(path: string, body: object) {
     try {
-      await post(of(place.database, path), { body: { IndexNames: marked, ...body } });
-      await look();
+      await post(databasePath(currentRoute.database, path), { body: { IndexNames: visibleSelected, ...body } });
+      await load();
     } catch (e) {
-      problem(e);
+      notifyError(e);
     }
   }
 
-  const act = (verb: string, said = verb) =>
-    each((name) => post(of(place.database, `admin/indexes/${verb}`), { query: { name } })).catch((e) =>
-      problem(e, `Couldn't ${said} the indexes`),
+  const runCommand = (verb: string, verbLabel = verb) =>
+    forEachSelected((name) => post(databasePath(currentRoute.database, `admin/indexes/${verb}`), { query: { name } })).catch((e) =>
+      notifyError(e, `Couldn't ${verbLabel} the indexes`),
     );
 
-  const remove = () => each((name) => del(of(place.database, "indexes"), { query: { name } }));
-  const reset = () => each((name) => send("RESET", of(place.database, "indexes"), { query: { name, mode: "SideBySide" } }));
+  const remove = () => forEachSelected((name) => del(databasePath(currentRoute.database, "indexes"), { query: { name } }));
+  const reset = () =>
+    forEachSelected((name) => send("RESET", databasePath(currentRoute.database, "indexes"), { query: { name, mode: "SideBySide" } }));
 
-  const toggle = (name: string) => (chosen = chosen.includes(name) ? chosen.filter((n) => n !== name) : [...chosen, name]);
+  const toggle = (name: string) => (selected = selected.includes(name) ? selected.filter((n) => n !== name) : [...selected, name]);
 </script>
 
 <div class="view">
   <div class="bar">
     {#if may("write")}<a class="button main" href={link("index")}><Plus size={15} /> New index</a>{/if}
-    {#if marked.length && may("admin")}
-      <span class="soft">{many(marked.length, "index", "indexes")} selected</span>
-      <button class="button" onclick={() => act("stop", "pause")}>Pause</button>
-      <button class="button" onclick={() => act("start", "resume")}>Resume</button>
-      <button class="button" onclick={() => act("disable")}>Disable</button>
-      <button class="button" onclick={() => act("enable")}>Enable</button>
+    {#if visibleSelected.length && may("admin")}
+      <span class="soft">{pluralize(visibleSelected.length, "index", "indexes")} selected</span>
+      <button class="button" onclick={() => runCommand("stop", "pause")}>Pause</button>
+      <button class="button" onclick={() => runCommand("start", "resume")}>Resume</button>
+      <button class="button" onclick={() => runCommand("disable")}>Disable</button>
+      <button class="button" onclick={() => runCommand("enable")}>Enable</button>
       <select
         class="input"
         aria-label="Priority"
-        onchange={(e) => (tell("indexes/set-priority", { Priority: e.currentTarget.value }), (e.currentTarget.value = ""))}
+        onchange={(e) => (updateSelected("indexes/set-priority", { Priority: e.currentTarget.value }), (e.currentTarget.value = ""))}
       >
         <option value="">Priority…</option>
         {#each ["Low", "Normal", "High"] as p (p)}<option>{p}</option>{/each}
@@ -91,15 +92,15 @@
       <select
         class="input"
         aria-label="Lock"
-        onchange={(e) => (tell("indexes/set-lock", { Mode: e.currentTarget.value }), (e.currentTarget.value = ""))}
+        onchange={(e) => (updateSelected("indexes/set-lock", { Mode: e.currentTarget.value }), (e.currentTarget.value = ""))}
       >
         <option value="">Lock…</option>
         <option value="Unlock">Unlocked</option>
         <option value="LockedIgnore">Locked</option>
         <option value="LockedError">Locked (error)</option>
       </select>
-      <button class="button" onclick={() => (asking = "reset")}>Reset</button>
-      <button class="button danger" onclick={() => (asking = "delete")}>Delete</button>
+      <button class="button" onclick={() => (dialog = "reset")}>Reset</button>
+      <button class="button danger" onclick={() => (dialog = "delete")}>Delete</button>
     {/if}
     <input
       class="input push"
@@ -110,7 +111,7 @@
       oninput={(e) => setQuery({ filter: e.currentTarget.value })}
     />
   </div>
-  {#if failure}<Problem error={failure} />{/if}
+  {#if failure}<ErrorMessage error={failure} />{/if}
   <div class="body tight">
     <table class="plain">
       <thead>
@@ -119,8 +120,8 @@
               <input
                 type="checkbox"
                 aria-label="Select all"
-                checked={shown.length > 0 && marked.length === shown.length}
-                onchange={(e) => (chosen = e.currentTarget.checked ? shown.map((i) => i.Name) : [])}
+                checked={shown.length > 0 && visibleSelected.length === shown.length}
+                onchange={(e) => (selected = e.currentTarget.checked ? shown.map((i) => i.Name) : [])}
               />
             </th>{/if}
           <th>Name</th><th>Type</th><th>State</th><th class="number">Entries</th><th class="number">Errors</th><th>Last query</th>
@@ -128,14 +129,14 @@
       </thead>
       <tbody>
         {#each shown as i (i.Name)}
-          {@const progress = progressOf(i)}
+          {@const progress = indexProgress(i)}
           <tr>
             {#if may("admin")}<td>
-                <input type="checkbox" aria-label="Select {i.Name}" checked={chosen.includes(i.Name)} onchange={() => toggle(i.Name)} />
+                <input type="checkbox" aria-label="Select {i.Name}" checked={selected.includes(i.Name)} onchange={() => toggle(i.Name)} />
               </td>{/if}
             <td>
               <a href={link("index", { name: i.Name })}><b>{i.Name}</b></a>
-              <a class="small" href={link("query", { q: queryOf(i.Name) })}>Query</a>
+              <a class="small" href={link("query", { q: indexQuery(i.Name) })}>Query</a>
               {#if i.LockMode !== "Unlock"}<span class="tag">Locked</span>{/if}
               {#if i.Priority !== "Normal"}<span class="tag">{i.Priority} priority</span>{/if}
             </td>
@@ -146,14 +147,14 @@
               {:else if i.IsStale}
                 <span class="tag warn">Stale</span>
                 <progress value={progress} aria-label="Indexed"></progress>
-                <span class="small">{Math.floor(progress * 100)}%, {count(Math.round(i.MappedPerSecondRate))}/s</span>
+                <span class="small">{Math.floor(progress * 100)}%, {formatCount(Math.round(i.MappedPerSecondRate))}/s</span>
               {:else}<span class="tag good">Up to date</span>{/if}
             </td>
-            <td class="number">{count(i.EntriesCount)}</td>
+            <td class="number">{formatCount(i.EntriesCount)}</td>
             <td class="number">
-              {#if i.ErrorsCount}<a class="bad" href={link("index-errors", { name: i.Name })}>{count(i.ErrorsCount)}</a>{:else}0{/if}
+              {#if i.ErrorsCount}<a class="bad" href={link("index-errors", { name: i.Name })}>{formatCount(i.ErrorsCount)}</a>{:else}0{/if}
             </td>
-            <td class="soft when">{i.LastQueryingTime ? ago(i.LastQueryingTime) : "never"}</td>
+            <td class="soft when">{i.LastQueryingTime ? formatAgo(i.LastQueryingTime) : "never"}</td>
           </tr>
         {:else}
           {#if list}
@@ -169,15 +170,15 @@
   </div>
 </div>
 
-{#if asking}
+{#if dialog}
   <Confirm
-    title="{asking === 'delete' ? 'Delete' : 'Reset'} {many(marked.length, 'index', 'indexes')}?"
-    act={asking === "delete" ? "Delete" : "Reset"}
-    yes={asking === "delete" ? remove : reset}
-    close={() => (asking = "")}
+    title="{dialog === 'delete' ? 'Delete' : 'Reset'} {pluralize(visibleSelected.length, 'index', 'indexes')}?"
+    confirmLabel={dialog === "delete" ? "Delete" : "Reset"}
+    onConfirm={dialog === "delete" ? remove : reset}
+    close={() => (dialog = "")}
   >
-    <p>{marked.join(", ")}</p>
-    {#if asking === "reset"}<p>
+    <p>{visibleSelected.join(", ")}</p>
+    {#if dialog === "reset"}<p>
         Resetting re-indexes all documents. The current version keeps answering queries until the new one is ready.
       </p>{/if}
   </Confirm>

@@ -1,7 +1,7 @@
 // The index types of the API, and helpers for them.
 
-import { quoted } from "../../lib/rql";
-import { current } from "../../lib/state.svelte";
+import { quoteRql } from "../../lib/rql";
+import { currentDatabase } from "../../lib/state.svelte";
 
 export interface IndexStats {
   Name: string;
@@ -41,13 +41,13 @@ export interface Definition {
 export const isAutomatic = (name: string) => name.startsWith("Auto/");
 
 // indexProgress returns the fraction of documents that an index has processed, from 0 to 1.
-export function progressOf(index: IndexStats): number {
-  let [all, behind] = [0, 0];
+export function indexProgress(index: IndexStats): number {
+  let [total, pending] = [0, 0];
   for (const [collection, lag] of Object.entries(index.Collections)) {
-    all += current.collections[collection] ?? current.stats?.CountOfDocuments ?? 0;
-    behind += lag.DocumentLag;
+    total += currentDatabase.collections[collection] ?? currentDatabase.stats?.CountOfDocuments ?? 0;
+    pending += lag.DocumentLag;
   }
-  return all === 0 ? 1 : Math.max(0, 1 - behind / all);
+  return total === 0 ? 1 : Math.max(0, 1 - pending / total);
 }
 
-export const queryOf = (name: string) => `from index ${quoted(name)}`;
+export const indexQuery = (name: string) => `from index ${quoteRql(name)}`;

@@ -4,60 +4,60 @@
   import Download from "@lucide/svelte/icons/download";
   import Upload from "@lucide/svelte/icons/upload";
 
-  import Picture from "../../components/Picture.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import Sideways from "../../components/Sideways.svelte";
-  import TimelineArea, { type Over } from "../../components/Timeline.svelte";
+  import TimelineRow from "../../components/TimelineRow.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import HorizontalScroll from "../../components/HorizontalScroll.svelte";
+  import TimelineArea, { type HoverPoint } from "../../components/Timeline.svelte";
   import TimelineTools from "../../components/TimelineTools.svelte";
-  import { isAborted, of, send } from "../../lib/api";
-  import { bytes, clock, count, duration, many, time } from "../../lib/format";
-  import { save } from "../../lib/files";
-  import { listen } from "../../lib/live";
-  import { problem } from "../../lib/notices.svelte";
-  import { place, setQuery } from "../../lib/router.svelte";
+  import { isAborted, databasePath, send } from "../../lib/api";
+  import { formatBytes, formatClock, formatCount, formatDuration, pluralize, formatTime } from "../../lib/format";
+  import { saveFile } from "../../lib/files";
+  import { openFeed } from "../../lib/live";
+  import { notifyError } from "../../lib/notifications.svelte";
+  import { currentRoute, setQuery } from "../../lib/router.svelte";
   import { server } from "../../lib/state.svelte";
   import { Timeline } from "../../lib/timeline.svelte";
-  import { draw, LANE, lanes } from "./draw";
-  import { COUNTED, figures, under } from "./figures";
+  import { draw, LANE_HEIGHT, lanes } from "./draw";
+  import { COUNTED, computeStats, eventsAt } from "./stats";
   import Stalls from "./Stalls.svelte";
-  import { parse, Recording, titleOf, TYPES, type Environment, type Event } from "./recording";
+  import { parseRecording, Recording, titleOf, TYPES, type Environment, type Event } from "./recording";
 
-  const NEAR = 2; // in pixels
+  const HOVER_RADIUS = 2; // in pixels
 
   const names = $derived((server.databases ?? []).filter((d) => !d.Disabled).map((d) => d.Name));
-  const db = $derived(place.database || place.query.database || names[0] || "");
+  const db = $derived(currentRoute.database || currentRoute.query.database || names[0] || "");
 
   let recording = $state.raw(new Recording());
-  let beat = $state(0); // incremented when the recording changes, because it is not reactive inside
+  let renderTick = $state(0); // incremented when the recording changes, because it is not reactive inside
   // an imported file, shown instead of live data
   let file = $state.raw<{ database: string; taken: string } | null>(null);
   let failure = $state<unknown>(null);
 
-  const line = new Timeline(() => recording.span());
+  const timeline = new Timeline(() => recording.span());
 
-  function fresh() {
+  function reset() {
     recording = new Recording();
     failure = null;
-    beat++;
+    renderTick++;
   }
 
   $effect(() => {
     void db;
-    untrack(fresh);
+    untrack(reset);
   });
 
   $effect(() => {
     if (!db || file) return;
-    if (line.still) {
+    if (timeline.paused) {
       if (untrack(() => recording.environments.length) > 0) return;
-      const stop = new AbortController();
-      load(stop.signal).catch((e) => isAborted(e) || (failure = e));
-      return () => stop.abort();
+      const controller = new AbortController();
+      load(controller.signal).catch((e) => isAborted(e) || (failure = e));
+      return () => controller.abort();
     }
-    const feed = listen(of(db, "debug/io-metrics/live"), {
-      message(told) {
-        recording.add(told);
-        beat++;
+    const feed = openFeed(databasePath(db, "debug/io-metrics/live"), {
+      message(payload) {
+        recording.add(payload);
+        renderTick++;
       },
     });
     return () => feed.close();
@@ -65,81 +65,81 @@
 
   // load fetches the server's history, for a link to a time in the past.
   async function load(signal: AbortSignal) {
-    const answer = await send("GET", of(db, "debug/io-metrics"), { query: { format: "file" }, signal });
-    recording = parse(await answer.text()).recording;
-    beat++;
+    const response = await send("GET", databasePath(db, "debug/io-metrics"), { query: { format: "file" }, signal });
+    recording = parseRecording(await response.text()).recording;
+    renderTick++;
   }
 
   let area: TimelineArea;
-  let over = $state.raw<Over | null>(null);
-  let list = $state.raw<Event[]>([]); // the events under the pointer
+  let hover = $state.raw<HoverPoint | null>(null);
+  let hoveredEvents = $state.raw<Event[]>([]); // the events under the pointer
 
-  function look(env: Environment, event: PointerEvent) {
-    over = area.find(event);
-    const near = (NEAR * line.length) / line.width;
-    list = line.dragging ? [] : under(env, event.offsetY, { from: over.at - near, to: over.at + near });
+  function onHover(env: Environment, event: PointerEvent) {
+    hover = area.find(event);
+    const near = (HOVER_RADIUS * timeline.length) / timeline.width;
+    hoveredEvents = timeline.dragging ? [] : eventsAt(env, event.offsetY, { from: hover.at - near, to: hover.at + near });
   }
 
-  const environments = $derived((void beat, [...recording.environments]));
+  const environments = $derived((void renderTick, [...recording.environments]));
   // While the timeline is moving, the statistics update when events arrive, not on every clock
   // tick.
-  const seen = $derived(figures(environments, line.still ? line.span : untrack(() => line.span)));
-  const heightOf = (env: Environment) => (void beat, lanes(env).length * LANE);
+  const visibleStats = $derived(computeStats(environments, timeline.paused ? timeline.span : untrack(() => timeline.span)));
+  const heightOf = (env: Environment) => (void renderTick, lanes(env).length * LANE_HEIGHT);
   const lost = $derived(environments.reduce((sum, env) => sum + env.lost, 0));
 
   function exportFile() {
-    save(`io-${file?.database ?? db}.ndjson`, recording.lines(file?.database ?? db, server.node));
+    saveFile(`io-${file?.database ?? db}.ndjson`, recording.lines(file?.database ?? db, server.node));
   }
 
-  async function importFile(event: Event_) {
+  async function importFile(event: FileInputEvent) {
     const input = event.currentTarget;
-    const chosen = input.files?.[0];
+    const selected = input.files?.[0];
     input.value = "";
-    if (!chosen) return;
+    if (!selected) return;
     try {
-      const read = parse(await chosen.text());
+      const read = parseRecording(await selected.text());
       recording = read.recording;
       file = read;
-      line.recorded = true;
-      beat++;
-      line.all();
+      timeline.recorded = true;
+      renderTick++;
+      timeline.showAll();
     } catch (e) {
-      problem(e, chosen.name);
+      notifyError(e, selected.name);
     }
   }
-  type Event_ = { currentTarget: HTMLInputElement };
+  type FileInputEvent = { currentTarget: HTMLInputElement };
 
-  function back() {
+  function closeFile() {
     file = null;
-    line.recorded = false;
-    fresh();
+    timeline.recorded = false;
+    reset();
     setQuery({ at: null });
   }
 </script>
 
 <div class="view">
   <div class="bar">
-    {#if !place.database && !file}
+    {#if !currentRoute.database && !file}
       <select class="input" aria-label="Database" value={db} onchange={(e) => setQuery({ database: e.currentTarget.value, at: null })}>
         {#each names as name (name)}<option>{name}</option>{/each}
       </select>
     {/if}
     {#if file}
-      <span>Recording of {file.database}, {time(file.taken)}</span>
-      <button class="button" onclick={back}>Close file</button>
+      <span>Recording of {file.database}, {formatTime(file.taken)}</span>
+      <button class="button" onclick={closeFile}>Close file</button>
     {/if}
-    <TimelineTools {line} />
+    <TimelineTools {timeline} />
     <button class="button push" onclick={exportFile}><Download size={14} /> Export</button>
     <label class="button">
       <Upload size={14} /> Import<input class="hidden-text" type="file" accept=".ndjson" onchange={importFile} />
     </label>
   </div>
-  {#if failure}<Problem error={failure} />{/if}
+  {#if failure}<ErrorMessage error={failure} />{/if}
   <div class="body tight">
     <TimelineArea
       bind:this={area}
-      {line}
-      bind:over
+      {timeline}
+      bind:hover
       legend={[
         ["--journal", "Journal"],
         ["--flush", "Flush"],
@@ -148,34 +148,34 @@
       ]}
     >
       {#each environments as env (env)}
-        <Picture
+        <TimelineRow
           name={env.name}
           title={titleOf(env)}
           note={env.type === "Index" ? "Index" : ""}
           hint={env.path}
           label="Disk operations of {titleOf(env)}; see the table below for details"
           height={heightOf(env)}
-          draw={(canvas, colour) => {
-            void beat;
-            draw(canvas, env, line.span, colour);
+          draw={(canvas, color) => {
+            void renderTick;
+            draw(canvas, env, timeline.span, color);
           }}
-          look={(event) => look(env, event)}
+          onHover={(event) => onHover(env, event)}
         />
       {/each}
-      {#snippet told()}
-        {#each list.slice(0, 4) as e (e.sequence)}
+      {#snippet tooltip()}
+        {#each hoveredEvents.slice(0, 4) as e (e.sequence)}
           <p class:bad={e.failed}>
             <b>{TYPES[e.type]?.name}</b>
-            {e.size ? bytes(e.size) : ""} in {duration(e.duration)}{e.failed ? ", failed" : ""}<br /><span class="soft small">
+            {e.size ? formatBytes(e.size) : ""} in {formatDuration(e.duration)}{e.failed ? ", failed" : ""}<br /><span class="soft small">
               {e.file}
             </span>
           </p>
         {/each}
-        {#if list.length > 4}<p class="soft">and {count(list.length - 4)} more</p>{/if}
+        {#if hoveredEvents.length > 4}<p class="soft">and {formatCount(hoveredEvents.length - 4)} more</p>{/if}
       {/snippet}
     </TimelineArea>
-    {#if lost}<p class="warn">{many(lost, "operation")} skipped to keep up.</p>{/if}
-    <Sideways>
+    {#if lost}<p class="warn">{pluralize(lost, "operation")} skipped to keep up.</p>{/if}
+    <HorizontalScroll>
       <table class="plain figures">
         <thead>
           <tr>
@@ -192,26 +192,26 @@
           </tr>
         </thead>
         <tbody>
-          {#each seen.sums as { env, of } (env)}
+          {#each visibleStats.sums as { env, byType } (env)}
             <tr>
               <td>{titleOf(env)}</td>
-              {#each Object.entries(of) as [type, sum] (type)}
+              {#each Object.entries(byType) as [type, sum] (type)}
                 <td class="number first">
-                  {count(sum.count)}{#if sum.failed}<b class="bad">, {count(sum.failed)} failed</b>{/if}
+                  {formatCount(sum.count)}{#if sum.failed}<b class="bad">, {formatCount(sum.failed)} failed</b>{/if}
                 </td>
-                {#if type !== "Sync"}<td class="number">{sum.size ? bytes(sum.size) : ""}</td>{/if}
-                <td class="number">{sum.count ? duration(sum.time / sum.count) : ""}</td>
-                <td class="number">{sum.count ? duration(sum.longest) : ""}</td>
+                {#if type !== "Sync"}<td class="number">{sum.size ? formatBytes(sum.size) : ""}</td>{/if}
+                <td class="number">{sum.count ? formatDuration(sum.time / sum.count) : ""}</td>
+                <td class="number">{sum.count ? formatDuration(sum.longest) : ""}</td>
               {/each}
             </tr>
           {/each}
         </tbody>
       </table>
-    </Sideways>
+    </HorizontalScroll>
     {#if db && !file}
-      {#key db}<Stalls {db} show={(start, length) => line.show(start + length * 3, length * 5)} />{/key}
+      {#key db}<Stalls {db} show={(start, length) => timeline.show(start + length * 3, length * 5)} />{/key}
     {/if}
-    <Sideways>
+    <HorizontalScroll>
       <table class="plain">
         <thead>
           <tr>
@@ -219,25 +219,25 @@
           </tr>
         </thead>
         <tbody>
-          {#each seen.longest as { env, e } (e)}
+          {#each visibleStats.longest as { env, e } (e)}
             <tr>
               <td>
-                <button class="link" onclick={() => line.show(e.start + e.duration * 3, e.duration * 5)}>
-                  {clock(e.start)}
+                <button class="link" onclick={() => timeline.show(e.start + e.duration * 3, e.duration * 5)}>
+                  {formatClock(e.start)}
                 </button>
               </td>
               <td class:bad={e.failed}>{TYPES[e.type]?.name}{e.failed ? ", failed" : ""}</td>
               <td class="name">{titleOf(env)}</td>
               <td class="file" title={e.file}>{e.file}</td>
-              <td class="number">{e.size ? bytes(e.size) : ""}</td>
-              <td class="number">{duration(e.duration)}</td>
+              <td class="number">{e.size ? formatBytes(e.size) : ""}</td>
+              <td class="number">{formatDuration(e.duration)}</td>
             </tr>
           {:else}
             <tr><td colspan="6" class="soft">No disk writes in this range. New writes appear here live.</td></tr>
           {/each}
         </tbody>
       </table>
-    </Sideways>
+    </HorizontalScroll>
   </div>
 </div>
 

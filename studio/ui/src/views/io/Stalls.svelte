@@ -5,9 +5,9 @@
 <script lang="ts">
   import { untrack } from "svelte";
 
-  import Sideways from "../../components/Sideways.svelte";
-  import { of } from "../../lib/api";
-  import { bytes, clock, count, duration, instant } from "../../lib/format";
+  import HorizontalScroll from "../../components/HorizontalScroll.svelte";
+  import { databasePath } from "../../lib/api";
+  import { formatBytes, formatClock, formatCount, formatDuration, parseTimestamp } from "../../lib/format";
   import { Polled } from "../../lib/polled.svelte";
 
   interface Stall {
@@ -35,10 +35,10 @@
   };
 
   // the parent recreates this component for another database
-  const stalls = new Polled<{ Stalls: Stall[] }>(untrack(() => of(db, "debug/perf-metrics")));
+  const stalls = new Polled<{ Stalls: Stall[] }>(untrack(() => databasePath(db, "debug/perf-metrics")));
 </script>
 
-<Sideways>
+<HorizontalScroll>
   <table class="plain" aria-label="Longest write stalls">
     <thead>
       <tr>
@@ -49,13 +49,17 @@
     </thead>
     <tbody>
       {#each stalls.value?.Stalls ?? [] as stall, i (i)}
-        {@const [name, why] = CAUSES[stall.Cause] ?? [stall.Cause, ""]}
+        {@const [name, explanation] = CAUSES[stall.Cause] ?? [stall.Cause, ""]}
         <tr>
-          <td><button class="link" onclick={() => show(instant(stall.Start), stall.Duration)}>{clock(instant(stall.Start))}</button></td>
-          <td class="cause">{stall.Index ? `${name} ${stall.Index}` : name} <span class="soft">{why}</span></td>
-          <td class="number">{count(stall.Commands)}</td>
-          <td class="number">{stall.Size ? bytes(stall.Size) : ""}</td>
-          <td class="number">{duration(stall.Duration)}</td>
+          <td>
+            <button class="link" onclick={() => show(parseTimestamp(stall.Start), stall.Duration)}>
+              {formatClock(parseTimestamp(stall.Start))}
+            </button>
+          </td>
+          <td class="cause">{stall.Index ? `${name} ${stall.Index}` : name} <span class="soft">{explanation}</span></td>
+          <td class="number">{formatCount(stall.Commands)}</td>
+          <td class="number">{stall.Size ? formatBytes(stall.Size) : ""}</td>
+          <td class="number">{formatDuration(stall.Duration)}</td>
         </tr>
       {:else}
         <tr>
@@ -70,7 +74,7 @@
       {/each}
     </tbody>
   </table>
-</Sideways>
+</HorizontalScroll>
 
 <style>
   table {

@@ -1,29 +1,29 @@
 // Draws the timeline row of one storage environment, with one lane per track. Time runs to the
 // right, and the height of a bar shows the size of the write.
 
-import type { Span } from "../../lib/timeline.svelte";
+import type { TimeRange } from "../../lib/timeline.svelte";
 import { end, TRACKS, trackOf, type Environment, type Event, type Track } from "./recording";
 
-export const LANE = 20; // in pixels
+export const LANE_HEIGHT = 20; // in pixels
 const GAP = 3; // the space above each lane
 
-const COLOURS: Record<Track, string> = { journal: "--journal", flush: "--flush", sync: "--sync", other: "--soft" };
+const COLORS: Record<Track, string> = { journal: "--journal", flush: "--flush", sync: "--sync", other: "--soft" };
 
 // lanes returns the tracks to draw for env.
 export const lanes = (env: Environment): Track[] => TRACKS.filter((track) => track !== "other" || env.other);
 
-export const laneAt = (env: Environment, y: number): Track | undefined => lanes(env)[Math.floor(y / LANE)];
+export const laneAt = (env: Environment, y: number): Track | undefined => lanes(env)[Math.floor(y / LANE_HEIGHT)];
 
 // heightOf returns the height of an event's bar, on a logarithmic scale from 4 KiB to 64 MiB. A
 // sync writes no bytes itself, and gets the full height.
 function heightOf(e: Event): number {
-  const most = LANE - GAP;
-  if (e.size === 0) return most;
-  return Math.round(Math.min(most, Math.max(5, 5 + ((most - 5) * Math.log2(e.size / 4096)) / 14)));
+  const max = LANE_HEIGHT - GAP;
+  if (e.size === 0) return max;
+  return Math.round(Math.min(max, Math.max(5, 5 + ((max - 5) * Math.log2(e.size / 4096)) / 14)));
 }
 
 // visibleEvents yields the events that overlap the range, newest first.
-export function* inSight(env: Environment, { from, to }: Span): Generator<Event> {
+export function* visibleEvents(env: Environment, { from, to }: TimeRange): Generator<Event> {
   for (let i = env.events.length - 1; i >= 0; i--) {
     const e = env.events[i]!;
     if (end(e) < from) return; // events are sorted by end time
@@ -31,50 +31,50 @@ export function* inSight(env: Environment, { from, to }: Span): Generator<Event>
   }
 }
 
-export function draw(canvas: HTMLCanvasElement, env: Environment, span: Span, colour: (name: string) => string) {
+export function draw(canvas: HTMLCanvasElement, env: Environment, span: TimeRange, color: (name: string) => string) {
   const context = canvas.getContext("2d")!;
   const { width } = canvas;
-  const ratio = canvas.height / (lanes(env).length * LANE);
+  const ratio = canvas.height / (lanes(env).length * LANE_HEIGHT);
   const scale = width / (span.to - span.from);
-  const columns = (start: number, stop: number) => {
+  const columns = (start: number, controller: number) => {
     const first = Math.max(0, Math.floor((start - span.from) * scale));
-    return [first, Math.min(width, Math.max(first + 1, Math.ceil((stop - span.from) * scale)))] as const;
+    return [first, Math.min(width, Math.max(first + 1, Math.ceil((controller - span.from) * scale)))] as const;
   };
   context.clearRect(0, 0, width, canvas.height);
 
   // If several events share a pixel column, the tallest one wins.
   const found = Object.fromEntries(
-    lanes(env).map((track) => [track, { tall: new Uint8Array(width), whole: new Uint8Array(width), failed: new Uint8Array(width) }]),
+    lanes(env).map((track) => [track, { bars: new Uint8Array(width), backdrop: new Uint8Array(width), failed: new Uint8Array(width) }]),
   );
-  for (const e of inSight(env, span)) {
+  for (const e of visibleEvents(env, span)) {
     const lane = found[trackOf(e.type)]!;
     const [first, last] = columns(e.start, end(e));
-    const tall = e.type === "Flush" ? lane.whole : lane.tall;
-    const height = e.type === "Flush" ? LANE - GAP : heightOf(e);
+    const bars = e.type === "Flush" ? lane.backdrop : lane.bars;
+    const height = e.type === "Flush" ? LANE_HEIGHT - GAP : heightOf(e);
     for (let x = first; x < last; x++) {
-      if (tall[x]! < height) tall[x] = height;
+      if (bars[x]! < height) bars[x] = height;
       if (e.failed) lane.failed[x] = 1;
     }
   }
   // Operations that are still running are drawn up to the present.
   for (const r of env.running) {
     const lane = found[trackOf(r.type)];
-    if (lane) lane.whole.fill(LANE - GAP, ...columns(r.start, span.to));
+    if (lane) lane.backdrop.fill(LANE_HEIGHT - GAP, ...columns(r.start, span.to));
   }
 
   lanes(env).forEach((track, i) => {
-    const { tall, whole, failed } = found[track]!;
-    const bottom = (i + 1) * LANE;
+    const { bars, backdrop, failed } = found[track]!;
+    const bottom = (i + 1) * LANE_HEIGHT;
     const paint = (heights: Uint8Array, name: string, alpha: number) => {
       context.globalAlpha = alpha;
-      context.fillStyle = colour(name);
+      context.fillStyle = color(name);
       for (let x = 0, next = 1; x < width; x = next, next++) {
         while (next < width && heights[next] === heights[x]) next++;
         if (heights[x]) context.fillRect(x, (bottom - heights[x]!) * ratio, next - x, heights[x]! * ratio);
       }
     };
-    paint(whole, COLOURS[track], 0.35);
-    paint(tall, COLOURS[track], 1);
+    paint(backdrop, COLORS[track], 0.35);
+    paint(bars, COLORS[track], 1);
     paint(
       failed.map((f) => f * 4),
       "--bad",

@@ -1,9 +1,9 @@
 // The disk operations of a database's storage environments, read from a live feed or a file.
 // docs/format/iometrics.md describes both formats.
 
-import { instant } from "../../lib/format";
+import { parseTimestamp } from "../../lib/format";
 
-const KEPT = 100_000; // events kept across all environments, roughly ten megabytes
+const HISTORY_MAX = 100_000; // events kept across all environments, roughly ten megabytes
 
 export interface Event {
   sequence: number;
@@ -47,19 +47,19 @@ export const end = (e: Event) => e.start + e.duration;
 
 // isComposite reports whether an event contains other events, as a Flush contains its writes. The
 // statistics skip such events.
-export const isWhole = (type: string) => type === "Flush" || type === "Recovery";
+export const isComposite = (type: string) => type === "Flush" || type === "Recovery";
 
 // formatTimestamp converts Unix milliseconds back to a timestamp with microseconds.
-function timeOf(ms: number): string {
+function formatTimestamp(ms: number): string {
   const micros = Math.round((ms - Math.floor(ms)) * 1000);
   return new Date(ms).toISOString().replace("Z", `${String(Math.min(micros, 999)).padStart(3, "0")}Z`);
 }
 
-const eventOf = (e: any, before?: Event): Event => ({
+const parseEvent = (e: any, before?: Event): Event => ({
   sequence: e.Sequence,
   type: e.Type,
   file: before?.file === e.File ? before!.file : e.File, // share one string among many events
-  start: instant(e.Start),
+  start: parseTimestamp(e.Start),
   duration: e.Duration,
   size: e.Size,
   failed: e.Failed === true,
@@ -72,7 +72,7 @@ function push(env: Environment, e: Event) {
 
 // appendEvents appends events to env. lost is the number of events that were dropped just before
 // them.
-function join(env: Environment, events: Event[], lost: number) {
+function appendEvents(env: Environment, events: Event[], lost: number) {
   const first = events[0]!;
   if (first.sequence <= (env.events.at(-1)?.sequence ?? 0)) {
     env.events = env.events.filter((e) => end(e) < end(first));
@@ -89,16 +89,16 @@ export class Recording {
 
   // add takes a feed message. After a reconnect, the feed repeats the server's history.
   add(message: { Environments: any[] }) {
-    for (const told of message.Environments) {
-      const env = this.#environment(told);
-      env.running = told.Running.map((r: any) => ({ type: r.Type, file: r.File, start: instant(r.Start), size: r.Size }));
+    for (const payload of message.Environments) {
+      const env = this.#environment(payload);
+      env.running = payload.Running.map((r: any) => ({ type: r.Type, file: r.File, start: parseTimestamp(r.Start), size: r.Size }));
       const events: Event[] = [];
-      for (const e of told.Events) events.push(eventOf(e, events.at(-1) ?? env.events.at(-1)));
-      if (events.length > 0) join(env, events, told.Lost);
+      for (const e of payload.Events) events.push(parseEvent(e, events.at(-1) ?? env.events.at(-1)));
+      if (events.length > 0) appendEvents(env, events, payload.Lost);
     }
-    const most = Math.floor(KEPT / Math.max(1, this.environments.length));
+    const max = Math.floor(HISTORY_MAX / Math.max(1, this.environments.length));
     for (const env of this.environments) {
-      if (env.events.length > most * 1.1) env.events.splice(0, env.events.length - most);
+      if (env.events.length > max * 1.1) env.events.splice(0, env.events.length - max);
     }
   }
 
@@ -125,7 +125,7 @@ export class Recording {
     for (const env of this.environments) {
       list.push({ Environment: env.name, Type: env.type, Path: env.path, Lost: (env.events[0]?.sequence ?? 1) - 1 });
       for (const e of env.events) {
-        const [Start, Failed] = [timeOf(e.start), e.failed || undefined];
+        const [Start, Failed] = [formatTimestamp(e.start), e.failed || undefined];
         list.push({ Sequence: e.sequence, Type: e.type, File: e.file, Start, Duration: e.duration, Size: e.size, Failed });
       }
     }
@@ -136,7 +136,7 @@ export class Recording {
 
 // parseRecording parses an exported file. It throws an Error that explains what is wrong with an
 // invalid file.
-export function parse(text: string): { recording: Recording; database: string; taken: string } {
+export function parseRecording(text: string): { recording: Recording; database: string; taken: string } {
   const lines = text.split("\n").filter(Boolean);
   let head: any;
   try {
@@ -151,12 +151,12 @@ export function parse(text: string): { recording: Recording; database: string; t
   let env: Environment | undefined;
   lines.slice(1).forEach((line, i) => {
     try {
-      const told = JSON.parse(line);
-      if (told.Environment !== undefined) {
-        env = { name: told.Environment, type: told.Type, path: told.Path, lost: 0, events: [], other: false, running: [] };
+      const payload = JSON.parse(line);
+      if (payload.Environment !== undefined) {
+        env = { name: payload.Environment, type: payload.Type, path: payload.Path, lost: 0, events: [], other: false, running: [] };
         recording.environments.push(env);
-      } else if (told.Sequence !== undefined) push(env!, eventOf(told, env!.events.at(-1)));
-      else ended = told.Events !== undefined;
+      } else if (payload.Sequence !== undefined) push(env!, parseEvent(payload, env!.events.at(-1)));
+      else ended = payload.Events !== undefined;
     } catch {
       if (i < lines.length - 2) throw new Error(`Line ${i + 2} of the file is damaged.`);
     }

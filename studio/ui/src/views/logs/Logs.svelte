@@ -5,16 +5,16 @@
   import Play from "@lucide/svelte/icons/play";
 
   import Grid, { type Column } from "../../components/Grid.svelte";
-  import { address } from "../../lib/api";
-  import { clock, count, many, time } from "../../lib/format";
-  import { listen } from "../../lib/live";
-  import { place, setQuery } from "../../lib/router.svelte";
+  import { apiUrl } from "../../lib/api";
+  import { formatClock, formatCount, pluralize, formatTime } from "../../lib/format";
+  import { openFeed } from "../../lib/live";
+  import { currentRoute, setQuery } from "../../lib/router.svelte";
   import { Tail } from "../../lib/tail.svelte";
-  import { isOf, LEVELS, partsOf, type Line } from "./line";
-  import Whole from "./Whole.svelte";
-  import Written from "./Written.svelte";
+  import { isForDatabase, LEVELS, parseLine, type Line } from "./line";
+  import LogLineDialog from "./LogLineDialog.svelte";
+  import LogLevel from "./LogLevel.svelte";
 
-  const KEPT = 10_000; // in lines
+  const HISTORY_MAX = 10_000; // in lines
   const order = Object.keys(LEVELS);
   const columns: Column[] = [
     { key: "time", title: "Time", width: 204 },
@@ -22,26 +22,29 @@
     { key: "text", title: "Message", width: 500, fills: true },
   ];
 
-  const filter = $derived((place.query.filter ?? "").toLowerCase());
-  const least = $derived(Math.max(0, order.indexOf(place.query.level ?? "")));
-  const own = $derived(place.database !== "" && place.query.own !== undefined);
+  const filter = $derived((currentRoute.query.filter ?? "").toLowerCase());
+  const minLevel = $derived(Math.max(0, order.indexOf(currentRoute.query.level ?? "")));
+  const onlyThisDatabase = $derived(currentRoute.database !== "" && currentRoute.query.own !== undefined);
 
-  const fits = (l: Line) => order.indexOf(l.Level) >= least && l.Text.toLowerCase().includes(filter) && (!own || isOf(l, place.database));
+  const matches = (l: Line) =>
+    order.indexOf(l.Level) >= minLevel &&
+    l.Text.toLowerCase().includes(filter) &&
+    (!onlyThisDatabase || isForDatabase(l, currentRoute.database));
 
-  const tail = new Tail<Line>(KEPT, fits);
+  const tail = new Tail<Line>(HISTORY_MAX, matches);
   let paused = $state(false);
   let connected = $state(true);
   let lost = $state(0);
   let shown = $state.raw<Line | null>(null);
 
   $effect(() => {
-    void [filter, least, own];
+    void [filter, minLevel, onlyThisDatabase];
     tail.refresh();
   });
 
   $effect(() => {
     if (paused) return;
-    const feed = listen<{ Lost: number; Lines: Line[] }>("admin/logs/watch", {
+    const feed = openFeed<{ Lost: number; Lines: Line[] }>("admin/logs/watch", {
       opened() {
         connected = true;
         tail.clear(); // the server sends its whole buffer again
@@ -66,27 +69,32 @@
       type="search"
       placeholder="Filter by text"
       aria-label="Filter"
-      value={place.query.filter ?? ""}
+      value={currentRoute.query.filter ?? ""}
       oninput={(e) => setQuery({ filter: e.currentTarget.value })}
     />
-    <select class="input" aria-label="Level" value={least ? order[least] : ""} onchange={(e) => setQuery({ level: e.currentTarget.value })}>
+    <select
+      class="input"
+      aria-label="Level"
+      value={minLevel ? order[minLevel] : ""}
+      onchange={(e) => setQuery({ level: e.currentTarget.value })}
+    >
       <option value="">All levels</option>
       <option value="WARN">Warnings and errors</option>
       <option value="ERROR">Errors</option>
     </select>
-    {#if place.database}
+    {#if currentRoute.database}
       <label class="check">
-        <input type="checkbox" checked={own} onchange={(e) => setQuery({ own: e.currentTarget.checked })} /> Only {place.database}
+        <input type="checkbox" checked={onlyThisDatabase} onchange={(e) => setQuery({ own: e.currentTarget.checked })} /> Only {currentRoute.database}
       </label>
     {/if}
     <span class="soft small">
-      {count(tail.rows.length)} of {many(tail.total, "line")}{#if tail.waiting}, {count(tail.waiting)} new above{/if}
+      {formatCount(tail.rows.length)} of {pluralize(tail.total, "line")}{#if tail.waiting}, {formatCount(tail.waiting)} new above{/if}
     </span>
-    {#if lost}<span class="warn small">{many(lost, "line")} skipped to keep up</span>{/if}
+    {#if lost}<span class="warn small">{pluralize(lost, "line")} skipped to keep up</span>{/if}
     {#if !connected}<span class="warn small" role="alert">Connection lost. Reconnecting…</span>{/if}
     <span class="push"></span>
-    <Written />
-    <a class="button" href={address("admin/logs/download").href} download="rookery-log.zip"><Download size={14} /> Download</a>
+    <LogLevel />
+    <a class="button" href={apiUrl("admin/logs/download").href} download="rookery-log.zip"><Download size={14} /> Download</a>
   </div>
   {#if tail.rows.length === 0}
     <p class="none soft">{tail.total ? "No lines match." : "No log lines yet. New lines appear here live."}</p>
@@ -97,25 +105,25 @@
       {columns}
       count={tail.rows.length}
       row={tail.row}
-      need={tail.need}
+      onVisibleRange={tail.setVisibleRange}
       {cell}
-      click
+      openOnClick
       open={(i) => (shown = tail.row(i) ?? null)}
     />
   </div>
 </div>
 
 {#snippet cell(line: Line, column: Column)}
-  {#if column.key === "time"}{time(line.At).slice(0, 10)} {clock(Date.parse(line.At))}
+  {#if column.key === "time"}{formatTime(line.At).slice(0, 10)} {formatClock(Date.parse(line.At))}
   {:else if column.key === "level"}<b class="tag {LEVELS[line.Level]?.kind}">{LEVELS[line.Level]?.name ?? line.Level}</b>
   {:else}
-    {@const { message, fields } = partsOf(line)}
+    {@const { message, fields } = parseLine(line)}
     {message}
     {#each fields as [name, value], i (i)}<code><i>{name}</i> {value}</code>{/each}
   {/if}
 {/snippet}
 
-{#if shown}<Whole line={shown} close={() => (shown = null)} />{/if}
+{#if shown}<LogLineDialog line={shown} close={() => (shown = null)} />{/if}
 
 <style>
   .rows {

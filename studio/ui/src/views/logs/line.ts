@@ -15,25 +15,25 @@ export const LEVELS: Record<string, { name: string; kind: "" | "warn" | "bad" }>
 const ESCAPED: Record<string, string> = { n: "\n", r: "\r", t: "\t" };
 
 // unquote decodes a Go quoted string. A long, truncated line may lack the closing quote.
-const plain = (value: string): string =>
+const unquote = (value: string): string =>
   value[0] !== '"'
     ? value
     : value
         .replace(/^"((?:[^"\\]|\\.)*)"?$/s, "$1")
-        .replace(/\\(?:u([0-9a-f]{4})|U([0-9a-f]{8})|([nrt"\\]))/g, (_, short, long, one) =>
-          one ? (ESCAPED[one] ?? one) : String.fromCodePoint(parseInt(short ?? long, 16)),
+        .replace(/\\(?:u([0-9a-f]{4})|U([0-9a-f]{8})|([nrt"\\]))/g, (_, short, long, item) =>
+          item ? (ESCAPED[item] ?? item) : String.fromCodePoint(parseInt(short ?? long, 16)),
         );
 
 // parseLine returns the message of a line and its other fields. It omits the time and level, which
 // are already properties of Line.
-export function partsOf({ Text }: Line): { message: string; fields: [string, string][] } {
+export function parseLine({ Text }: Line): { message: string; fields: [string, string][] } {
   const fields = Array.from(Text.matchAll(/([^\s=]+)=("(?:[^"\\]|\\.)*"?|\S*)/g), ([, name, value]): [string, string] => [
     name!,
-    plain(value!),
+    unquote(value!),
   ]);
   const message = fields.find(([name]) => name === "msg")?.[1] ?? Text;
   return { message, fields: fields.filter(([name]) => !["time", "level", "msg"].includes(name)) };
 }
 
-export const isOf = (line: Line, database: string) =>
-  partsOf(line).fields.some(([name, value]) => name === "db" && value.toLowerCase() === database.toLowerCase());
+export const isForDatabase = (line: Line, database: string) =>
+  parseLine(line).fields.some(([name, value]) => name === "db" && value.toLowerCase() === database.toLowerCase());

@@ -2,61 +2,63 @@
 <script lang="ts">
   import { tick } from "svelte";
 
-  import Problem from "../../components/Problem.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
   import { FIRST_PAGE } from "../../lib/manual";
-  import { link, place } from "../../lib/router.svelte";
+  import { link, currentRoute } from "../../lib/router.svelte";
   import Markdown from "./Markdown.svelte";
-  import { contents, grouped, tokensOf, type Page } from "./pages";
+  import { loadContents, groupPages, loadTokens, type Page } from "./pages";
 
   let pages = $state.raw<Page[]>([]);
-  let shown = $state.raw<{ path: string; tokens: Awaited<ReturnType<typeof tokensOf>> }>();
+  let shown = $state.raw<{ path: string; tokens: Awaited<ReturnType<typeof loadTokens>> }>();
   let failure = $state<unknown>(null);
   let search = $state("");
-  let listed = $state(false); // on a phone, the list is shown instead of the page
+  let showList = $state(false); // on a phone, the list is shown instead of the page
   let body: HTMLElement;
 
-  const path = $derived(place.query.page || FIRST_PAGE);
+  const path = $derived(currentRoute.query.page || FIRST_PAGE);
   const page = $derived(pages.find((p) => p.path === path));
-  const groups = $derived(grouped(pages, search));
+  const groups = $derived(groupPages(pages, search));
 
   const load = () =>
-    contents().then(
+    loadContents().then(
       (found) => ([pages, failure] = [found, null]),
       (e) => (failure = e),
     );
   void load();
 
   $effect(() => {
-    const wanted = page;
-    if (!wanted) return;
-    tokensOf(wanted).then(
-      (tokens) => wanted === page && ([shown, failure] = [{ path: wanted.path, tokens }, null]),
-      (e) => wanted === page && (failure = e),
+    const requested = page;
+    if (!requested) return;
+    loadTokens(requested).then(
+      (tokens) => requested === page && ([shown, failure] = [{ path: requested.path, tokens }, null]),
+      (e) => requested === page && (failure = e),
     );
   });
 
-  async function reveal() {
-    const { at } = place.query;
-    listed = false;
+  async function scrollToAnchor() {
+    const { at } = currentRoute.query;
+    showList = false;
     await tick();
     const heading = body?.querySelector<HTMLElement>(at ? `[data-anchor="${CSS.escape(at)}"]` : "[data-anchor]");
     heading?.focus({ preventScroll: true });
     if (at && heading) heading.scrollIntoView();
     else body?.scrollTo(0, 0);
   }
-  $effect(() => void (shown?.path === path && reveal()));
+  $effect(() => void (shown?.path === path && scrollToAnchor()));
 
   // A link to the current URL triggers no navigation, so scroll to its anchor explicitly.
-  const again = (event: MouseEvent) => (event.target as Element).closest("a")?.hash === location.hash && reveal();
+  const onLinkClick = (event: MouseEvent) => (event.target as Element).closest("a")?.hash === location.hash && scrollToAnchor();
 </script>
 
 <!--
   svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions (Enter on a
   link fires a click)
 -->
-<div class="view" class:listed onclick={again}>
+<div class="view" class:listed={showList} onclick={onLinkClick}>
   <div class="bar">
-    <button class="button" aria-expanded={listed} onclick={() => (listed = !listed)}>{listed ? "Back to the page" : "All pages"}</button>
+    <button class="button" aria-expanded={showList} onclick={() => (showList = !showList)}>
+      {showList ? "Back to the page" : "All pages"}
+    </button>
   </div>
   <div class="halves">
     <nav aria-label="Pages of the manual">
@@ -84,7 +86,7 @@
     <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
     <div class="body" tabindex="0" bind:this={body}>
       {#if failure}
-        <Problem error={failure} retry={load} />
+        <ErrorMessage error={failure} retry={load} />
       {:else if pages.length && !page}
         <p>The manual has no page “{path}”. <a href={link("manual")}>Go to its first page</a></p>
       {:else if shown}

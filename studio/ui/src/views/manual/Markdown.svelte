@@ -5,7 +5,7 @@
 <script lang="ts">
   import type { MarkedToken, Token, Tokens } from "marked";
 
-  import Sideways from "../../components/Sideways.svelte";
+  import HorizontalScroll from "../../components/HorizontalScroll.svelte";
   import { manualLink } from "../../lib/manual";
   import type { Heading } from "./pages";
 
@@ -15,63 +15,63 @@
   const decoded = (text: string) => text.replace(/&(amp|lt|gt|quot|nbsp);/g, (_, name) => ENTITIES[name]!);
 
   // The binary contains no images, and HTML comments are meant for authors, so both are omitted.
-  const isLeftOut = (t: MarkedToken) =>
+  const isOmitted = (t: MarkedToken) =>
     (t.type === "paragraph" && t.tokens.every((part) => part.type === "image")) || (t.type === "html" && !withoutComments(t.text).trim());
   const withoutComments = (html: string) => html.replace(/<!--.*?-->/gs, "");
 </script>
 
-{#snippet all(list: Token[])}
-  {#each list as MarkedToken[] as t}{#if !isLeftOut(t)}{@render one(t)}{/if}{/each}
+{#snippet renderTokens(list: Token[])}
+  {#each list as MarkedToken[] as t}{#if !isOmitted(t)}{@render renderToken(t)}{/if}{/each}
 {/snippet}
 
 {#snippet anchor({ href, tokens }: Tokens.Link)}
   {@const inside = manualLink(href, path)}
-  {#if inside}<a href={inside}>{@render all(tokens)}</a>
-  {:else if /^https?:\/\//.test(href)}<a {href} target="_blank" rel="noreferrer">{@render all(tokens)}</a>
-  {:else}<span title="In the source code: {href.replace(/^(\.\.\/)+/, '')}">{@render all(tokens)}</span>{/if}
+  {#if inside}<a href={inside}>{@render renderTokens(tokens)}</a>
+  {:else if /^https?:\/\//.test(href)}<a {href} target="_blank" rel="noreferrer">{@render renderTokens(tokens)}</a>
+  {:else}<span title="In the source code: {href.replace(/^(\.\.\/)+/, '')}">{@render renderTokens(tokens)}</span>{/if}
 {/snippet}
 
 {#snippet items(list: Tokens.List)}
-  {#each list.items as item}<li>{@render all(item.tokens)}</li>{/each}
+  {#each list.items as item}<li>{@render renderTokens(item.tokens)}</li>{/each}
 {/snippet}
 
 {#snippet cells(row: Tokens.TableCell[])}
   <tr>
     {#each row as cell}
-      {#if cell.header && cell.text}<th class:number={cell.align === "right"}>{@render all(cell.tokens)}</th>
-      {:else}<td class:number={cell.align === "right"}>{@render all(cell.tokens)}</td>{/if}
+      {#if cell.header && cell.text}<th class:number={cell.align === "right"}>{@render renderTokens(cell.tokens)}</th>
+      {:else}<td class:number={cell.align === "right"}>{@render renderTokens(cell.tokens)}</td>{/if}
     {/each}
   </tr>
 {/snippet}
 
-{#snippet one(t: MarkedToken)}
-  {#if t.type === "text"}{#if t.tokens}{@render all(t.tokens)}{:else}{decoded(t.text)}{/if}
+{#snippet renderToken(t: MarkedToken)}
+  {#if t.type === "text"}{#if t.tokens}{@render renderTokens(t.tokens)}{:else}{decoded(t.text)}{/if}
   {:else if t.type === "codespan"}<code>{t.text}</code>
-  {:else if t.type === "paragraph"}<p>{@render all(t.tokens)}</p>
+  {:else if t.type === "paragraph"}<p>{@render renderTokens(t.tokens)}</p>
   {:else if t.type === "link"}{@render anchor(t)}
   {:else if t.type === "heading"}
     <!-- Headings move down one level, because the view's title is the h1. -->
     <svelte:element this={`h${Math.min(t.depth + 1, 6)}`} data-anchor={(t as Heading).anchor} tabindex="-1">
-      {@render all(t.tokens)}
+      {@render renderTokens(t.tokens)}
     </svelte:element>
-  {:else if t.type === "code"}<div class="code"><Sideways><pre>{t.text}</pre></Sideways></div>
+  {:else if t.type === "code"}<div class="code"><HorizontalScroll><pre>{t.text}</pre></HorizontalScroll></div>
   {:else if t.type === "table"}
     <div class="table">
-      <Sideways>
+      <HorizontalScroll>
         <table class="plain">
           {#if t.header.some((cell) => cell.text)}<thead>{@render cells(t.header)}</thead>{/if}
           <tbody>
             {#each t.rows as row}{@render cells(row)}{/each}
           </tbody>
         </table>
-      </Sideways>
+      </HorizontalScroll>
     </div>
   {:else if t.type === "list" && t.ordered}<ol start={t.start || 1}>{@render items(t)}</ol>
   {:else if t.type === "list"}<ul>{@render items(t)}</ul>
-  {:else if t.type === "strong"}<strong>{@render all(t.tokens)}</strong>
-  {:else if t.type === "em"}<em>{@render all(t.tokens)}</em>
-  {:else if t.type === "del"}<del>{@render all(t.tokens)}</del>
-  {:else if t.type === "blockquote"}<blockquote>{@render all(t.tokens)}</blockquote>
+  {:else if t.type === "strong"}<strong>{@render renderTokens(t.tokens)}</strong>
+  {:else if t.type === "em"}<em>{@render renderTokens(t.tokens)}</em>
+  {:else if t.type === "del"}<del>{@render renderTokens(t.tokens)}</del>
+  {:else if t.type === "blockquote"}<blockquote>{@render renderTokens(t.tokens)}</blockquote>
   {:else if t.type === "br"}<br />
   {:else if t.type === "hr"}<hr />
   {:else if t.type === "html"}{withoutComments(t.text)}
@@ -79,7 +79,7 @@
   {:else if t.type !== "space" && t.type !== "def"}{t.raw}{/if}
 {/snippet}
 
-<article data-page={path}>{@render all(tokens)}</article>
+<article data-page={path}>{@render renderTokens(tokens)}</article>
 
 <style>
   article {

@@ -2,7 +2,7 @@
 
 import { Lexer, type Token, type Tokens } from "marked";
 
-import { anchorsOf } from "../../lib/manual";
+import { headingAnchors } from "../../lib/manual";
 
 export interface Page {
   path: string;
@@ -14,45 +14,45 @@ export type Heading = Tokens.Heading & { anchor?: string };
 
 // The pages are static files of the Studio, not part of the API.
 async function read(name: string): Promise<string> {
-  const answer = await fetch(new URL(`manual/${name.split("/").map(encodeURIComponent).join("/")}`, document.baseURI));
-  if (!answer.ok) throw new Error(`The server returned status ${answer.status} for ${name}.`);
-  return answer.text();
+  const response = await fetch(new URL(`manual/${name.split("/").map(encodeURIComponent).join("/")}`, document.baseURI));
+  if (!response.ok) throw new Error(`The server returned status ${response.status} for ${name}.`);
+  return response.text();
 }
 
-export async function contents(): Promise<Page[]> {
+export async function loadContents(): Promise<Page[]> {
   const list: { Path: string; Headings: string[] }[] = JSON.parse(await read("contents.json"));
   return list.map(({ Path, Headings }) => {
-    const anchors = anchorsOf(Headings);
+    const anchors = headingAnchors(Headings);
     const [first, ...sections] = Headings.map((text, i) => ({ title: text.replaceAll("`", ""), anchor: anchors[i]! }));
     return { path: Path, title: first?.title ?? Path, sections };
   });
 }
 
-export async function tokensOf({ path }: Page): Promise<Token[]> {
+export async function loadTokens({ path }: Page): Promise<Token[]> {
   const tokens = Lexer.lex(await read(path));
   const headings = tokens.filter((t): t is Heading => t.type === "heading");
-  for (const [i, anchor] of anchorsOf(headings.map((h) => h.text)).entries()) headings[i]!.anchor = anchor;
+  for (const [i, anchor] of headingAnchors(headings.map((h) => h.text)).entries()) headings[i]!.anchor = anchor;
   return tokens;
 }
 
 // GROUPS are the sections of the page list. A page belongs to a group by its path prefix.
 const GROUPS = [
-  { title: "Studio", begins: "studio", open: true },
-  { title: "Guides", begins: "guides/", open: true },
-  { title: "Reference", begins: "", open: true },
-  { title: "File formats", begins: "format/", open: false },
-  { title: "Design decisions", begins: "adr/", open: false },
+  { title: "Studio", prefix: "studio", open: true },
+  { title: "Guides", prefix: "guides/", open: true },
+  { title: "Reference", prefix: "", open: true },
+  { title: "File formats", prefix: "format/", open: false },
+  { title: "Design decisions", prefix: "adr/", open: false },
 ];
 
 // groupPages returns, by group, the pages whose title or headings contain all search words, each
 // with its matching headings.
-export function grouped(pages: Page[], search: string) {
+export function groupPages(pages: Page[], search: string) {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean);
   const has = (text: string) => words.every((word) => text.toLowerCase().includes(word));
   const found = pages
     .map((p) => ({ ...p, sections: words.length && !has(p.title) ? p.sections.filter((s) => has(`${p.title} ${s.title}`)) : [] }))
     .filter((p) => has(p.title) || p.sections.length)
     .sort((a, b) => a.title.localeCompare(b.title));
-  const groupOf = (p: Page) => GROUPS.find((g) => g.begins && p.path.startsWith(g.begins))?.title ?? "Reference";
+  const groupOf = (p: Page) => GROUPS.find((g) => g.prefix && p.path.startsWith(g.prefix))?.title ?? "Reference";
   return GROUPS.map((g) => ({ ...g, pages: found.filter((p) => groupOf(p) === g.title) })).filter((g) => g.pages.length);
 }

@@ -1,66 +1,66 @@
 <!-- Shows how the results of a map-reduce index are computed, for all documents or for one. -->
 <script lang="ts">
-  import Problem from "../../components/Problem.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
   import { isAborted } from "../../lib/api";
-  import { count, many } from "../../lib/format";
-  import { brief, elements } from "../../lib/json";
-  import { place, setQuery } from "../../lib/router.svelte";
-  import { current } from "../../lib/state.svelte";
-  import Parts from "../indexes/Parts.svelte";
-  import Tree from "./Tree.svelte";
-  import { ways, type Way, type Ways } from "./ways";
+  import { formatCount, pluralize } from "../../lib/format";
+  import { abbreviate, rawElements } from "../../lib/json";
+  import { currentRoute, setQuery } from "../../lib/router.svelte";
+  import { currentDatabase } from "../../lib/state.svelte";
+  import IndexTabs from "../indexes/IndexTabs.svelte";
+  import ReduceTree from "./ReduceTree.svelte";
+  import { loadTreePaths, type TreePath, type TreePaths } from "./tree-paths";
 
-  let found = $state.raw<Ways | null>(null); // the results that the user can choose from
-  let opened = $state.raw<Way | null>(null); // the path that the user has expanded
+  let found = $state.raw<TreePaths | null>(null); // the results that the user can choose from
+  let opened = $state.raw<TreePath | null>(null); // the path that the user has expanded
   let failure = $state<unknown>(null);
 
-  const names = $derived((current.stats?.Indexes ?? []).filter((i) => i.Type.includes("Reduce")).map((i) => i.Name));
-  const name = $derived(place.query.name || names[0] || "");
-  const document = $derived(place.query.docId ?? "");
-  const through = $derived(place.query.through ?? "");
-  const key = $derived(place.query.key || found?.list[0]?.key || "");
-  const chosen = $derived(found?.list.find((w) => w.key === key));
+  const names = $derived((currentDatabase.stats?.Indexes ?? []).filter((i) => i.Type.includes("Reduce")).map((i) => i.Name));
+  const name = $derived(currentRoute.query.name || names[0] || "");
+  const document = $derived(currentRoute.query.docId ?? "");
+  const through = $derived(currentRoute.query.through ?? "");
+  const key = $derived(currentRoute.query.key || found?.list[0]?.key || "");
+  const selected = $derived(found?.list.find((w) => w.key === key));
   // When a document is given, its paths are already included in the results.
-  const way = $derived(document && !through && chosen ? chosen : opened);
+  const tree = $derived(document && !through && selected ? selected : opened);
 
   // read fetches tree paths and returns a function that aborts the request. The effects below call
   // it again whenever the query changes.
-  function read(query: Record<string, string>, take: (answer: Ways | null) => void) {
-    const stop = new AbortController();
-    ways(place.database, query, stop.signal).then(
-      (answer) => {
-        take(answer);
+  function read(query: Record<string, string>, onResult: (response: TreePaths | null) => void) {
+    const controller = new AbortController();
+    loadTreePaths(currentRoute.database, query, controller.signal).then(
+      (response) => {
+        onResult(response);
         failure = null;
       },
-      (e) => isAborted(e) || ((failure = e), take(null)),
+      (e) => isAborted(e) || ((failure = e), onResult(null)),
     );
-    return () => stop.abort();
+    return () => controller.abort();
   }
 
   $effect(() => {
-    if (name) return read({ name, docId: document }, (answer) => (found = answer));
+    if (name) return read({ name, docId: document }, (response) => (found = response));
   });
   $effect(() => {
-    if (name && key && (!document || through)) return read({ name, key, through }, (answer) => (opened = answer?.list[0] ?? null));
+    if (name && key && (!document || through)) return read({ name, key, through }, (response) => (opened = response?.list[0] ?? null));
   });
 
-  const titleOf = (way: Way) =>
-    elements(way.key)
-      .map((part) => brief(part, 60))
+  const titleOf = (result: TreePath) =>
+    rawElements(result.key)
+      .map((part) => abbreviate(part, 60))
       .join(", ") || "(empty key)";
-  const figuresOf = (way: Way) => {
-    const parts = new Set(elements(way.key));
-    return [...(way.result ?? new Map<string, string>())]
+  const describeValues = (result: TreePath) => {
+    const parts = new Set(rawElements(result.key));
+    return [...(result.result ?? new Map<string, string>())]
       .filter(([, value]) => !parts.has(value))
-      .map(([name, value]) => `${name} ${brief(value, 24)}`)
+      .map(([name, value]) => `${name} ${abbreviate(value, 24)}`)
       .join(", ");
   };
 </script>
 
 <div class="view">
   <div class="bar">
-    {#if place.query.name}
-      <Parts />
+    {#if currentRoute.query.name}
+      <IndexTabs />
     {:else if names.length}
       <select
         class="input"
@@ -80,7 +80,7 @@
       onchange={(e) => setQuery({ docId: e.currentTarget.value.trim(), key: "", through: "" })}
     />
   </div>
-  {#if failure}<Problem error={failure} />{/if}
+  {#if failure}<ErrorMessage error={failure} />{/if}
   {#if !name}
     <p class="none">
       No map-reduce indexes yet. Define one, or run a query with <code>group by</code>.
@@ -92,8 +92,8 @@
           {#if document}
             {found.list.length ? `${document} contributes to:` : `${document} doesn't contribute to any result.`}
           {:else}
-            {many(found.results, "result")} from {many(found.documents, "document")}{found.list.length < found.results
-              ? `, first ${count(found.list.length)} shown. Search for a document to see others`
+            {pluralize(found.results, "result")} from {pluralize(found.documents, "document")}{found.list.length < found.results
+              ? `, first ${formatCount(found.list.length)} shown. Search for a document to see others`
               : ""}
           {/if}
         </p>
@@ -102,21 +102,21 @@
             <li>
               <button aria-current={w.key === key} onclick={() => setQuery({ key: w.key, through: "" })}>
                 <b>{titleOf(w)}</b>
-                <span class="soft small">{w.result ? figuresOf(w) : "no result: reduce failed"}</span>
+                <span class="soft small">{w.result ? describeValues(w) : "no result: reduce failed"}</span>
               </button>
             </li>
           {/each}
         </ul>
       </div>
       <div class="way">
-        {#if way}
-          {#if way.nodes.length}
-            <Tree {way} {document} open={(number) => setQuery({ key, through: number })} />
+        {#if tree}
+          {#if tree.nodes.length}
+            <ReduceTree {tree} {document} open={(number) => setQuery({ key, through: number })} />
           {:else}
             <p class="none soft">This index only counts and sums, so it stores no map results.</p>
           {/if}
-          {#if way.row && !way.nodes.length}
-            <p class="none">{document} produces {[...way.row].map(([name, value]) => `${name} ${brief(value, 60)}`).join(", ")}.</p>
+          {#if tree.row && !tree.nodes.length}
+            <p class="none">{document} produces {[...tree.row].map(([name, value]) => `${name} ${abbreviate(value, 60)}`).join(", ")}.</p>
           {/if}
         {/if}
       </div>

@@ -3,16 +3,16 @@
   last hour.
 -->
 <script lang="ts">
-  import Operation from "../../components/Operation.svelte";
-  import { count, many } from "../../lib/format";
-  import { follow, operations, type Operation as Long } from "../../lib/notices.svelte";
-  import { titleOf } from "../../lib/operations";
-  import { place, setQuery } from "../../lib/router.svelte";
+  import OperationStatus from "../../components/OperationStatus.svelte";
+  import { formatCount, pluralize } from "../../lib/format";
+  import { watchOperations, operations, type Operation as OperationInfo } from "../../lib/notifications.svelte";
+  import { operationTitle } from "../../lib/operations";
+  import { currentRoute, setQuery } from "../../lib/router.svelte";
   import { session } from "../../lib/session.svelte";
-  import Report from "../transfer/Report.svelte";
+  import TransferReportView from "../transfer/TransferReportView.svelte";
 
-  const LOOK_MS = 1000; // other clients can start operations too
-  const SHOWN = 100;
+  const POLL_MS = 1000; // other clients can start operations too
+  const VISIBLE_MAX = 100;
 
   const states = [
     { name: "", title: "All" },
@@ -22,19 +22,19 @@
     { name: "Canceled", title: "Canceled" },
   ];
 
-  const state = $derived(place.query.state ?? "");
-  const words = $derived((place.query.filter ?? "").toLowerCase());
-  const found = $derived(operations.list.filter((o) => `${titleOf(o)} ${o.Description}`.toLowerCase().includes(words)));
+  const state = $derived(currentRoute.query.state ?? "");
+  const words = $derived((currentRoute.query.filter ?? "").toLowerCase());
+  const found = $derived(operations.list.filter((o) => `${operationTitle(o)} ${o.Description}`.toLowerCase().includes(words)));
   const shown = $derived(found.filter((o) => state === "" || o.State.Status === state));
 
   $effect(() => {
-    const { database } = place;
-    const timer = setInterval(() => document.hidden || session.refusal !== null || follow(database), LOOK_MS);
+    const { database } = currentRoute;
+    const timer = setInterval(() => document.hidden || session.authError !== null || watchOperations(database), POLL_MS);
     return () => clearInterval(timer);
   });
 
-  const told = (o: Long) => o.State.Result ?? o.State.Progress;
-  const keyOf = (o: Long) => `${o.database}/${o.Id}`;
+  const reportOf = (o: OperationInfo) => o.State.Result ?? o.State.Progress;
+  const keyOf = (o: OperationInfo) => `${o.database}/${o.Id}`;
 </script>
 
 <div class="view">
@@ -43,7 +43,7 @@
       {#each states as s (s.name)}
         {@const n = s.name ? found.filter((o) => o.State.Status === s.name).length : found.length}
         <button class="button bare" aria-pressed={s.name === state} onclick={() => setQuery({ state: s.name })}>
-          {s.title} <span class="soft">{count(n)}</span>
+          {s.title} <span class="soft">{formatCount(n)}</span>
         </button>
       {/each}
     </div>
@@ -52,18 +52,25 @@
       type="search"
       placeholder="Filter"
       aria-label="Filter"
-      value={place.query.filter ?? ""}
+      value={currentRoute.query.filter ?? ""}
       oninput={(event) => setQuery({ filter: event.currentTarget.value })}
     />
   </div>
   <div class="body">
-    {#each shown.slice(0, SHOWN) as o (keyOf(o))}
+    {#each shown.slice(0, VISIBLE_MAX) as o (keyOf(o))}
       <div class="card">
-        <Operation operation={o} />
-        {#if told(o)}
-          <details open={place.query.open === keyOf(o)} ontoggle={(event) => event.currentTarget.open && setQuery({ open: keyOf(o) })}>
+        <OperationStatus operation={o} />
+        {#if reportOf(o)}
+          <details
+            open={currentRoute.query.open === keyOf(o)}
+            ontoggle={(event) => event.currentTarget.open && setQuery({ open: keyOf(o) })}
+          >
             <summary>Details</summary>
-            {#if told(o).Items}<Report report={told(o)} />{:else}<pre class="mono">{JSON.stringify(told(o), null, 2)}</pre>{/if}
+            {#if reportOf(o).Items}<TransferReportView report={reportOf(o)} />{:else}<pre class="mono">{JSON.stringify(
+                  reportOf(o),
+                  null,
+                  2,
+                )}</pre>{/if}
           </details>
         {/if}
       </div>
@@ -74,7 +81,7 @@
           : "No operations in the last hour. Patches, imports, exports and compactions appear here."}
       </p>
     {/each}
-    {#if shown.length > SHOWN}<p class="soft">And {many(shown.length - SHOWN, "older operation")}.</p>{/if}
+    {#if shown.length > VISIBLE_MAX}<p class="soft">And {pluralize(shown.length - VISIBLE_MAX, "older operation")}.</p>{/if}
   </div>
 </div>
 

@@ -4,26 +4,26 @@
 
   // These arrays are constants, because a new array would recreate the chart.
   const REQUESTS: Line[] = [
-    { name: "Requests", colour: "--accent" },
-    { name: "Failed", colour: "--bad" },
+    { name: "Requests", color: "--accent" },
+    { name: "Failed", color: "--bad" },
   ];
-  const WRITES: Line[] = [{ name: "Writes and deletes", colour: "--journal" }];
-  const INDEXING: Line[] = [{ name: "Documents", colour: "--flush" }];
-  const SIZES: Line[] = [{ name: "On disk", colour: "--key" }];
+  const WRITES: Line[] = [{ name: "Writes and deletes", color: "--journal" }];
+  const INDEXING: Line[] = [{ name: "Documents", color: "--flush" }];
+  const SIZES: Line[] = [{ name: "On disk", color: "--key" }];
 </script>
 
 <script lang="ts">
-  import Charts, { type Card } from "../../components/Charts.svelte";
-  import Headlines from "../../components/Headlines.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import { get, isAborted, of, send } from "../../lib/api";
-  import { bytes, count, duration, instant, many } from "../../lib/format";
-  import { listen } from "../../lib/live";
-  import { link, place } from "../../lib/router.svelte";
+  import Charts, { type ChartCard } from "../../components/Charts.svelte";
+  import KeyMetrics from "../../components/KeyMetrics.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { get, isAborted, databasePath, send } from "../../lib/api";
+  import { formatBytes, formatCount, formatDuration, parseTimestamp, pluralize } from "../../lib/format";
+  import { openFeed } from "../../lib/live";
+  import { link, currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import { current, databaseNamed } from "../../lib/state.svelte";
-  import TasksOff from "../backups/TasksOff.svelte";
-  import { growth, joined, past, type Moment } from "./moments";
+  import { currentDatabase, findDatabase } from "../../lib/state.svelte";
+  import TasksOffNotice from "../backups/TasksOffNotice.svelte";
+  import { ratesPerSecond, appendSamples, loadHistory, type Sample } from "./samples";
 
   interface Index {
     Name: string;
@@ -33,9 +33,9 @@
     Failure: string;
   }
 
-  const MOMENT_MS = 500;
+  const SAMPLE_MS = 500;
 
-  let moments = $state.raw<Moment[]>([]);
+  let samples = $state.raw<Sample[]>([]);
   let progress = $state.raw<{ CountOfDocuments: number; LastEtag: number; Indexed: number; WritesQueued: number; Indexes: Index[] } | null>(
     null,
   );
@@ -46,12 +46,12 @@
   const isOperator = $derived(may("operator")); // other users cannot read server-wide metrics
 
   $effect(() => {
-    const db = place.database;
-    const stop = new AbortController();
-    const mine = listen(of(db, "stats/live"), { message: (told) => (progress = told) });
-    function note(time: number, size: number | undefined, requests = { PerSecond: 0, FailedPerSecond: 0 }) {
+    const db = currentRoute.database;
+    const controller = new AbortController();
+    const databaseFeed = openFeed(databasePath(db, "stats/live"), { message: (payload) => (progress = payload) });
+    function addSample(time: number, size: number | undefined, requests = { PerSecond: 0, FailedPerSecond: 0 }) {
       if (!progress || size === undefined) return;
-      const now = {
+      const sample = {
         at: time / 1000,
         requests: requests.PerSecond,
         failed: requests.FailedPerSecond,
@@ -59,90 +59,94 @@
         indexed: progress.Indexed,
         size,
       };
-      moments = joined(moments, [now]);
+      samples = appendSamples(samples, [sample]);
     }
     // This feed sends a message twice per second even when idle, so it serves as the clock.
-    const all = isOperator
-      ? listen("admin/stats/live", {
-          message(told) {
-            node = told;
-            note(instant(told.Time), told.Databases.find((d: any) => d.Name.toLowerCase() === db.toLowerCase())?.Size, told.Requests);
+    const clockFeed = isOperator
+      ? openFeed("admin/stats/live", {
+          message(payload) {
+            node = payload;
+            addSample(
+              parseTimestamp(payload.Time),
+              payload.Databases.find((d: any) => d.Name.toLowerCase() === db.toLowerCase())?.Size,
+              payload.Requests,
+            );
           },
         })
-      : ticks((time) => note(time, current.stats?.SizeOnDisk.SizeInBytes));
-    past(db, isOperator, stop.signal).then(
-      (kept) => (moments = joined(kept, moments)),
+      : startClock((time) => addSample(time, currentDatabase.stats?.SizeOnDisk.SizeInBytes));
+    loadHistory(db, isOperator, controller.signal).then(
+      (history) => (samples = appendSamples(history, samples)),
       (e) => isAborted(e) || (failure = e),
     );
-    get(of(db, "debug/performance-hints")).then(
+    get(databasePath(db, "debug/performance-hints")).then(
       ({ Results }) => (hints = Results),
       (e) => (failure = e),
     );
     return () => {
-      mine.close();
-      stop.abort();
-      all.close();
+      databaseFeed.close();
+      controller.abort();
+      clockFeed.close();
     };
   });
 
   // startClock replaces the server-wide feed as the clock. The Date header of a response gives the
   // server's time to the second.
-  function ticks(tick: (time: number) => void) {
-    let ahead: number | undefined;
+  function startClock(tick: (time: number) => void) {
+    let clockOffset: number | undefined;
     send("GET", "build/version").then(
-      (answer) => (ahead = Date.parse(answer.headers.get("Date") ?? "") - Date.now() || 0),
-      () => (ahead = 0),
+      (response) => (clockOffset = Date.parse(response.headers.get("Date") ?? "") - Date.now() || 0),
+      () => (clockOffset = 0),
     );
-    const timer = setInterval(() => ahead === undefined || tick(Date.now() + ahead), MOMENT_MS);
+    const timer = setInterval(() => clockOffset === undefined || tick(Date.now() + clockOffset), SAMPLE_MS);
     return { close: () => clearInterval(timer) };
   }
 
-  const rate = (v: number) => (v > 0 && v < 10 ? v.toFixed(1) : count(Math.round(v)));
-  const charts = $derived<Card[]>([
+  const rate = (v: number) => (v > 0 && v < 10 ? v.toFixed(1) : formatCount(Math.round(v)));
+  const charts = $derived<ChartCard[]>([
     {
       title: "Requests per second (server-wide)",
       lines: REQUESTS,
-      values: [moments.map((m) => m.requests), moments.map((m) => m.failed)],
+      values: [samples.map((m) => m.requests), samples.map((m) => m.failed)],
       axis: rate,
     },
-    { title: "Writes per second", link: link("io"), lines: WRITES, values: [growth(moments, (m) => m.etag)], axis: rate },
+    { title: "Writes per second", link: link("io"), lines: WRITES, values: [ratesPerSecond(samples, (m) => m.etag)], axis: rate },
     {
       title: "Documents indexed per second",
       link: link("indexes"),
       lines: INDEXING,
-      values: [growth(moments, (m) => m.indexed)],
+      values: [ratesPerSecond(samples, (m) => m.indexed)],
       axis: rate,
     },
-    { title: "Size on disk", link: link("storage"), lines: SIZES, values: [moments.map((m) => m.size)], axis: bytes, binary: true },
+    { title: "Size on disk", link: link("storage"), lines: SIZES, values: [samples.map((m) => m.size)], axis: formatBytes, binary: true },
   ]);
   const waiting = $derived((progress?.Indexes ?? []).reduce((total, i) => total + i.Waiting, 0));
   const stale = $derived((progress?.Indexes ?? []).filter((i) => i.Stale).length);
-  const figures = $derived(
+  const stats = $derived(
     progress && (node || !isOperator)
       ? [
-          { name: "Documents", value: count(progress.CountOfDocuments) },
+          { name: "Documents", value: formatCount(progress.CountOfDocuments) },
           {
             name: "Indexes",
-            value: count(progress.Indexes.length),
-            note: stale ? `${stale} stale, ${many(waiting, "document")} to index` : "",
+            value: formatCount(progress.Indexes.length),
+            note: stale ? `${stale} stale, ${pluralize(waiting, "document")} to index` : "",
             warn: true,
           },
-          { name: "Pending writes", value: count(progress.WritesQueued) },
+          { name: "Pending writes", value: formatCount(progress.WritesQueued) },
           ...(isOperator ? ["P50", "P99"] : []).map((p) => ({
             name: `${p.toLowerCase()} latency`,
-            value: node.Requests[p] ? duration(node.Requests[p]) : "–",
+            value: node.Requests[p] ? formatDuration(node.Requests[p]) : "–",
           })),
         ]
       : [],
   );
-  const backup = $derived(databaseNamed(place.database)?.Backup);
+  const backup = $derived(findDatabase(currentRoute.database)?.Backup);
   const failed = $derived((progress?.Indexes ?? []).filter((i) => i.Failure || i.Errors));
 </script>
 
 <div class="view">
-  {#if failure}<Problem error={failure} />{/if}
+  {#if failure}<ErrorMessage error={failure} />{/if}
   <div class="body">
-    <TasksOff database={place.database} />
+    <TasksOffNotice database={currentRoute.database} />
     {#if backup?.Warning}
       <p class="hint warn">
         {backup.Warning}
@@ -154,14 +158,14 @@
     {/each}
     {#each failed as index (index.Name)}
       <p class="hint bad">
-        {#if index.Failure}{index.Failure}{:else}<b>{index.Name}</b> failed to index {many(index.Errors, "document")}.{/if}
+        {#if index.Failure}{index.Failure}{:else}<b>{index.Name}</b> failed to index {pluralize(index.Errors, "document")}.{/if}
         <a href={link("index-errors", { name: index.Name })}>View errors</a>
       </p>
     {/each}
-    {#if figures.length > 0}
-      <Headlines {figures} />
+    {#if stats.length > 0}
+      <KeyMetrics metrics={stats} />
     {/if}
-    <Charts times={moments.map((m) => m.at)} charts={charts.filter((c) => isOperator || c.lines !== REQUESTS)} height={190} />
+    <Charts times={samples.map((m) => m.at)} charts={charts.filter((c) => isOperator || c.lines !== REQUESTS)} height={190} />
   </div>
 </div>
 

@@ -6,74 +6,78 @@
   import FlaskConical from "@lucide/svelte/icons/flask-conical";
   import Play from "@lucide/svelte/icons/play";
 
-  import Ask from "../../components/Ask.svelte";
-  import History, { ran, recentOf } from "../../components/History.svelte";
-  import Operation from "../../components/Operation.svelte";
-  import Problem from "../../components/Problem.svelte";
+  import QueryInput from "../../components/QueryInput.svelte";
+  import QueryHistory, { recordRecent, recentQueries } from "../../components/QueryHistory.svelte";
+  import OperationStatus from "../../components/OperationStatus.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
   import { ApiError, isAborted } from "../../lib/api";
-  import { operations } from "../../lib/notices.svelte";
-  import { place, setQuery } from "../../lib/router.svelte";
-  import { corrected, type Hint } from "../query/hints";
+  import { operations } from "../../lib/notifications.svelte";
+  import { currentRoute, setQuery } from "../../lib/router.svelte";
+  import { applyHint, type Hint } from "../query/hints";
   import Hints from "../query/Hints.svelte";
-  import { trial, type Trial } from "./patch";
-  import Run from "./Run.svelte";
-  import Tried from "./Tried.svelte";
+  import { testPatch, type PatchTest } from "./patch";
+  import RunPatchDialog from "./RunPatchDialog.svelte";
+  import PatchTestResult from "./PatchTestResult.svelte";
 
   const EXAMPLE = "from Orders\nupdate {\n  this.Checked = true;\n}";
 
   // A query that comes from the query view has no update clause yet.
-  const complete = (query: string) => (/\bupdate\s*\{/i.test(query) ? query : `${query.trimEnd()}\nupdate {\n  \n}`);
+  const withUpdateClause = (query: string) => (/\bupdate\s*\{/i.test(query) ? query : `${query.trimEnd()}\nupdate {\n  \n}`);
 
-  let text = $state(place.query.q ? complete(place.query.q) : (recentOf("patches", place.database)[0]?.text ?? EXAMPLE));
-  let parameters = $state(place.query.p ?? ""); // JSON text
-  let id = $state(place.query.id ?? "");
-  let asking = $state(place.query.p !== undefined); // the editor for parameters is visible
-  let looking = $state(false); // the dialog with saved and recent patches is open
+  let text = $state(
+    currentRoute.query.q ? withUpdateClause(currentRoute.query.q) : (recentQueries("patches", currentRoute.database)[0]?.text ?? EXAMPLE),
+  );
+  let parameters = $state(currentRoute.query.p ?? ""); // JSON text
+  let id = $state(currentRoute.query.id ?? "");
+  let showParameters = $state(currentRoute.query.p !== undefined); // the editor for parameters is visible
+  let showHistory = $state(false); // the dialog with saved and recent patches is open
 
   let busy = $state(false);
   let failure = $state.raw<{ text: string; error: unknown } | null>(null);
-  let tried = $state.raw<Trial | null>(null);
-  let confirming = $state.raw<Trial | null>(null);
-  let stop: AbortController | undefined;
+  let testResult = $state.raw<PatchTest | null>(null);
+  let confirming = $state.raw<PatchTest | null>(null);
+  let controller: AbortController | undefined;
 
-  const running = $derived(operations.list.find((o) => o.database === place.database && String(o.Id) === place.query.operation));
+  const running = $derived(
+    operations.list.find((o) => o.database === currentRoute.database && String(o.Id) === currentRoute.query.operation),
+  );
 
   // runTest tests the patch on one document. It also runs before patching all documents, because a
   // script that fails here would fail partway through.
-  async function attempt(on: string): Promise<Trial | null> {
-    stop?.abort();
-    const { signal } = (stop = new AbortController());
+  async function runTest(on: string): Promise<PatchTest | null> {
+    controller?.abort();
+    const { signal } = (controller = new AbortController());
     busy = true;
     failure = null;
     setQuery({ q: text, p: parameters, id });
-    const now = text;
+    const testedText = text;
     try {
-      return await trial(place.database, now, parameters, on, signal);
+      return await testPatch(currentRoute.database, testedText, parameters, on, signal);
     } catch (e) {
       if (isAborted(e)) return null;
-      if (!(e instanceof ApiError)) asking = true;
-      failure = { text: now, error: e };
-      tried = null;
+      if (!(e instanceof ApiError)) showParameters = true;
+      failure = { text: testedText, error: e };
+      testResult = null;
       return null;
     } finally {
       if (!signal.aborted) busy = false;
     }
   }
-  $effect(() => () => stop?.abort());
+  $effect(() => () => controller?.abort());
 
   async function test() {
-    const result = await attempt(id.trim());
-    if (result) tried = result;
+    const result = await runTest(id.trim());
+    if (result) testResult = result;
   }
 
   function fix(hint: Hint) {
-    const better = corrected(text, hint);
-    return better === undefined ? undefined : () => ((text = better), test());
+    const fixed = applyHint(text, hint);
+    return fixed === undefined ? undefined : () => ((text = fixed), test());
   }
 
-  async function ask() {
-    const result = await attempt("");
-    if (result?.total === 0) tried = result;
+  async function confirmRun() {
+    const result = await runTest("");
+    if (result?.total === 0) testResult = result;
     else confirming = result;
   }
 </script>
@@ -88,51 +92,51 @@
       bind:value={id}
       onkeydown={(event) => event.key === "Enter" && test()}
     />
-    <button class="button" disabled={busy || !text.trim()} onclick={ask}><Play size={13} /> Run on all…</button>
-    <button class="button" aria-expanded={asking} onclick={() => (asking = !asking)}>Parameters</button>
-    <button class="button" onclick={() => (looking = true)}>Saved and recent</button>
+    <button class="button" disabled={busy || !text.trim()} onclick={confirmRun}><Play size={13} /> Run on all…</button>
+    <button class="button" aria-expanded={showParameters} onclick={() => (showParameters = !showParameters)}>Parameters</button>
+    <button class="button" onclick={() => (showHistory = true)}>Saved and recent</button>
   </div>
-  <Ask
+  <QueryInput
     label="Patch"
     bind:text
     bind:parameters
-    {asking}
-    failed={failure?.error instanceof ApiError ? { text: failure.text, error: failure.error } : undefined}
+    {showParameters}
+    lastError={failure?.error instanceof ApiError ? { text: failure.text, error: failure.error } : undefined}
     submit={test}
     hint={"from Orders where Freight > 100 update { this.Heavy = true; }  // Ctrl+Enter to test"}
   />
-  {#if failure}<Problem error={failure.error} />{/if}
-  <Hints hints={tried?.hints ?? []} {fix} />
-  {#if running}<div class="running"><Operation operation={running} /></div>{/if}
-  {#if tried}
-    <Tried {tried} />
+  {#if failure}<ErrorMessage error={failure.error} />{/if}
+  <Hints hints={testResult?.hints ?? []} {fix} />
+  {#if running}<div class="running"><OperationStatus operation={running} /></div>{/if}
+  {#if testResult}
+    <PatchTestResult result={testResult} />
   {:else if !failure && !running}
     <p class="hint soft">Test previews the patch on one document without saving anything.</p>
   {/if}
 </div>
 
 {#if confirming}
-  <Run
-    found={confirming}
+  <RunPatchDialog
+    testResult={confirming}
     {text}
     {parameters}
     close={() => (confirming = null)}
-    begun={(operation) => {
-      ran("patches", place.database, text, parameters);
-      tried = null;
+    onStart={(operation) => {
+      recordRecent("patches", currentRoute.database, text, parameters);
+      testResult = null;
       setQuery({ operation });
     }}
   />
 {/if}
-{#if looking}
-  <History
+{#if showHistory}
+  <QueryHistory
     kind="patches"
     {text}
     {parameters}
-    close={() => (looking = false)}
-    take={(patch) => {
+    close={() => (showHistory = false)}
+    onSelect={(patch) => {
       ({ text, parameters } = patch);
-      looking = false;
+      showHistory = false;
     }}
   />
 {/if}

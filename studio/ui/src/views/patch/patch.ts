@@ -1,8 +1,8 @@
 // Tests a patch on the server without saving anything.
 
-import { of, send } from "../../lib/api";
-import { elements, format, members, object, plain } from "../../lib/json";
-import { asked } from "../../lib/rql";
+import { databasePath, send } from "../../lib/api";
+import { rawElements, formatJson, rawProperties, rawObject, displayValue } from "../../lib/json";
+import { queryRequestBody } from "../../lib/rql";
 import type { Hint } from "../query/hints";
 
 export interface Action {
@@ -10,7 +10,7 @@ export interface Action {
   arguments: string[]; // raw JSON values
 }
 
-export interface Trial {
+export interface PatchTest {
   total: number; // the number of documents that the patch would run on
   isStale: boolean; // the index is stale, so total may be too low
   hints: Hint[];
@@ -27,28 +27,30 @@ const WAIT_MS = 15_000; // how long to wait for stale indexes
 const orEmpty = (value: string | undefined) => (value === undefined || value === "null" ? "{}" : value);
 
 // testPatch runs the patch on document id, or on the first match if id is empty. Nothing is saved.
-export async function trial(database: string, text: string, parameters: string, id: string, signal?: AbortSignal): Promise<Trial> {
-  const answer = await send("PATCH", of(database, "queries/test"), {
+export async function testPatch(database: string, text: string, parameters: string, id: string, signal?: AbortSignal): Promise<PatchTest> {
+  const response = await send("PATCH", databasePath(database, "queries/test"), {
     query: { id },
-    body: object([["Query", asked(text, parameters, { WaitForNonStaleResults: true, WaitForNonStaleResultsTimeout: WAIT_MS })]]),
+    body: rawObject([
+      ["Query", queryRequestBody(text, parameters, { WaitForNonStaleResults: true, WaitForNonStaleResultsTimeout: WAIT_MS })],
+    ]),
     signal,
   });
-  const told = members(await answer.text());
-  const patched = members(orEmpty(told.get("Patched")));
-  const debug = members(orEmpty(patched.get("Debug")));
-  const document = (name: string) => (orEmpty(patched.get(name)) === "{}" ? "" : format(patched.get(name)!));
+  const payload = rawProperties(await response.text());
+  const patched = rawProperties(orEmpty(payload.get("Patched")));
+  const debug = rawProperties(orEmpty(patched.get("Debug")));
+  const document = (name: string) => (orEmpty(patched.get(name)) === "{}" ? "" : formatJson(patched.get(name)!));
   return {
-    total: Number(told.get("TotalResults")),
-    isStale: told.get("IsStale") === "true",
-    hints: JSON.parse(told.get("Hints") ?? "[]"),
-    id: JSON.parse(told.get("Id")!) ?? "",
-    status: plain(patched.get("Status")) as Trial["status"],
+    total: Number(payload.get("TotalResults")),
+    isStale: payload.get("IsStale") === "true",
+    hints: JSON.parse(payload.get("Hints") ?? "[]"),
+    id: JSON.parse(payload.get("Id")!) ?? "",
+    status: displayValue(patched.get("Status")) as PatchTest["status"],
     before: document("OriginalDocument"),
     after: document("ModifiedDocument"),
-    printed: elements(debug.get("Info") ?? "[]").map(plain),
-    actions: elements(debug.get("Actions") ?? "[]").map((text) => {
-      const action = members(text);
-      return { name: plain(action.get("Name")), arguments: elements(action.get("Arguments")!) };
+    printed: rawElements(debug.get("Info") ?? "[]").map(displayValue),
+    actions: rawElements(debug.get("Actions") ?? "[]").map((text) => {
+      const action = rawProperties(text);
+      return { name: displayValue(action.get("Name")), arguments: rawElements(action.get("Arguments")!) };
     }),
   };
 }

@@ -1,6 +1,6 @@
 <!-- Shows facet results: the values of each facet, with their counts and aggregations. -->
 <script lang="ts">
-  import { count } from "../../lib/format";
+  import { formatCount } from "../../lib/format";
 
   interface Value {
     Name: string | null; // the field that is aggregated
@@ -14,13 +14,13 @@
 
   let { facets }: { facets: { Name: string; Values: Value[] }[] } = $props();
 
-  const figures = ["Sum", "Min", "Max", "Average"] as const;
+  const aggregations = ["Sum", "Min", "Max", "Average"] as const;
 </script>
 
 <div class="facets">
   {#each facets as facet (facet.Name)}
-    {@const most = Math.max(1, ...facet.Values.map((v) => v.Count))}
-    {@const used = figures.filter((f) => facet.Values.some((v) => v[f] !== null && v[f] !== undefined))}
+    {@const max = Math.max(1, ...facet.Values.map((v) => v.Count))}
+    {@const used = aggregations.filter((f) => facet.Values.some((v) => v[f] !== null && v[f] !== undefined))}
     <section class="card">
       <h3>{facet.Name}</h3>
       <table class="plain">
@@ -34,8 +34,8 @@
           {#each facet.Values as v, i (i)}
             <tr>
               <td>{v.Range}</td>
-              <td class="number">{count(v.Count)}</td>
-              <td class="share"><i style:width="{(100 * v.Count) / most}%"></i></td>
+              <td class="number">{formatCount(v.Count)}</td>
+              <td class="share"><i style:width="{(100 * v.Count) / max}%"></i></td>
               {#each used as f (f)}<td class="number">{v[f]}</td>{/each}
             </tr>
           {/each}

@@ -1,19 +1,19 @@
 <!-- Charts of the time series that a query returns. -->
 <script lang="ts">
   import Chart from "../../components/Chart.svelte";
-  import { count } from "../../lib/format";
+  import { formatCount } from "../../lib/format";
   import { link } from "../../lib/router.svelte";
   import type { Graph } from "./series";
 
   let { graphs }: { graphs: Graph[] } = $props();
 
-  const MOST = 20; // the most charts to draw
+  const ITEMS_MAX = 20; // the most charts to draw
 </script>
 
 <div class="graphs">
-  {#if graphs.length > MOST}<p class="soft small">First {MOST} of {count(graphs.length)} time series</p>{/if}
+  {#if graphs.length > ITEMS_MAX}<p class="soft small">First {ITEMS_MAX} of {formatCount(graphs.length)} time series</p>{/if}
   <div class="cards">
-    {#each graphs.slice(0, MOST) as { row, id, column, lines, data }, i (i)}
+    {#each graphs.slice(0, ITEMS_MAX) as { row, id, column, lines, data }, i (i)}
       <section class="card">
         <h2>
           {#if id}<a href={link("document", { id })}>{id}</a>{:else}Row {row}{/if}

@@ -12,10 +12,10 @@
 
 <div role="status">
   {#each hints as hint, i (i)}
-    {@const take = hint.Suggestion ? fix(hint) : undefined}
+    {@const applyFix = hint.Suggestion ? fix(hint) : undefined}
     <p>
       <span>{hint.Message}</span>
-      {#if take}<button class="button" onclick={take}>Use {hint.Suggestion}</button>{/if}
+      {#if applyFix}<button class="button" onclick={applyFix}>Use {hint.Suggestion}</button>{/if}
     </p>
   {/each}
 </div>

@@ -5,117 +5,117 @@
   import Play from "@lucide/svelte/icons/play";
   import Square from "@lucide/svelte/icons/square";
 
-  import Ask from "../../components/Ask.svelte";
+  import QueryInput from "../../components/QueryInput.svelte";
   import Editor from "../../components/Editor.svelte";
-  import History, { ran, recentOf } from "../../components/History.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import { address, of } from "../../lib/api";
-  import { many } from "../../lib/format";
-  import { shortcuts } from "../../lib/keys";
-  import { format } from "../../lib/json";
-  import { link, place, setQuery } from "../../lib/router.svelte";
-  import { forSpreadsheet } from "../../lib/spreadsheet";
+  import QueryHistory, { recordRecent, recentQueries } from "../../components/QueryHistory.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { apiUrl, databasePath } from "../../lib/api";
+  import { pluralize } from "../../lib/format";
+  import { registerShortcuts } from "../../lib/shortcuts";
+  import { formatJson } from "../../lib/json";
+  import { link, currentRoute, setQuery } from "../../lib/router.svelte";
+  import { spreadsheetParams } from "../../lib/spreadsheet";
   import { may } from "../../lib/session.svelte";
-  import { current, refresh } from "../../lib/state.svelte";
-  import Code from "./Code.svelte";
+  import { currentDatabase, refreshState } from "../../lib/state.svelte";
+  import CodeDialog from "./CodeDialog.svelte";
   import Facets from "./Facets.svelte";
   import Highlights from "./Highlights.svelte";
-  import { corrected, type Hint } from "./hints";
+  import { applyHint, type Hint } from "./hints";
   import Hints from "./Hints.svelte";
-  import { placesOf } from "./places";
-  import Rows from "./Rows.svelte";
-  import { isIndex, Run, shortName } from "./run.svelte";
+  import { findLocations } from "./locations";
+  import ResultTable from "./ResultTable.svelte";
+  import { isIndex, QueryRun, shortName } from "./run.svelte";
   import Samples from "./Samples.svelte";
-  import { graphsOf } from "./series";
+  import { findGraphs } from "./series";
   import Timings from "./Timings.svelte";
 
-  const last = place.query.q === undefined ? recentOf("queries", place.database)[0] : undefined;
-  let text = $state(place.query.q ?? last?.text ?? "");
-  let parameters = $state(place.query.p ?? last?.parameters ?? ""); // JSON text
+  const last = currentRoute.query.q === undefined ? recentQueries("queries", currentRoute.database)[0] : undefined;
+  let text = $state(currentRoute.query.q ?? last?.text ?? "");
+  let parameters = $state(currentRoute.query.p ?? last?.parameters ?? ""); // JSON text
   // the editor for parameters is visible
-  let asking = $state(place.query.p !== undefined || !!last?.parameters);
-  let coding = $state(false); // the dialog with the query as code is open
-  let only = $state(""); // limits the table to matching columns
-  let looking = $state(false); // the dialog with saved and recent queries is open
-  let run = $state.raw<Run | null>(null);
-  let linked = ""; // identifies the query in the URL, once it has been run
+  let showParameters = $state(currentRoute.query.p !== undefined || !!last?.parameters);
+  let showCode = $state(false); // the dialog with the query as code is open
+  let columnFilter = $state(""); // limits the table to matching columns
+  let showHistory = $state(false); // the dialog with saved and recent queries is open
+  let run = $state.raw<QueryRun | null>(null);
+  let lastRunKey = ""; // identifies the query in the URL, once it has been run
   const key = (q: string, p: string, explain: boolean) => `${explain}\n${q}\n${p}`;
 
   function start(explain = false) {
     if (!text.trim()) return;
     run?.cancel();
-    if (run?.text !== text) only = "";
-    run = new Run(place.database, text, parameters, explain);
-    ran("queries", place.database, text, parameters);
-    linked = key(text, parameters, explain);
+    if (run?.text !== text) columnFilter = "";
+    run = new QueryRun(currentRoute.database, text, parameters, explain);
+    recordRecent("queries", currentRoute.database, text, parameters);
+    lastRunKey = key(text, parameters, explain);
     setQuery({ q: text, p: parameters, explain });
   }
 
-  function take(query: string, values = "") {
+  function runText(query: string, values = "") {
     [text, parameters] = [query, values];
     start();
   }
 
   function fix(hint: Hint) {
-    const better = corrected(text, hint);
-    return better === undefined ? undefined : () => take(better, parameters);
+    const fixed = applyHint(text, hint);
+    return fixed === undefined ? undefined : () => runText(fixed, parameters);
   }
 
   // the editor handles this shortcut itself while it has the focus
-  $effect(() => shortcuts({ keys: "mod+Enter", does: "Run the query", run: () => start() }));
+  $effect(() => registerShortcuts({ keys: "mod+Enter", description: "Run the query", run: () => start() }));
 
-  const SOON_MS = 700; // most queries have finished by then
-  const soon = () => new Promise((resolve) => setTimeout(resolve, SOON_MS));
+  const SLOW_NOTICE_MS = 700; // most queries have finished by then
+  const slowNoticeDelay = () => new Promise((resolve) => setTimeout(resolve, SLOW_NOTICE_MS));
 
   // Run the query when a link to another query is opened while this view is shown.
   $effect(() => {
-    const { q, p = "" } = place.query;
-    const explain = place.query.explain !== undefined;
+    const { q, p = "" } = currentRoute.query;
+    const explain = currentRoute.query.explain !== undefined;
     untrack(() => {
-      if (!q || key(q, p, explain) === linked) return;
+      if (!q || key(q, p, explain) === lastRunKey) return;
       [text, parameters] = [q, p];
-      asking ||= p !== "";
+      showParameters ||= p !== "";
       start(explain);
     });
   });
 
   // Refresh so that a new auto-index appears in the status bar at once.
   $effect(() => {
-    if (run?.answer) void refresh();
+    if (run?.response) void refreshState();
   });
   // Show the parameters after a failure, because they may be wrong or missing.
   $effect(() => {
-    if (run?.failure && (run.parameters || /\$\w/.test(run.text))) asking = true;
+    if (run?.failure && (run.parameters || /\$\w/.test(run.text))) showParameters = true;
   });
   $effect(() => () => run?.cancel());
 
-  const answer = $derived(run?.answer);
-  const facets = $derived(answer?.Results[0]?.Values !== undefined && /\bfacet\s*\(/i.test(run!.text) ? answer.Results : null);
-  const places = $derived(answer && !facets ? placesOf(answer.Results) : []);
-  const graphs = $derived(answer && !facets ? graphsOf(answer.Results) : []);
-  const included = $derived(Object.entries(answer?.Includes ?? {}));
+  const response = $derived(run?.response);
+  const facets = $derived(response?.Results[0]?.Values !== undefined && /\bfacet\s*\(/i.test(run!.text) ? response.Results : null);
+  const locations = $derived(response && !facets ? findLocations(response.Results) : []);
+  const graphs = $derived(response && !facets ? findGraphs(response.Results) : []);
+  const included = $derived(Object.entries(response?.Includes ?? {}));
 
   const tabs = $derived(
     run?.plan
       ? [{ key: "plan", title: "Plan" }]
-      : answer
+      : response
         ? [
             facets ? { key: "facets", title: "Facets" } : { key: "rows", title: "Table" },
             { key: "json", title: "JSON" },
             ...(included.length ? [{ key: "includes", title: `Includes (${included.length})` }] : []),
-            ...(answer.Highlightings ? [{ key: "highlights", title: "Highlights" }] : []),
-            ...(answer.Explanations ? [{ key: "explanations", title: "Explanations" }] : []),
-            ...(answer.Timings ? [{ key: "timings", title: "Timings" }] : []),
+            ...(response.Highlightings ? [{ key: "highlights", title: "Highlights" }] : []),
+            ...(response.Explanations ? [{ key: "explanations", title: "Explanations" }] : []),
+            ...(response.Timings ? [{ key: "timings", title: "Timings" }] : []),
             ...(graphs.length ? [{ key: "graph", title: "Graph" }] : []),
-            ...(places.length ? [{ key: "map", title: "Map" }] : []),
+            ...(locations.length ? [{ key: "map", title: "Map" }] : []),
           ]
         : [],
   );
-  const tab = $derived(tabs.find((t) => t.key === place.query.tab) ?? tabs[0]);
+  const tab = $derived(tabs.find((t) => t.key === currentRoute.query.tab) ?? tabs[0]);
 
   const download = (as: Record<string, string>) => {
     const query = { query: run!.text, parameters: run!.parameters, ...as };
-    return address(of(place.database, "streams/queries"), query).href;
+    return apiUrl(databasePath(currentRoute.database, "streams/queries"), query).href;
   };
 </script>
 
@@ -127,27 +127,27 @@
       <button class="button main" disabled={!text.trim()} onclick={() => start()}><Play size={13} /> Run</button>
     {/if}
     <button class="button" disabled={!text.trim()} onclick={() => start(true)}>Explain</button>
-    <button class="button" aria-expanded={asking} onclick={() => (asking = !asking)}>Parameters</button>
-    <button class="button" onclick={() => (looking = true)}>Saved and recent</button>
-    <button class="button" disabled={!text.trim()} onclick={() => (coding = true)}>View as code</button>
+    <button class="button" aria-expanded={showParameters} onclick={() => (showParameters = !showParameters)}>Parameters</button>
+    <button class="button" onclick={() => (showHistory = true)}>Saved and recent</button>
+    <button class="button" disabled={!text.trim()} onclick={() => (showCode = true)}>View as code</button>
     {#if may("write")}<a class="button push" href={link("patch", { q: text, p: parameters })}>Patch these documents</a>{/if}
   </div>
-  <Ask
+  <QueryInput
     label="Query"
     bind:text
     bind:parameters
-    {asking}
-    failed={run ? { text: run.text, error: run.failure } : undefined}
+    {showParameters}
+    lastError={run ? { text: run.text, error: run.failure } : undefined}
     submit={() => start()}
     hint="from Orders where Freight > 100  // Ctrl+Enter to run"
   />
-  <Hints hints={answer?.Hints ?? []} {fix} />
-  {#if run?.failure}<Problem error={run.failure} />{/if}
+  <Hints hints={response?.Hints ?? []} {fix} />
+  {#if run?.failure}<ErrorMessage error={run.failure} />{/if}
   {#if run?.busy}
-    {#await soon() then}
+    {#await slowNoticeDelay() then}
       <p class="none soft" role="status">
         Running the query…
-        {#if current.stats?.Indexes.some((i) => i.IsStale)}
+        {#if currentDatabase.stats?.Indexes.some((i) => i.IsStale)}
           It may be waiting for an index to finish building. <a href={link("indexes")}>View progress</a>
         {/if}
       </p>
@@ -155,7 +155,7 @@
   {/if}
 
   {#if !run || !text.trim()}
-    <Samples {take} />
+    <Samples onSelect={runText} />
   {:else if tabs.length}
     <div class="tabs">
       <div role="tablist" aria-label="Results">
@@ -170,56 +170,61 @@
           aria-label="Filter columns"
           placeholder="Filter columns"
           title="Parts of column names, separated by commas"
-          bind:value={only}
+          bind:value={columnFilter}
         />
       {/if}
-      {#if answer}
+      {#if response}
         <div class="about">
           <span class="small">
-            {many(answer.TotalResults, "result")} in {answer.DurationInMs} ms from
-            {#if isIndex(answer.IndexName)}
-              <a href={link("index", { name: answer.IndexName })} title={answer.IndexName}>{shortName(answer.IndexName)}</a>
+            {pluralize(response.TotalResults, "result")} in {response.DurationInMs} ms from
+            {#if isIndex(response.IndexName)}
+              <a href={link("index", { name: response.IndexName })} title={response.IndexName}>{shortName(response.IndexName)}</a>
             {:else}
-              {answer.IndexName}
+              {response.IndexName}
             {/if}
-            {#if answer.IsStale}<b class="tag warn">Stale: some changes are not indexed yet</b>{/if}
-            {#each answer.Warnings ?? [] as warning (warning)}<b class="tag warn" title={warning}>Answered by a scan</b>{/each}
+            {#if response.IsStale}<b class="tag warn">Stale: some changes are not indexed yet</b>{/if}
+            {#each response.Warnings ?? [] as warning (warning)}<b class="tag warn" title={warning}>Answered by a scan</b>{/each}
           </span>
-          <a class="button bare" href={download(forSpreadsheet)} download="{place.database}.csv"><Download size={13} /> CSV</a>
-          <a class="button bare" href={download({ format: "array" })} download="{place.database}.json"><Download size={13} /> JSON</a>
+          <a class="button bare" href={download(spreadsheetParams)} download="{currentRoute.database}.csv"><Download size={13} /> CSV</a>
+          <a class="button bare" href={download({ format: "array" })} download="{currentRoute.database}.json">
+            <Download size={13} /> JSON
+          </a>
         </div>
       {/if}
     </div>
     <div class="answer" role="tabpanel" tabindex="0" aria-label={tab!.title}>
       {#if tab!.key === "rows"}
-        {#if run!.count}{#key run}<Rows first={answer!.rows} count={run!.count} row={run!.row} need={run!.need} {only} />{/key}{:else}<p
-            class="none soft"
-          >
-            No results.
-          </p>{/if}
+        {#if run!.count}{#key run}<ResultTable
+              sampleRows={response!.rows}
+              count={run!.count}
+              row={run!.row}
+              onVisibleRange={run!.setVisibleRange}
+              {columnFilter}
+            />{/key}{:else}<p class="none soft">No results.</p>{/if}
       {:else if tab!.key === "facets"}
         <Facets facets={facets!} />
       {:else if tab!.key === "json"}
-        <Editor label="Results as JSON" language="json" readonly value={format(answer!.written.get("Results")!)} />
+        <Editor label="Results as JSON" language="json" readonly value={formatJson(response!.raw.get("Results")!)} />
       {:else if tab!.key === "includes"}
-        <Editor label="Includes as JSON" language="json" readonly value={format(answer!.written.get("Includes")!)} />
+        <Editor label="Includes as JSON" language="json" readonly value={formatJson(response!.raw.get("Includes")!)} />
       {:else if tab!.key === "highlights"}
-        <Highlights highlightings={answer!.Highlightings!} />
+        <Highlights highlightings={response!.Highlightings!} />
       {:else if tab!.key === "explanations"}
         <div class="texts">
-          {#each Object.entries(answer!.Explanations!) as [id, lines] (id)}
+          {#each Object.entries(response!.Explanations!) as [id, lines] (id)}
             <h3><a href={link("document", { id })}>{id}</a></h3>
             <pre class="mono">{lines.join("\n")}</pre>
           {/each}
         </div>
       {:else if tab!.key === "timings"}
-        <Timings timing={answer!.Timings!} />
+        <Timings timing={response!.Timings!} />
       {:else if tab!.key === "map"}
-        {#await import("./Places.svelte") then { default: Places }}<Places {places} rows={answer!.Results.length} />{:catch e}<Problem
-            error={e}
-          />{/await}
+        {#await import("./ResultMap.svelte") then { default: ResultMap }}<ResultMap
+            {locations}
+            rows={response!.Results.length}
+          />{:catch e}<ErrorMessage error={e} />{/await}
       {:else if tab!.key === "graph"}
-        {#await import("./Graphs.svelte") then { default: Graphs }}<Graphs {graphs} />{:catch e}<Problem error={e} />{/await}
+        {#await import("./Graphs.svelte") then { default: Graphs }}<Graphs {graphs} />{:catch e}<ErrorMessage error={e} />{/await}
       {:else if tab!.key === "plan"}
         {@const name = run!.plan!.IndexName}
         {@const others = run!.plan!.Results.filter((p) => isIndex(p.Index))}
@@ -247,19 +252,19 @@
   {/if}
 </div>
 
-{#if looking}
-  <History
+{#if showHistory}
+  <QueryHistory
     kind="queries"
     {text}
     {parameters}
-    close={() => (looking = false)}
-    take={(q) => {
-      looking = false;
-      take(q.text, q.parameters);
+    close={() => (showHistory = false)}
+    onSelect={(q) => {
+      showHistory = false;
+      runText(q.text, q.parameters);
     }}
   />
 {/if}
-{#if coding}<Code {text} {parameters} close={() => (coding = false)} />{/if}
+{#if showCode}<CodeDialog {text} {parameters} close={() => (showCode = false)} />{/if}
 
 <style>
   .view {

@@ -1,50 +1,50 @@
 <!-- Shown before the first query: sample queries that work on this database. -->
 <script lang="ts">
-  import Problem from "../../components/Problem.svelte";
-  import { place } from "../../lib/router.svelte";
-  import { current } from "../../lib/state.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { currentRoute } from "../../lib/router.svelte";
+  import { currentDatabase } from "../../lib/state.svelte";
   import { collectionNames } from "../documents/Collections.svelte";
-  import Empty from "../documents/Empty.svelte";
+  import EmptyDatabase from "../documents/EmptyDatabase.svelte";
   import { readSchema } from "../schema/schema";
-  import { samplesOf } from "./samples";
+  import { buildSamples } from "./samples";
 
-  let { take }: { take: (text: string) => void } = $props();
+  let { onSelect }: { onSelect: (text: string) => void } = $props();
 
-  const SAMPLED = 100; // in documents
+  const SAMPLE_SIZE = 100; // in documents
 
-  const db = place.database;
-  let chosen = $state("");
+  const db = currentRoute.database;
+  let selected = $state("");
 
-  const names = $derived(collectionNames().filter((name) => current.collections[name]! > 0));
-  const weight = (name: string) => (name[0] === "@" ? 0 : current.collections[name]!);
+  const names = $derived(collectionNames().filter((name) => currentDatabase.collections[name]! > 0));
+  const weight = (name: string) => (name[0] === "@" ? 0 : currentDatabase.collections[name]!);
   // Keep the selection when another collection becomes the largest.
   $effect(() => {
-    if (!names.includes(chosen)) chosen = names.reduce((a, b) => (weight(b) > weight(a) ? b : a), names[0] ?? "");
+    if (!names.includes(selected)) selected = names.reduce((a, b) => (weight(b) > weight(a) ? b : a), names[0] ?? "");
   });
 </script>
 
 <div class="body tight">
-  {#if chosen}
+  {#if selected}
     <section aria-label="Sample queries">
       <header>
         <h2>Sample queries</h2>
-        <select class="input" aria-label="Collection" bind:value={chosen}>
+        <select class="input" aria-label="Collection" bind:value={selected}>
           {#each names as name (name)}<option>{name}</option>{/each}
         </select>
         <span class="soft">A query that filters, sorts or groups creates an auto-index if it needs one.</span>
       </header>
-      {#await readSchema(db, chosen, SAMPLED) then schema}
+      {#await readSchema(db, selected, SAMPLE_SIZE) then schema}
         <div class="samples">
-          {#each samplesOf(schema) as { title, text } (title)}
-            <button class="card" onclick={() => take(text)}><b>{title}</b> <code>{text}</code></button>
+          {#each buildSamples(schema) as { title, text } (title)}
+            <button class="card" onclick={() => onSelect(text)}><b>{title}</b> <code>{text}</code></button>
           {/each}
         </div>
       {:catch e}
-        <Problem error={e} />
+        <ErrorMessage error={e} />
       {/await}
     </section>
-  {:else if current.stats}
-    <Empty />
+  {:else if currentDatabase.stats}
+    <EmptyDatabase />
     <section>
       <p class="soft">Once it has documents, this page suggests queries for them. A query looks like this:</p>
       <pre class="card">{"from Orders\nwhere ShipTo.Country = 'France' and Freight > 100\norder by OrderedAt desc"}</pre>

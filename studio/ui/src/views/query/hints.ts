@@ -1,6 +1,6 @@
 // The server's hints about unknown names in a query, and a function that applies their suggestions.
 
-import { fieldOf, nameOf, stepsOf } from "../../editor/rql-names";
+import { fieldToRql, quoteName, parsePath } from "../../editor/rql-names";
 
 export interface Hint {
   Kind: "UnknownCollection" | "UnknownField";
@@ -22,19 +22,19 @@ const isQuoted = (name: string) => /^['"]/.test(name);
 const unquoted = (name: string) =>
   isQuoted(name) ? name.slice(1, -1).replace(new RegExp(`\\\\(.)|${name[0]}(${name[0]})`, "gs"), "$1$2") : name;
 
-const namesIn = (path: string) => stepsOf(path).filter((step) => step !== null);
+const namesIn = (path: string) => parsePath(path).filter((step) => step !== null);
 
 // applyHint replaces each use of the unknown name in text with the hint's suggestion. Values and
 // comments are unchanged. It returns undefined if the name is not found.
-export function corrected(text: string, { Kind, Name, Suggestion = "" }: Hint): string | undefined {
+export function applyHint(text: string, { Kind, Name, Suggestion = "" }: Hint): string | undefined {
   const tokens = [...text.matchAll(TOKEN)].filter(([token]) => !/^\/[/*]/.test(token));
   const at = tokens.findIndex(([token]) => token.toLowerCase() === "from");
   const collection = tokens[at + 1];
   if (at < 0 || !collection) return undefined;
-  const put = (into: string, { 0: old, index }: RegExpExecArray, name: string) =>
+  const replaceToken = (into: string, { 0: old, index }: RegExpExecArray, name: string) =>
     into.slice(0, index) + name + into.slice(index + old.length);
   if (Kind === "UnknownCollection")
-    return unquoted(collection[0]).toLowerCase() === Name.toLowerCase() ? put(text, collection, nameOf(Suggestion)) : undefined;
+    return unquoted(collection[0]).toLowerCase() === Name.toLowerCase() ? replaceToken(text, collection, quoteName(Suggestion)) : undefined;
 
   const alias = tokens[at + (tokens[at + 2]?.[0].toLowerCase() === "as" ? 3 : 2)]?.[0];
   // the server does not check an update script, so it stays unchanged
@@ -52,8 +52,8 @@ export function corrected(text: string, { Kind, Name, Suggestion = "" }: Hint): 
       : [];
   });
   // In search('Nme', 'Nme') and in ('Nme'), only the position distinguishes a field from a value.
-  const sure = uses.filter((use) => !use.mayBeValue);
-  const chosen = sure.length > 0 ? sure : uses.slice(0, 1);
-  if (chosen.length === 0) return undefined;
-  return chosen.reduceRight((into, { token, prefix }) => put(into, token, fieldOf(Suggestion, prefix)), text);
+  const certain = uses.filter((use) => !use.mayBeValue);
+  const selected = certain.length > 0 ? certain : uses.slice(0, 1);
+  if (selected.length === 0) return undefined;
+  return selected.reduceRight((into, { token, prefix }) => replaceToken(into, token, fieldToRql(Suggestion, prefix)), text);
 }

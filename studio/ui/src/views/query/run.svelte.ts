@@ -1,11 +1,11 @@
 // One execution of a query. The first page loads at once, and the others as they scroll into view.
 
-import { isAborted, of, send, type ApiError } from "../../lib/api";
-import { elements, members } from "../../lib/json";
-import { asked } from "../../lib/rql";
+import { isAborted, databasePath, send, type ApiError } from "../../lib/api";
+import { rawElements, rawProperties } from "../../lib/json";
+import { queryRequestBody } from "../../lib/rql";
 import type { Hint } from "./hints";
 
-const PAGE = 100; // in rows
+const PAGE_SIZE = 100; // in rows
 
 export interface Row {
   id: string; // the document ID, or "" if the result has none
@@ -14,9 +14,9 @@ export interface Row {
   values: Map<string, string>; // raw JSON values, by field name
 }
 
-export interface Answer {
+export interface QueryResponse {
   rows: Row[];
-  written: Map<string, string>; // the properties of the response, as raw JSON
+  raw: Map<string, string>; // the properties of the response, as raw JSON
   Results: any[]; // the parsed rows, in which long numbers may be rounded
   TotalResults: number;
   IndexName: string;
@@ -35,8 +35,8 @@ export interface Timing {
   Timings?: Record<string, Timing> | null;
 }
 
-export function rowOf(text: string): Row {
-  const values = members(text);
+export function parseRow(text: string): Row {
+  const values = rawProperties(text);
   const metadata = JSON.parse(values.get("@metadata") ?? "{}");
   const id: string = metadata["@id"] ?? "";
   return { id, isDocument: id !== "" && !metadata["@projection"], text, values };
@@ -57,15 +57,15 @@ export interface Plan {
   Results: { Index: string; Reason: string }[];
 }
 
-export class Run {
-  answer = $state.raw<Answer | null>(null); // the first page
+export class QueryRun {
+  response = $state.raw<QueryResponse | null>(null); // the first page
   plan = $state.raw<Plan | null>(null); // set instead of response if the query is explained
   failure = $state.raw<ApiError | null>(null);
   busy = $state(true);
   count = $state(0); // the number of rows that can be scrolled to
   private pages = $state.raw<Record<number, Row[]>>({});
-  private asked = new Set([0]);
-  private stop = new AbortController();
+  private requestedPages = new Set([0]);
+  private controller = new AbortController();
 
   constructor(
     readonly database: string,
@@ -73,32 +73,32 @@ export class Run {
     readonly parameters: string, // raw JSON
     explain = false,
   ) {
-    void this.begin(explain);
+    void this.execute(explain);
   }
 
   private async send(start: number, debug = ""): Promise<Response> {
-    return send("POST", of(this.database, "queries"), {
+    return send("POST", databasePath(this.database, "queries"), {
       query: { debug },
-      body: asked(this.text, this.parameters, { Start: start, PageSize: PAGE }),
-      signal: this.stop.signal,
+      body: queryRequestBody(this.text, this.parameters, { Start: start, PageSize: PAGE_SIZE }),
+      signal: this.controller.signal,
     });
   }
 
-  private async ask(start: number): Promise<Answer> {
+  private async fetchPage(start: number): Promise<QueryResponse> {
     const text = await (await this.send(start)).text();
-    const written = members(text);
-    return { ...JSON.parse(text), written, rows: elements(written.get("Results") ?? "[]").map(rowOf) };
+    const raw = rawProperties(text);
+    return { ...JSON.parse(text), raw, rows: rawElements(raw.get("Results") ?? "[]").map(parseRow) };
   }
 
-  private async begin(explain: boolean) {
+  private async execute(explain: boolean) {
     try {
       if (explain) this.plan = await (await this.send(0, "explain")).json();
       else {
-        const answer = await this.ask(0);
-        this.pages = { 0: answer.rows };
+        const response = await this.fetchPage(0);
+        this.pages = { 0: response.rows };
         // A limit clause can end the results before TotalResults.
-        this.count = answer.rows.length < PAGE ? answer.rows.length : answer.TotalResults;
-        this.answer = answer;
+        this.count = response.rows.length < PAGE_SIZE ? response.rows.length : response.TotalResults;
+        this.response = response;
       }
     } catch (e) {
       if (!isAborted(e)) this.failure = e as ApiError;
@@ -106,19 +106,19 @@ export class Run {
     this.busy = false;
   }
 
-  row = (i: number) => this.pages[Math.floor(i / PAGE)]?.[i % PAGE];
+  row = (i: number) => this.pages[Math.floor(i / PAGE_SIZE)]?.[i % PAGE_SIZE];
 
   // setVisibleRange fetches the pages for the rows from ≤ i < to that are not loaded yet.
-  need = async (from: number, to: number) => {
-    for (let page = Math.floor(from / PAGE); page * PAGE < to; page++) {
-      if (this.asked.has(page)) continue;
-      this.asked.add(page);
+  setVisibleRange = async (from: number, to: number) => {
+    for (let page = Math.floor(from / PAGE_SIZE); page * PAGE_SIZE < to; page++) {
+      if (this.requestedPages.has(page)) continue;
+      this.requestedPages.add(page);
       try {
-        const { rows } = await this.ask(page * PAGE);
+        const { rows } = await this.fetchPage(page * PAGE_SIZE);
         this.pages = { ...this.pages, [page]: rows };
-        if (rows.length < PAGE) this.count = Math.min(this.count, page * PAGE + rows.length);
+        if (rows.length < PAGE_SIZE) this.count = Math.min(this.count, page * PAGE_SIZE + rows.length);
       } catch (e) {
-        this.asked.delete(page);
+        this.requestedPages.delete(page);
         if (!isAborted(e)) this.failure = e as ApiError;
         return;
       }
@@ -126,6 +126,6 @@ export class Run {
   };
 
   cancel() {
-    this.stop.abort();
+    this.controller.abort();
   }
 }

@@ -11,7 +11,7 @@ export interface Graph {
   data: (number | null)[][]; // in the format of Chart's data prop
 }
 
-interface Part {
+interface SeriesPoint {
   Timestamp?: string; // set for a raw entry
   From?: string; // set for an aggregated interval
   Key?: string | null; // the group key
@@ -19,34 +19,34 @@ interface Part {
   [figure: string]: unknown; // aggregates, each with one number per value
 }
 
-const COLOURS = ["--accent", "--good", "--number", "--bad", "--key", "--warn"];
+const COLORS = ["--accent", "--good", "--number", "--bad", "--key", "--warn"];
 // their magnitude is unrelated to the magnitude of the values
-const APART = ["Count", "Sum", "Slope", "StandardDeviation"];
+const OFF_SCALE_AGGREGATES = ["Count", "Sum", "Slope", "StandardDeviation"];
 
 // namedValues yields the numbers of a point, each with the name of its line.
-function* figures(part: Part): Generator<[string, number]> {
+function* namedValues(part: SeriesPoint): Generator<[string, number]> {
   const all = part.Values ? [["Value", part.Values] as const] : Object.entries(part).filter(([, numbers]) => Array.isArray(numbers));
-  const alike = all.filter(([name]) => !APART.includes(name));
-  for (const [name, numbers] of alike.length > 0 ? alike : all.slice(-1)) {
+  const comparable = all.filter(([name]) => !OFF_SCALE_AGGREGATES.includes(name));
+  for (const [name, numbers] of comparable.length > 0 ? comparable : all.slice(-1)) {
     const line = part.Key ? `${part.Key}: ${name}` : name;
     for (const [i, number] of (numbers as number[]).entries()) yield [i ? `${line} ${i + 1}` : line, number];
   }
 }
 
-function graphOf(parts: Part[]): Pick<Graph, "lines" | "data"> {
+function graphOf(parts: SeriesPoint[]): Pick<Graph, "lines" | "data"> {
   const times = [...new Set(parts.map((p) => Date.parse((p.Timestamp ?? p.From)!) / 1000))].sort((a, b) => a - b);
   const at = new Map(times.map((time, i) => [time, i]));
   const values = new Map<string, (number | null)[]>();
   for (const part of parts) {
-    for (const [name, number] of figures(part)) {
+    for (const [name, number] of namedValues(part)) {
       // A value stays undefined at times that belong only to another line. The chart connects the
       // line across them.
-      if (!values.has(name) && values.size < COLOURS.length) values.set(name, new Array(times.length));
+      if (!values.has(name) && values.size < COLORS.length) values.set(name, new Array(times.length));
       const line = values.get(name);
       if (line) line[at.get(Date.parse((part.Timestamp ?? part.From)!) / 1000)!] = number;
     }
   }
-  const lines = [...values.keys()].map((name, i) => ({ name, colour: COLOURS[i]! }));
+  const lines = [...values.keys()].map((name, i) => ({ name, color: COLORS[i]! }));
   return { lines, data: [times, ...values.values()] };
 }
 
@@ -55,7 +55,7 @@ const isSeries = (value: any) =>
 
 // findGraphs returns the time series that have more than one point. The table is enough for a
 // single point.
-export const graphsOf = (rows: any[]): Graph[] =>
+export const findGraphs = (rows: any[]): Graph[] =>
   rows.flatMap((value, i) => {
     const row = { row: i + 1, id: value?.["@metadata"]?.["@id"] ?? "" };
     if (isSeries(value)) return [{ ...row, column: "", ...graphOf(value.Results) }];

@@ -4,29 +4,35 @@
 
   import Editor from "../../components/Editor.svelte";
   import { send } from "../../lib/api";
-  import { many } from "../../lib/format";
-  import { members } from "../../lib/json";
-  import { readable } from "../../lib/keys";
-  import Step from "../etl/Step.svelte";
-  import { listIn, type Step as Command } from "../etl/steps";
-  import { route, type Definition } from "../tasks/draft.svelte";
-  import Outcome from "../tasks/Outcome.svelte";
-  import Results from "../tasks/Results.svelte";
-  import { Trial, type Marks, type ScriptError } from "../tasks/trial.svelte";
+  import { pluralize } from "../../lib/format";
+  import { rawProperties } from "../../lib/json";
+  import { formatShortcut } from "../../lib/shortcuts";
+  import DryRunStep from "../etl/DryRunStep.svelte";
+  import { rawArray, type Step as Command } from "../etl/steps";
+  import { apiPath, type Definition } from "../tasks/draft.svelte";
+  import ScriptOutcome from "../tasks/ScriptOutcome.svelte";
+  import DryRunResults from "../tasks/DryRunResults.svelte";
+  import { TestRun, type ScriptMarkers, type ScriptError } from "../tasks/test-run.svelte";
 
-  let { definition, script, marks }: { definition: Definition; script: Definition | undefined; marks: Marks } = $props();
+  let { definition, script, markers }: { definition: Definition; script: Definition | undefined; markers: ScriptMarkers } = $props();
 
-  const trial = new Trial<{ commands: Command[]; output: string[] | null; error: ScriptError | null }>();
+  const testRun = new TestRun<{ commands: Command[]; output: string[] | null; error: ScriptError | null }>();
 
   let message = $state('{ "Id": 1, "Company": "companies/1-A" }');
 
-  let about = $state({ Id: "", Key: "" });
+  let messageProps = $state({ Id: "", Key: "" });
 
-  const tried = $derived(JSON.stringify([script, message, about]));
+  const inputKey = $derived(JSON.stringify([script, message, messageProps]));
 
   function commandOf(text: string): Command {
     const { Type, Id, Document } = JSON.parse(text);
-    return { Action: Type, Target: Id, Text: Document ? members(text).get("Document") : "", Parameters: listIn(text, "Args"), Rows: [] };
+    return {
+      Action: Type,
+      Target: Id,
+      Text: Document ? rawProperties(text).get("Document") : "",
+      Parameters: rawArray(text, "Args"),
+      Rows: [],
+    };
   }
 
   export async function run() {
@@ -35,15 +41,15 @@
       Configuration: { ...definition, Name: definition.Name.trim() || "new", Scripts },
       Script: script?.Name,
       Message: message,
-      ...about,
+      ...messageProps,
     };
-    await trial.run(tried, async (signal) => {
-      const text = await (await send("POST", route("admin/queue-sink/test"), { body, signal })).text();
+    await testRun.run(inputKey, async (signal) => {
+      const text = await (await send("POST", apiPath("admin/queue-sink/test"), { body, signal })).text();
       const { Output, Error } = JSON.parse(text);
-      return { commands: listIn(text, "Commands").map(commandOf), output: Output, error: Error };
+      return { commands: rawArray(text, "Commands").map(commandOf), output: Output, error: Error };
     });
-    marks.set(Scripts[0]!.Script, [trial.result?.error]);
-    marks.refuse(trial.failure, Scripts);
+    markers.set(Scripts[0]!.Script, [testRun.result?.error]);
+    markers.markError(testRun.failure, Scripts);
   }
 
   export function runOn(text: string) {
@@ -54,24 +60,24 @@
 
 <div class="view">
   <div class="bar">
-    <button class="button" title={readable("mod+Enter")} onclick={run}><Flask size={15} /> Dry run</button> on this message:
-    <input class="input" aria-label="ID of the message" placeholder="ID" autocomplete="off" bind:value={about.Id} />
+    <button class="button" title={formatShortcut("mod+Enter")} onclick={run}><Flask size={15} /> Dry run</button> on this message:
+    <input class="input" aria-label="ID of the message" placeholder="ID" autocomplete="off" bind:value={messageProps.Id} />
     {#if definition.BrokerType === "Kafka"}<input
         class="input"
         aria-label="Key of the message"
         placeholder="Key"
         autocomplete="off"
-        bind:value={about.Key}
+        bind:value={messageProps.Key}
       />{/if}
   </div>
   <div class="message"><Editor label="Message" language="json" bind:value={message} submit={run} /></div>
-  <Results {trial} of={tried} before="A dry run shows the documents that the script makes of a message. It stores nothing.">
+  <DryRunResults {testRun} {inputKey} placeholder="A dry run shows the documents that the script makes of a message. It stores nothing.">
     {#snippet summary()}<b>Nothing is stored.</b>{/snippet}
-    {#snippet shown({ commands, output, error })}
-      <Outcome title="Message" text={many(commands.length, "command")} {error} {output} />
-      {#each commands as step (step)}<Step {step} />{/each}
+    {#snippet details({ commands, output, error })}
+      <ScriptOutcome title="Message" text={pluralize(commands.length, "command")} {error} {output} />
+      {#each commands as step (step)}<DryRunStep {step} />{/each}
     {/snippet}
-  </Results>
+  </DryRunResults>
 </div>
 
 <style>

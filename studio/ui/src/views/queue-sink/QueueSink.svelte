@@ -1,9 +1,9 @@
 <!-- The view of a queue sink. -->
 <script lang="ts">
-  import Open from "../tasks/Open.svelte";
-  import Editing, { freshScript } from "./Editing.svelte";
+  import TaskLoader from "../tasks/TaskLoader.svelte";
+  import QueueSinkEditor, { newScript } from "./QueueSinkEditor.svelte";
 </script>
 
-<Open fresh={() => ({ Name: "", ConnectionStringName: "", BrokerType: "Kafka", Scripts: [freshScript()] })}>
-  {#snippet editor(draft)}<Editing {draft} />{/snippet}
-</Open>
+<TaskLoader createNew={() => ({ Name: "", ConnectionStringName: "", BrokerType: "Kafka", Scripts: [newScript()] })}>
+  {#snippet editor(draft)}<QueueSinkEditor {draft} />{/snippet}
+</TaskLoader>

@@ -4,22 +4,22 @@
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import Pager from "../../components/Pager.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import Sideways from "../../components/Sideways.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import HorizontalScroll from "../../components/HorizontalScroll.svelte";
   import { del } from "../../lib/api";
-  import { instant, time } from "../../lib/format";
-  import { done } from "../../lib/notices.svelte";
+  import { parseTimestamp, formatTime } from "../../lib/format";
+  import { notifySuccess } from "../../lib/notifications.svelte";
   import { Polled } from "../../lib/polled.svelte";
   import Card from "../subscriptions/Card.svelte";
-  import { route, type Definition } from "../tasks/draft.svelte";
+  import { apiPath, type Definition } from "../tasks/draft.svelte";
 
   import EditAccess from "./EditAccess.svelte";
-  import { modeOf, type Access } from "./replication";
+  import { parseMode, type Access } from "./replication";
 
   let { hub }: { hub: Definition } = $props();
 
-  const PAGE = 25;
-  const path = route("admin/tasks/pull-replication/hub/access");
+  const PAGE_SIZE = 25;
+  const path = apiPath("admin/tasks/pull-replication/hub/access");
 
   let start = $state(0);
   let editing = $state.raw<{ before?: Access } | null>(null);
@@ -34,7 +34,7 @@
 
   async function revoke({ Name, Thumbprint }: Access) {
     await del(path, { query: { name: hub.Name, thumbprint: Thumbprint } });
-    done(`${Name} revoked.`);
+    notifySuccess(`${Name} revoked.`);
     start = 0;
     await list.refresh();
   }
@@ -42,9 +42,9 @@
 
 <Card title="Accesses">
   {#snippet tools()}<button class="button" onclick={() => (editing = {})}>New access</button>{/snippet}
-  {#if list.failure}<Problem error={list.failure} />{/if}
+  {#if list.failure}<ErrorMessage error={list.failure} />{/if}
   {#if all.length > 0}
-    <Sideways>
+    <HorizontalScroll>
       <table class="plain">
         <thead>
           <tr>
@@ -52,15 +52,15 @@
           </tr>
         </thead>
         <tbody>
-          {#each all.slice(start, start + PAGE) as a (a.Thumbprint)}
+          {#each all.slice(start, start + PAGE_SIZE) as a (a.Thumbprint)}
             <tr>
               <td>
                 <b>{a.Name}</b>
                 <div class="soft small mono" title={a.Thumbprint}>{a.Thumbprint.slice(0, 12)}</div>
               </td>
-              <td>{modeOf(hub.Mode).toSink ? pathsText(a, a.AllowedHubToSinkPaths) : "Nothing"}</td>
-              <td>{modeOf(hub.Mode).toHub ? pathsText(a, a.AllowedSinkToHubPaths) : "Nothing"}</td>
-              <td class:bad={instant(a.NotAfter) < list.seenAt}>{time(a.NotAfter).slice(0, 10)}</td>
+              <td>{parseMode(hub.Mode).toSink ? pathsText(a, a.AllowedHubToSinkPaths) : "Nothing"}</td>
+              <td>{parseMode(hub.Mode).toHub ? pathsText(a, a.AllowedSinkToHubPaths) : "Nothing"}</td>
+              <td class:bad={parseTimestamp(a.NotAfter) < list.seenAt}>{formatTime(a.NotAfter).slice(0, 10)}</td>
               <td class="buttons">
                 <button class="button bare" aria-label="Edit {a.Name}" onclick={() => (editing = { before: a })}>Edit</button>
                 <button class="button bare danger" aria-label="Revoke {a.Name}" onclick={() => (revoking = a)}>Revoke</button>
@@ -69,16 +69,16 @@
           {/each}
         </tbody>
       </table>
-    </Sideways>
-    <Pager label="accesses" {start} size={PAGE} total={all.length} move={(to) => (start = to)} />
+    </HorizontalScroll>
+    <Pager label="accesses" {start} size={PAGE_SIZE} total={all.length} onMove={(to) => (start = to)} />
   {:else if list.value}
     <p class="soft">No accesses yet. An access is a certificate that lets one sink connect to this hub, and nothing else.</p>
   {/if}
 </Card>
 
-{#if editing}<EditAccess {hub} {path} before={editing.before} saved={list.refresh} close={() => (editing = null)} />{/if}
+{#if editing}<EditAccess {hub} {path} original={editing.before} onSaved={list.refresh} close={() => (editing = null)} />{/if}
 {#if revoking}
-  <Confirm title="Revoke {revoking.Name}?" act="Revoke access" yes={() => revoke(revoking!)} close={() => (revoking = null)}>
+  <Confirm title="Revoke {revoking.Name}?" confirmLabel="Revoke access" onConfirm={() => revoke(revoking!)} close={() => (revoking = null)}>
     <p>Sinks with this certificate are disconnected. They keep the documents that they have.</p>
   </Confirm>
 {/if}

@@ -6,19 +6,24 @@
   import { untrack } from "svelte";
 
   import Dialog from "../../components/Dialog.svelte";
-  import Form from "../../components/Form.svelte";
+  import FormDialog from "../../components/FormDialog.svelte";
   import { post, put } from "../../lib/api";
-  import { save } from "../../lib/files";
-  import { done } from "../../lib/notices.svelte";
-  import Option from "../backups/Option.svelte";
-  import { route, type Definition } from "../tasks/draft.svelte";
-  import Paths from "./Paths.svelte";
-  import { base64Of, bytesOf, publicPart, type Access } from "./replication";
+  import { saveFile } from "../../lib/files";
+  import { notifySuccess } from "../../lib/notifications.svelte";
+  import RadioOption from "../backups/RadioOption.svelte";
+  import { apiPath, type Definition } from "../tasks/draft.svelte";
+  import AllowedPaths from "./AllowedPaths.svelte";
+  import { readBase64, decodeBase64, stripPrivateKey, type Access } from "./replication";
 
-  let { hub, path, before, saved, close }: { hub: Definition; path: string; before?: Access; saved: () => unknown; close: () => void } =
-    $props();
+  let {
+    hub,
+    path,
+    original,
+    onSaved,
+    close,
+  }: { hub: Definition; path: string; original?: Access; onSaved: () => unknown; close: () => void } = $props();
 
-  const { Name = "", AllowedHubToSinkPaths = [], AllowedSinkToHubPaths = [] } = untrack(() => before) ?? ({} as Partial<Access>);
+  const { Name = "", AllowedHubToSinkPaths = [], AllowedSinkToHubPaths = [] } = untrack(() => original) ?? ({} as Partial<Access>);
 
   let access = $state<Definition>({ Name, AllowedHubToSinkPaths, AllowedSinkToHubPaths });
   let source = $state<"generate" | "upload">("generate");
@@ -26,19 +31,19 @@
   let pfx = $state(""); // includes the private key, which the server does not keep
 
   const fileName = $derived(`${access.Name.trim().replace(/[^\p{L}\p{N}_-]+/gu, "-")}.pfx`);
-  const download = () => save(fileName, [bytesOf(pfx)], "application/x-pkcs12");
+  const download = () => saveFile(fileName, [decodeBase64(pfx)], "application/x-pkcs12");
 
   async function certificate(): Promise<{ PublicKey: string; Certificate?: string }> {
-    if (before) return { PublicKey: before.Certificate };
-    if (source === "upload") return { PublicKey: publicPart(await base64Of(files![0]!)) };
-    return post(route("admin/pull-replication/generate-certificate"), { query: { name: access.Name.trim() } });
+    if (original) return { PublicKey: original.Certificate };
+    if (source === "upload") return { PublicKey: stripPrivateKey(await readBase64(files![0]!)) };
+    return post(apiPath("admin/pull-replication/generate-certificate"), { query: { name: access.Name.trim() } });
   }
 
   async function send() {
     const { PublicKey, Certificate } = await certificate();
     await put(path, { query: { name: hub.Name }, body: { ...access, Name: access.Name.trim(), CertificateBase64: PublicKey } });
-    done(`${access.Name} saved.`);
-    await saved();
+    notifySuccess(`${access.Name} saved.`);
+    await onSaved();
     if (!Certificate) return close();
     pfx = Certificate;
     download();
@@ -57,24 +62,28 @@
     {/snippet}
   </Dialog>
 {:else}
-  <Form
-    title={before ? `Access ${before.Name}` : "New access"}
-    act={before || source === "upload" ? "Save" : "Save and download"}
+  <FormDialog
+    title={original ? `Access ${original.Name}` : "New access"}
+    submitLabel={original || source === "upload" ? "Save" : "Save and download"}
     ready={access.Name.trim() !== "" && (source === "generate" || Boolean(files?.length))}
-    {send}
+    onSubmit={send}
     {close}
   >
     <label class="field">
       <span>Name</span><input class="input" required autocomplete="off" placeholder="Oslo office" bind:value={access.Name} />
     </label>
-    {#if !before}
-      <Option name="source" value="generate" bind:group={source} title="Generate a certificate">You download it once, for the sink.</Option>
-      <Option name="source" value="upload" bind:group={source} title="Use the sink's own certificate">Its private key stays there.</Option>
+    {#if !original}
+      <RadioOption name="source" value="generate" bind:group={source} title="Generate a certificate">
+        You download it once, for the sink.
+      </RadioOption>
+      <RadioOption name="source" value="upload" bind:group={source} title="Use the sink's own certificate">
+        Its private key stays there.
+      </RadioOption>
       {#if source === "upload"}<input type="file" aria-label="Certificate file" accept=".pem,.crt,.cer,.der" bind:files />{/if}
     {/if}
-    <Paths bind:of={access} mode={hub.Mode} />
+    <AllowedPaths bind:definition={access} mode={hub.Mode} />
     {#if !hub.WithFiltering}<p class="soft small">Without any paths, the sink replicates all documents.</p>{/if}
-  </Form>
+  </FormDialog>
 {/if}
 
 <style>

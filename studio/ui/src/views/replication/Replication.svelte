@@ -1,15 +1,15 @@
 <!-- The view of an external replication, a hub or a sink. -->
 <script lang="ts">
-  import Open from "../tasks/Open.svelte";
-  import Editing from "./Editing.svelte";
+  import TaskLoader from "../tasks/TaskLoader.svelte";
+  import ReplicationEditor from "./ReplicationEditor.svelte";
 
-  const FRESH: Record<string, object> = {
+  const DEFAULTS: Record<string, object> = {
     Replication: { ConnectionStringName: "" },
     PullReplicationAsHub: { Mode: "HubToSink" },
     PullReplicationAsSink: { ConnectionStringName: "", Mode: "HubToSink", HubName: "" },
   };
 </script>
 
-<Open fresh={(kind) => ({ Name: "", ...FRESH[kind] })}>
-  {#snippet editor(draft)}<Editing {draft} />{/snippet}
-</Open>
+<TaskLoader createNew={(kind) => ({ Name: "", ...DEFAULTS[kind] })}>
+  {#snippet editor(draft)}<ReplicationEditor {draft} />{/snippet}
+</TaskLoader>

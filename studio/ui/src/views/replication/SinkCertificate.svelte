@@ -2,24 +2,24 @@
   The certificate with which a sink authenticates to its hub. The server stores it as a secret.
 -->
 <script lang="ts">
-  import Fields from "../../components/Fields.svelte";
-  import { STORED } from "../../lib/fields";
-  import { problem } from "../../lib/notices.svelte";
+  import FieldsForm from "../../components/FieldsForm.svelte";
+  import { SECRET_MASK } from "../../lib/fields";
+  import { notifyError } from "../../lib/notifications.svelte";
   import type { Definition } from "../tasks/draft.svelte";
-  import { base64Of } from "./replication";
+  import { readBase64 } from "./replication";
 
   let { sink = $bindable() }: { sink: Definition } = $props();
 
   async function choose(file: File | undefined) {
     if (!file) return;
     try {
-      [sink.CertificateWithPrivateKey, sink.CertificatePassword] = [await base64Of(file), ""];
+      [sink.CertificateWithPrivateKey, sink.CertificatePassword] = [await readBase64(file), ""];
     } catch (e) {
-      problem(e);
+      notifyError(e);
     }
   }
 
-  const isStored = $derived(sink.CertificateWithPrivateKey === STORED);
+  const isStored = $derived(sink.CertificateWithPrivateKey === SECRET_MASK);
 </script>
 
 <label class="field">
@@ -27,7 +27,10 @@
   <input type="file" accept=".pfx,.p12,.pem" onchange={(e) => choose(e.currentTarget.files?.[0])} />
 </label>
 {#if sink.CertificateWithPrivateKey && !isStored}
-  <Fields fields={[{ name: "CertificatePassword", label: "Password of the file", type: "secret", hint: "None" }]} bind:settings={sink} />
+  <FieldsForm
+    fields={[{ name: "CertificatePassword", label: "Password of the file", type: "secret", hint: "None" }]}
+    bind:settings={sink}
+  />
 {/if}
 <p class="soft small">
   The PFX file of an access of the hub. A hub that is not secured needs none. Test connection doesn't use it: save the sink to see whether

@@ -1,7 +1,7 @@
 // Types and helpers for replication between clusters: hubs, their accesses, and the connected
 // sinks.
 
-import { of } from "../../lib/api";
+import { databasePath } from "../../lib/api";
 import { Polled } from "../../lib/polled.svelte";
 
 export interface ConnectedSink {
@@ -28,7 +28,7 @@ export const MODES = { HubToSink: "From hub to sink", SinkToHub: "From sink to h
 
 // parseMode returns the directions in which a hub or a sink replicates. Clients spell the mode in
 // several ways.
-export function modeOf(mode: string | null | undefined) {
+export function parseMode(mode: string | null | undefined) {
   const toHub = /SinkToHub/i.test(mode ?? "");
   const toSink = !toHub || /HubToSink/i.test(mode!);
   const name: keyof typeof MODES = !toHub ? "HubToSink" : toSink ? "HubToSink,SinkToHub" : "SinkToHub";
@@ -36,19 +36,19 @@ export function modeOf(mode: string | null | undefined) {
 }
 
 export const watchSinks = (database: string, hub: () => number) =>
-  new Polled<{ OngoingTasks: ConnectedSink[] }>(of(database, "tasks/pull-replication/hub"), () => ({ key: hub() }), 2000);
+  new Polled<{ OngoingTasks: ConnectedSink[] }>(databasePath(database, "tasks/pull-replication/hub"), () => ({ key: hub() }), 2000);
 
-export const bytesOf = (base64: string) => Uint8Array.from(atob(base64), (c) => c.charCodeAt(0));
+export const decodeBase64 = (base64: string) => Uint8Array.from(atob(base64), (c) => c.charCodeAt(0));
 
-const FILE_BYTES = 256 * 1024;
+const FILE_BYTES_MAX = 256 * 1024;
 
 // readBase64 returns the content of a certificate file in Base64.
-export async function base64Of(file: File): Promise<string> {
-  if (file.size > FILE_BYTES) throw new Error(`${file.name} is too large for a certificate.`);
+export async function readBase64(file: File): Promise<string> {
+  if (file.size > FILE_BYTES_MAX) throw new Error(`${file.name} is too large for a certificate.`);
   return btoa(Array.from(new Uint8Array(await file.arrayBuffer()), (byte) => String.fromCharCode(byte)).join(""));
 }
 
 // stripPrivateKey returns only the first certificate of a PEM file, without any key. Other formats
 // are returned unchanged.
-export const publicPart = (base64: string) =>
+export const stripPrivateKey = (base64: string) =>
   /-----BEGIN CERTIFICATE-----([^-]+)-----END/.exec(atob(base64))?.[1]?.replace(/\s/g, "") ?? base64;

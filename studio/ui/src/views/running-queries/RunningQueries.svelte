@@ -3,12 +3,12 @@
   view was open.
 -->
 <script lang="ts">
-  import { of, post } from "../../lib/api";
-  import { duration, time } from "../../lib/format";
-  import { elements, members } from "../../lib/json";
-  import { listen } from "../../lib/live";
-  import { problem } from "../../lib/notices.svelte";
-  import { link, place } from "../../lib/router.svelte";
+  import { databasePath, post } from "../../lib/api";
+  import { formatDuration, formatTime } from "../../lib/format";
+  import { rawElements, rawProperties } from "../../lib/json";
+  import { openFeed } from "../../lib/live";
+  import { notifyError } from "../../lib/notifications.svelte";
+  import { link, currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
 
   interface Running {
@@ -22,7 +22,7 @@
     parameters?: string; // raw JSON
   }
 
-  const ENDED = 20; // how many ended queries stay visible
+  const ENDED_MAX = 20; // how many ended queries stay visible
 
   let list = $state.raw<Running[] | null>(null);
   let ended = $state.raw<Running[]>([]); // newest first, each with its last reported duration
@@ -30,22 +30,22 @@
 
   // parametersIn returns the raw parameters of each query in a feed message, in order.
   const parametersIn = (text: string) =>
-    elements(members(text).get("Results")!)
-      .flatMap((db) => elements(members(db).get("RunningQueries")!))
-      .map((q) => members(members(q).get("QueryInfo")!).get("QueryParameters"));
+    rawElements(rawProperties(text).get("Results")!)
+      .flatMap((db) => rawElements(rawProperties(db).get("RunningQueries")!))
+      .map((q) => rawProperties(rawProperties(q).get("QueryInfo")!).get("QueryParameters"));
 
   $effect(() => {
-    const feed = listen<{ Results: { DatabaseName: string; RunningQueries: Running[] }[] }>(
-      place.database ? of(place.database, "debug/queries/running/live") : "debug/queries/running/live",
+    const feed = openFeed<{ Results: { DatabaseName: string; RunningQueries: Running[] }[] }>(
+      currentRoute.database ? databasePath(currentRoute.database, "debug/queries/running/live") : "debug/queries/running/live",
       {
         message({ Results }, text) {
           const parameters = parametersIn(text);
-          const now = Results.flatMap((db) =>
+          const running = Results.flatMap((db) =>
             db.RunningQueries.map((q) => ({ ...q, database: db.DatabaseName, parameters: parameters.shift() })),
           );
-          const gone = (list ?? []).filter((q) => !now.some((n) => n.QueryId === q.QueryId));
-          if (gone.length) ended = [...gone.reverse(), ...ended].slice(0, ENDED);
-          list = now;
+          const gone = (list ?? []).filter((q) => !running.some((n) => n.QueryId === q.QueryId));
+          if (gone.length) ended = [...gone.reverse(), ...ended].slice(0, ENDED_MAX);
+          list = running;
         },
       },
     );
@@ -55,18 +55,18 @@
   async function kill(q: Running) {
     killed.push(q.QueryId);
     try {
-      await post(of(q.database, "debug/queries/kill"), { query: { id: q.QueryId } });
+      await post(databasePath(q.database, "debug/queries/kill"), { query: { id: q.QueryId } });
     } catch (e) {
-      problem(e, "Couldn't kill the query");
+      notifyError(e, "Couldn't kill the query");
     }
   }
 </script>
 
-{#snippet row(q: Running, runs: boolean)}
-  <tr class:soft={!runs}>
-    <td class="number">{duration(q.DurationInMs)}</td>
-    <td title={time(q.StartTime)}>{time(q.StartTime).slice(11)}</td>
-    {#if !place.database}<td><a href={link("running-queries", {}, q.database)}>{q.database}</a></td>{/if}
+{#snippet row(q: Running, isRunning: boolean)}
+  <tr class:soft={!isRunning}>
+    <td class="number">{formatDuration(q.DurationInMs)}</td>
+    <td title={formatTime(q.StartTime)}>{formatTime(q.StartTime).slice(11)}</td>
+    {#if !currentRoute.database}<td><a href={link("running-queries", {}, q.database)}>{q.database}</a></td>{/if}
     <td class="text">
       <a href={link("query", { q: q.QueryInfo.Query }, q.database)} title="Open query"><code>{q.QueryInfo.Query}</code></a>
       {#if q.QueryInfo.IsCut}<span class="tag">Truncated</span>{/if}
@@ -75,11 +75,11 @@
     <td>
       {#if q.IndexName?.startsWith("collection/")}<span class="soft">None, scans {q.IndexName.slice("collection/".length)}</span>
       {:else if q.IndexName}<a href={link("index", { name: q.IndexName }, q.database)}>{q.IndexName}</a>
-      {:else if runs}<span class="soft">Waiting for index</span>{/if}
+      {:else if isRunning}<span class="soft">Waiting for index</span>{/if}
       {#if q.IsStreaming}<span class="tag">Streaming</span>{/if}
     </td>
     <td class="act">
-      {#if runs}
+      {#if isRunning}
         {#if may("write", q.database)}<button class="button danger" disabled={killed.includes(q.QueryId)} onclick={() => kill(q)}>
             Kill
           </button>{/if}
@@ -93,7 +93,7 @@
     <table class="plain">
       <thead>
         <tr>
-          <th class="number">Duration</th><th>Started</th>{#if !place.database}<th>Database</th>{/if}<th>Query</th><th>Index</th>
+          <th class="number">Duration</th><th>Started</th>{#if !currentRoute.database}<th>Database</th>{/if}<th>Query</th><th>Index</th>
           <th><span class="hidden-text">Actions</span></th>
         </tr>
       </thead>

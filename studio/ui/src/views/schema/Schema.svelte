@@ -2,19 +2,19 @@
   The schema view: the collections on the left, and the fields of the selected one on the right.
 -->
 <script lang="ts">
-  import { place } from "../../lib/router.svelte";
-  import { current } from "../../lib/state.svelte";
+  import { currentRoute } from "../../lib/router.svelte";
+  import { currentDatabase } from "../../lib/state.svelte";
   import Collections, { collectionNames } from "../documents/Collections.svelte";
-  import Empty from "../documents/Empty.svelte";
-  import Fields from "./Fields.svelte";
+  import EmptyDatabase from "../documents/EmptyDatabase.svelte";
+  import SchemaFields from "./SchemaFields.svelte";
 
-  const collection = $derived(place.query.collection ?? collectionNames()[0] ?? "");
+  const collection = $derived(currentRoute.query.collection ?? collectionNames()[0] ?? "");
 </script>
 
 {#if collection}
   <Collections view="schema" chosen={collection}>
-    {#key collection}<Fields {collection} />{/key}
+    {#key collection}<SchemaFields {collection} />{/key}
   </Collections>
-{:else if current.stats}
-  <Empty />
+{:else if currentDatabase.stats}
+  <EmptyDatabase />
 {/if}

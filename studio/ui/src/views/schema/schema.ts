@@ -1,8 +1,8 @@
 // The fields of a collection, inferred from a sample of its documents.
 
-import { from, stepsOf } from "../../editor/rql-names";
-import { of, send } from "../../lib/api";
-import { elements, members, plain } from "../../lib/json";
+import { fromClause, parsePath } from "../../editor/rql-names";
+import { databasePath, send } from "../../lib/api";
+import { rawElements, rawProperties, displayValue } from "../../lib/json";
 
 export interface Field {
   Path: string;
@@ -20,8 +20,11 @@ export interface Schema {
 }
 
 export async function readSchema(db: string, name: string, sample?: number, signal?: AbortSignal): Promise<Schema> {
-  const text = await (await send("GET", of(db, "collections/schema"), { query: { name, sample }, signal })).text();
-  const fields = elements(members(text).get("Fields")!).map((f) => ({ ...JSON.parse(f), samples: elements(members(f).get("Samples")!) }));
+  const text = await (await send("GET", databasePath(db, "collections/schema"), { query: { name, sample }, signal })).text();
+  const fields = rawElements(rawProperties(text).get("Fields")!).map((f) => ({
+    ...JSON.parse(f),
+    samples: rawElements(rawProperties(f).get("Samples")!),
+  }));
   return { ...JSON.parse(text), fields };
 }
 
@@ -30,10 +33,10 @@ export const typesOf = (field: Field) => Object.keys(field.Types).filter((type) 
 
 export const isMixed = (field: Field) => typesOf(field).length > 1;
 
-export const isOnly = (field: Field, type: string) => typesOf(field).join() === type;
+export const hasOnlyType = (field: Field, type: string) => typesOf(field).join() === type;
 
 // isTruncated reports whether a sample may be only the beginning of a string.
-export const isCut = (sample: string) => plain(sample).endsWith("…");
+export const isTruncated = (sample: string) => displayValue(sample).endsWith("…");
 
 export const isDate = (text: string) => /^\d{4}-\d\d-\d\d(T\d\d:\d\d:\d\d|$)/.test(text);
 
@@ -46,7 +49,7 @@ const HAS_TYPE = `declare function hasType(value, path, type) {
 
 // typeQuery returns a query, with its parameters, for the documents in which a field has the given
 // type.
-export const withType = (collection: string, path: string, type: string) => ({
-  q: `${HAS_TYPE}\n${from(collection)} as doc\nfilter hasType(doc, $path, $type)`,
-  p: JSON.stringify({ path: stepsOf(path), type }),
+export const typeQuery = (collection: string, path: string, type: string) => ({
+  q: `${HAS_TYPE}\n${fromClause(collection)} as doc\nfilter hasType(doc, $path, $type)`,
+  p: JSON.stringify({ path: parsePath(path), type }),
 });

@@ -3,15 +3,15 @@
   database can override some of them.
 -->
 <script lang="ts">
-  import Problem from "../../components/Problem.svelte";
-  import { get, of } from "../../lib/api";
-  import { many } from "../../lib/format";
-  import { done } from "../../lib/notices.svelte";
-  import { link, place, setQuery } from "../../lib/router.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { get, databasePath } from "../../lib/api";
+  import { pluralize } from "../../lib/format";
+  import { notifySuccess } from "../../lib/notifications.svelte";
+  import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import Change from "./Change.svelte";
+  import ChangeSetting from "./ChangeSetting.svelte";
   import Description from "./Description.svelte";
-  import Reopen from "./Reopen.svelte";
+  import ReloadDatabase from "./ReloadDatabase.svelte";
   import { matches, originOf, type Setting } from "./settings";
 
   let list = $state.raw<Setting[] | null>(null);
@@ -19,30 +19,32 @@
   let changing = $state.raw<Setting | null>(null);
   let reopening = $state(false);
 
-  const canChange = (s: Setting) => place.database !== "" && (s.OfDatabases || s.Source === "DatabaseRecord");
-  const words = $derived((place.query.filter ?? "").toLowerCase().split(/\s+/).filter(Boolean));
+  const canChange = (s: Setting) => currentRoute.database !== "" && (s.OfDatabases || s.Source === "DatabaseRecord");
+  const words = $derived((currentRoute.query.filter ?? "").toLowerCase().split(/\s+/).filter(Boolean));
   const shown = $derived(
     (list ?? [])
       .filter(
         (s) =>
           matches(s, words) &&
-          (place.query.only !== "set" || s.Source !== "Default") &&
-          (place.query.only !== "own" || s.OfDatabases) &&
-          (s.Acts || s.Source !== "Default" || place.query.all !== undefined),
+          (currentRoute.query.only !== "set" || s.Source !== "Default") &&
+          (currentRoute.query.only !== "own" || s.OfDatabases) &&
+          (s.Acts || s.Source !== "Default" || currentRoute.query.all !== undefined),
       )
       .sort((a, b) => Number(canChange(b)) - Number(canChange(a))),
   );
 
-  async function look() {
+  async function load() {
     failure = null;
     try {
-      const { Settings } = await get(place.database ? of(place.database, "admin/configuration/settings") : "admin/configuration/settings");
+      const { Settings } = await get(
+        currentRoute.database ? databasePath(currentRoute.database, "admin/configuration/settings") : "admin/configuration/settings",
+      );
       list = Settings;
     } catch (e) {
       failure = e;
     }
   }
-  void look();
+  void load();
 </script>
 
 <div class="view">
@@ -52,43 +54,43 @@
       type="search"
       placeholder="Search names and descriptions"
       aria-label="Search names and descriptions"
-      value={place.query.filter ?? ""}
+      value={currentRoute.query.filter ?? ""}
       oninput={(event) => setQuery({ filter: event.currentTarget.value })}
     />
     <select
       class="input"
       aria-label="Filter"
-      value={place.query.only ?? ""}
+      value={currentRoute.query.only ?? ""}
       onchange={(event) => setQuery({ only: event.currentTarget.value })}
     >
       <option value="">All settings</option>
       <option value="set">Changed from default</option>
-      {#if place.database}<option value="own">Configurable per database</option>{/if}
+      {#if currentRoute.database}<option value="own">Configurable per database</option>{/if}
     </select>
     <label class="check">
       <input
         type="checkbox"
-        checked={place.query.all !== undefined}
+        checked={currentRoute.query.all !== undefined}
         onchange={(event) => setQuery({ all: event.currentTarget.checked ? 1 : null })}
       />
       Show settings without effect
     </label>
-    {#if place.database && may("operator")}
+    {#if currentRoute.database && may("operator")}
       <a class="push" href={link("settings", {}, "")}>Server settings</a>
     {/if}
   </div>
-  {#if failure}<Problem error={failure} retry={look} />{/if}
+  {#if failure}<ErrorMessage error={failure} retry={load} />{/if}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
   <div class="body tight" role="region" aria-label="Settings" tabindex="0">
     {#if list}
       <table class="plain">
         <thead>
           <tr>
-            <th>{many(shown.length, "setting")}</th>
+            <th>{pluralize(shown.length, "setting")}</th>
             <th>Value</th>
             <th>Default</th>
             <th>Source</th>
-            {#if place.database}<th><span class="hidden-text">Change</span></th>{/if}
+            {#if currentRoute.database}<th><span class="hidden-text">Change</span></th>{/if}
           </tr>
         </thead>
         <tbody>
@@ -107,7 +109,7 @@
                 {#if s.Source === "Default"}<span class="soft">Default</span>{:else}<span class="tag good">{originOf(s)}</span>{/if}
                 {#if s.Name}<p class="mono small value">{s.Name}</p>{/if}
               </td>
-              {#if place.database}
+              {#if currentRoute.database}
                 <td class="number">
                   {#if canChange(s)}
                     <button class="button" aria-label="Change {s.Key}" onclick={() => (changing = s)}>Change</button>
@@ -124,17 +126,17 @@
 </div>
 
 {#if changing}
-  <Change
+  <ChangeSetting
     setting={changing}
     close={() => (changing = null)}
-    changed={() => {
+    onChange={() => {
       if (may("operator")) reopening = true;
-      else done("Setting saved. It takes effect when an operator reloads the database, or the server restarts.");
-      void look();
+      else notifySuccess("Setting saved. It takes effect when an operator reloads the database, or the server restarts.");
+      void load();
     }}
   />
 {:else if reopening}
-  <Reopen close={() => (reopening = false)} />
+  <ReloadDatabase close={() => (reopening = false)} />
 {/if}
 
 <style>

@@ -1,15 +1,15 @@
 <!-- The live statistics of a database: its contents and its activity. -->
 <script lang="ts">
-  import Problem from "../../components/Problem.svelte";
-  import Sideways from "../../components/Sideways.svelte";
-  import { get, of } from "../../lib/api";
-  import { bytes, count, duration, many } from "../../lib/format";
-  import { listen } from "../../lib/live";
-  import { link, place } from "../../lib/router.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import HorizontalScroll from "../../components/HorizontalScroll.svelte";
+  import { get, databasePath } from "../../lib/api";
+  import { formatBytes, formatCount, formatDuration, pluralize } from "../../lib/format";
+  import { openFeed } from "../../lib/live";
+  import { link, currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import Figures from "./Figures.svelte";
+  import StatsCard from "./StatsCard.svelte";
 
-  const LOOK_MS = 1000;
+  const POLL_MS = 1000;
 
   interface Progress {
     CountOfDocuments: number;
@@ -47,15 +47,15 @@
   let progress = $state.raw<Progress | null>(null);
   let failure = $state<unknown>(null);
 
-  async function look(database: string) {
+  async function load(database: string) {
     try {
       const [all, sizes, open, feed] = await Promise.all([
-        get(of(database, "stats/detailed")),
-        get<{ Collections: Record<string, Collection> }>(of(database, "collections/stats/detailed")),
+        get(databasePath(database, "stats/detailed")),
+        get<{ Collections: Record<string, Collection> }>(databasePath(database, "collections/stats/detailed")),
         may("admin", database)
-          ? get<{ Environments: { Name: string; Transactions: Transaction[] }[] }>(of(database, "debug/txinfo"))
+          ? get<{ Environments: { Name: string; Transactions: Transaction[] }[] }>(databasePath(database, "debug/txinfo"))
           : { Environments: [] },
-        get<{ Consumers: Consumer[] }>(of(database, "debug/change-feed")),
+        get<{ Consumers: Consumer[] }>(databasePath(database, "debug/change-feed")),
       ]);
       stats = all;
       collections = Object.values(sizes.Collections).sort((a, b) => b.DocumentsSize.SizeInBytes - a.DocumentsSize.SizeInBytes);
@@ -68,60 +68,60 @@
   }
 
   $effect(() => {
-    const { database } = place;
+    const { database } = currentRoute;
     let timer: ReturnType<typeof setTimeout>;
-    let over = false;
-    const again = async () => {
-      if (!document.hidden) await look(database);
-      if (!over) timer = setTimeout(again, LOOK_MS);
+    let stopped = false;
+    const poll = async () => {
+      if (!document.hidden) await load(database);
+      if (!stopped) timer = setTimeout(poll, POLL_MS);
     };
-    void again();
+    void poll();
     // Index progress changes faster than the rest, so it comes from a live feed.
-    const feed = listen<Progress>(of(database, "stats/live"), { message: (told) => (progress = told) });
+    const feed = openFeed<Progress>(databasePath(database, "stats/live"), { message: (payload) => (progress = payload) });
     return () => {
-      over = true;
+      stopped = true;
       clearTimeout(timer);
       feed.close();
     };
   });
 
-  const size = (s: { SizeInBytes: number }) => bytes(s.SizeInBytes);
+  const size = (s: { SizeInBytes: number }) => formatBytes(s.SizeInBytes);
   const kinds = { Read: "Read", Write: "Write", Commit: "Committing" };
 </script>
 
 <div class="body">
-  {#if failure}<Problem error={failure} />{/if}
+  {#if failure}<ErrorMessage error={failure} />{/if}
   {#if stats}
     <div class="cards">
-      <Figures
+      <StatsCard
         title="Documents"
-        figures={[
-          ["Documents", count(progress?.CountOfDocuments ?? stats.CountOfDocuments), link("documents")],
-          ["Revisions", count(stats.CountOfRevisionDocuments)],
-          ["Attachments", count(stats.CountOfAttachments)],
-          ["Counters", count(stats.CountOfCounterEntries)],
-          ["Time series segments", count(stats.CountOfTimeSeriesSegments)],
-          ["Conflicts", count(stats.CountOfDocumentsConflicts), link("conflicts")],
-          ["Tombstones", count(stats.CountOfTombstones)],
+        stats={[
+          ["Documents", formatCount(progress?.CountOfDocuments ?? stats.CountOfDocuments), link("documents")],
+          ["Revisions", formatCount(stats.CountOfRevisionDocuments)],
+          ["Attachments", formatCount(stats.CountOfAttachments)],
+          ["Counters", formatCount(stats.CountOfCounterEntries)],
+          ["Time series segments", formatCount(stats.CountOfTimeSeriesSegments)],
+          ["Conflicts", formatCount(stats.CountOfDocumentsConflicts), link("conflicts")],
+          ["Tombstones", formatCount(stats.CountOfTombstones)],
         ]}
       />
-      <Figures
+      <StatsCard
         title="On disk"
-        figures={[
+        stats={[
           ["Total", size(stats.SizeOnDisk)],
-          ["Data file", bytes(stats.Storage.DataFileBytes)],
-          ["Journals", bytes(stats.Storage.JournalFileBytes)],
-          ["Unflushed data", bytes(stats.Storage.UnflushedBytes)],
-          ["Slow disk operations", count(stats.Storage.SlowIO)],
+          ["Data file", formatBytes(stats.Storage.DataFileBytes)],
+          ["Journals", formatBytes(stats.Storage.JournalFileBytes)],
+          ["Unflushed data", formatBytes(stats.Storage.UnflushedBytes)],
+          ["Slow disk operations", formatCount(stats.Storage.SlowIO)],
         ]}
       />
-      <Figures
+      <StatsCard
         title="Database state"
-        figures={[
-          ["Last etag", count(progress?.LastEtag ?? stats.LastDatabaseEtag)],
-          ["Pending writes", count(progress?.WritesQueued ?? stats.NumberOfTransactionMergerQueueOperations)],
-          ["Identities", count(stats.CountOfIdentities), link("identities")],
-          ["Compare-exchange values", count(stats.CountOfCompareExchange), link("compare-exchange")],
+        stats={[
+          ["Last etag", formatCount(progress?.LastEtag ?? stats.LastDatabaseEtag)],
+          ["Pending writes", formatCount(progress?.WritesQueued ?? stats.NumberOfTransactionMergerQueueOperations)],
+          ["Identities", formatCount(stats.CountOfIdentities), link("identities")],
+          ["Compare-exchange values", formatCount(stats.CountOfCompareExchange), link("compare-exchange")],
           ["Database ID", stats.DatabaseId],
           ["Change vector", stats.DatabaseChangeVector || "–"],
         ]}
@@ -130,7 +130,7 @@
 
     <section>
       <h2>Collections</h2>
-      <Sideways card>
+      <HorizontalScroll card>
         <table class="plain" aria-label="Collections">
           <thead>
             <tr>
@@ -146,7 +146,7 @@
             {#each collections as c (c.Name)}
               <tr>
                 <td><a href={link("documents", { collection: c.Name })}>{c.Name}</a></td>
-                <td class="number">{count(c.CountOfDocuments)}</td>
+                <td class="number">{formatCount(c.CountOfDocuments)}</td>
                 <td class="number">{size(c.DocumentsSize)}</td>
                 <td class="number">{size(c.DocumentsSizeBeforeCompression)}</td>
                 <td class="number">{size(c.RevisionsSize)}</td>
@@ -161,12 +161,12 @@
             {/each}
           </tbody>
         </table>
-      </Sideways>
+      </HorizontalScroll>
     </section>
 
     <section>
       <h2>Indexes</h2>
-      <Sideways card>
+      <HorizontalScroll card>
         <table class="plain" aria-label="Indexes">
           <thead>
             <tr>
@@ -185,42 +185,42 @@
                   {:else if i.Stale}<span class="tag warn">Stale</span>
                   {:else}<span class="tag good">Up to date</span>{/if}
                 </td>
-                <td class="number">{count(i.Entries)}</td>
-                <td class="number">{count(i.Waiting)}</td>
-                <td class="number">{count(Math.round(i.MappedPerSecond))}</td>
+                <td class="number">{formatCount(i.Entries)}</td>
+                <td class="number">{formatCount(i.Waiting)}</td>
+                <td class="number">{formatCount(Math.round(i.MappedPerSecond))}</td>
               </tr>
             {:else}
               <tr><td colspan="5" class="soft">No indexes yet. Queries create the auto-indexes they need.</td></tr>
             {/each}
           </tbody>
         </table>
-      </Sideways>
+      </HorizontalScroll>
     </section>
 
     {#if may("admin")}<section>
         <h2>Open transactions</h2>
-        <Sideways card>
+        <HorizontalScroll card>
           <table class="plain" aria-label="Open transactions">
             <thead><tr><th>Environment</th><th>Type</th><th class="number">Open for</th><th class="number">Retained pages</th></tr></thead>
             <tbody>
               {#each transactions as t, i (i)}
                 <tr>
                   <td>{t.Environment}</td>
-                  <td>{kinds[t.Kind]}{(t.Count ?? 1) > 1 ? `, ${many(t.Count!, "reader")}` : ""}</td>
-                  <td class="number">{duration(t.Age)}</td>
-                  <td class="number">{count(t.PagesHeld ?? 0)}</td>
+                  <td>{kinds[t.Kind]}{(t.Count ?? 1) > 1 ? `, ${pluralize(t.Count!, "reader")}` : ""}</td>
+                  <td class="number">{formatDuration(t.Age)}</td>
+                  <td class="number">{formatCount(t.PagesHeld ?? 0)}</td>
                 </tr>
               {:else}
                 <tr><td colspan="4" class="soft">No open transactions. A long-running transaction keeps old pages in memory.</td></tr>
               {/each}
             </tbody>
           </table>
-        </Sideways>
+        </HorizontalScroll>
       </section>{/if}
 
     <section>
       <h2>Change feed consumers</h2>
-      <Sideways card>
+      <HorizontalScroll card>
         <table class="plain" aria-label="Change feed consumers">
           <thead>
             <tr><th>Consumer</th><th class="number">Position</th><th class="number">Tombstones held back</th><th>Status</th></tr>
@@ -229,8 +229,8 @@
             {#each consumers as c (c.Name)}
               <tr>
                 <td>{c.Name}</td>
-                <td class="number">{count(c.Position)}</td>
-                <td class="number">{count(c.TombstonesHeldBack)}</td>
+                <td class="number">{formatCount(c.Position)}</td>
+                <td class="number">{formatCount(c.TombstonesHeldBack)}</td>
                 <td>{c.Status}</td>
               </tr>
             {:else}
@@ -238,7 +238,7 @@
             {/each}
           </tbody>
         </table>
-      </Sideways>
+      </HorizontalScroll>
     </section>
   {/if}
 </div>

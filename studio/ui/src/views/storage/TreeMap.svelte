@@ -1,15 +1,15 @@
 <!-- A treemap of a part's children and grandchildren, with areas proportional to their sizes. -->
 <script lang="ts">
-  import { bytes } from "../../lib/format";
+  import { formatBytes } from "../../lib/format";
   import type { Part } from "./parts";
   import { squarify, type Box } from "./squarify";
 
-  let { part, to }: { part: Part; to: (...path: string[]) => string } = $props();
+  let { part, linkTo }: { part: Part; linkTo: (...path: string[]) => string } = $props();
 
-  const TITLE = 20; // in pixels, above the children of a tile
-  const ROOM = 34; // the width in pixels that a name needs
+  const TITLE_HEIGHT = 20; // in pixels, above the children of a tile
+  const LABEL_WIDTH_MIN = 34; // the width in pixels that a name needs
 
-  interface Shown extends Box<Part> {
+  interface Tile extends Box<Part> {
     path: string[];
     inner: boolean;
   }
@@ -18,12 +18,12 @@
   let height = $state(0);
 
   const boxes = $derived.by(() => {
-    const list: Shown[] = [];
+    const list: Tile[] = [];
     for (const box of squarify(part.parts ?? [], { x: 0, y: 0, width, height })) {
-      list.push({ ...box, path: [box.of.name], inner: false });
-      if (!box.of.parts || box.width < 2 * ROOM || box.height < TITLE + ROOM) continue;
-      const inside = { x: box.x + 3, y: box.y + TITLE, width: box.width - 7, height: box.height - TITLE - 4 };
-      for (const b of squarify(box.of.parts, inside)) list.push({ ...b, path: [box.of.name, b.of.name], inner: true });
+      list.push({ ...box, path: [box.item.name], inner: false });
+      if (!box.item.parts || box.width < 2 * LABEL_WIDTH_MIN || box.height < TITLE_HEIGHT + LABEL_WIDTH_MIN) continue;
+      const inside = { x: box.x + 3, y: box.y + TITLE_HEIGHT, width: box.width - 7, height: box.height - TITLE_HEIGHT - 4 };
+      for (const b of squarify(box.item.parts, inside)) list.push({ ...b, path: [box.item.name, b.item.name], inner: true });
     }
     return list;
   });
@@ -32,17 +32,17 @@
 <div class="map" bind:clientWidth={width} bind:clientHeight={height}>
   {#each boxes as box (box.path.join("\n"))}
     <svelte:element
-      this={box.of.parts ? "a" : "div"}
-      href={box.of.parts ? to(...box.path) : undefined}
-      class="box {box.of.kind}"
+      this={box.item.parts ? "a" : "div"}
+      href={box.item.parts ? linkTo(...box.path) : undefined}
+      class="box {box.item.kind}"
       class:inner={box.inner}
-      title="{box.of.title}: {bytes(box.of.size)}"
+      title="{box.item.title}: {formatBytes(box.item.size)}"
       tabindex={box.inner ? -1 : undefined}
       style:transform="translate({box.x}px, {box.y}px)"
       style:width="{Math.max(0, box.width - 1)}px"
       style:height="{Math.max(0, box.height - 1)}px"
     >
-      {#if box.width > ROOM && box.height > TITLE}<span>{box.of.title} <i>{bytes(box.of.size)}</i></span>{/if}
+      {#if box.width > LABEL_WIDTH_MIN && box.height > TITLE_HEIGHT}<span>{box.item.title} <i>{formatBytes(box.item.size)}</i></span>{/if}
     </svelte:element>
   {/each}
 </div>

@@ -32,10 +32,10 @@ export interface EnvironmentReport {
   };
 }
 
-const sum = <T>(list: T[], of: (one: T) => number | undefined) => list.reduce((total, one) => total + (of(one) ?? 0), 0);
+const sum = <T>(list: T[], getValue: (item: T) => number | undefined) => list.reduce((total, item) => total + (getValue(item) ?? 0), 0);
 
 // groupParts returns a part that consists only of the given children.
-export function whole(name: string, title: string, kind: Part["kind"], parts: Part[]): Part {
+export function groupParts(name: string, title: string, kind: Part["kind"], parts: Part[]): Part {
   parts = parts.filter((p) => p.size > 0).sort((a, b) => b.size - a.size);
   const size = sum(parts, (p) => p.size);
   const measured = parts.filter((p) => p.full !== undefined);
@@ -50,7 +50,7 @@ export function whole(name: string, title: string, kind: Part["kind"], parts: Pa
   };
 }
 
-const structure = (s: Structure): Part => ({
+const structurePart = (s: Structure): Part => ({
   name: s.Name,
   title: s.Name,
   kind: s.Type === "section set" ? "rows" : "tree",
@@ -62,32 +62,32 @@ const structure = (s: Structure): Part => ({
 
 // groupTables groups structures by name prefix: a table's rows and the trees that index them, such
 // as "documents" and "documents.etag".
-function tables(list: Structure[]): Part[] {
+function groupTables(list: Structure[]): Part[] {
   const groups = new Map<string, Structure[]>();
   for (const s of list) {
     const name = s.Name.split(/[./]/)[0]!;
     groups.set(name, [...(groups.get(name) ?? []), s]);
   }
   return Array.from(groups, ([name, group]) => {
-    if (group.length === 1) return structure(group[0]!);
+    if (group.length === 1) return structurePart(group[0]!);
     const rows = group.find((s) => s.Name === name);
-    return { ...whole(name, name, "table", group.map(structure)), entries: rows?.NumberOfEntries };
+    return { ...groupParts(name, name, "table", group.map(structurePart)), entries: rows?.NumberOfEntries };
   });
 }
 
-export function environment({ Name, Type, Report }: EnvironmentReport): Part {
+export function environmentPart({ Name, Type, Report }: EnvironmentReport): Part {
   const { DataFile, Journals, TempFiles, Structures, HeaderBytes } = Report;
-  const plain = (name: string, title: string, kind: Part["kind"], size: number): Part => ({ name, title, kind, size });
-  const files = (list: typeof Journals) => list.map((f) => plain(f.Name, f.Name, "files", f.AllocatedSpaceInBytes));
-  return whole(`${Type}/${Name}`, Type === "Documents" ? "Documents" : Name, Type === "Documents" ? "documents" : "index", [
-    ...tables(Structures),
-    whole("@journals", "Journals", "files", files(Journals)),
-    plain("@free", "Free space", "free", DataFile.FreeSpaceInBytes),
-    plain("@ahead", "Preallocated", "free", DataFile.PreallocatedSpaceInBytes),
-    whole("@upkeep", "Headers and free-page maps", "upkeep", [
-      plain("headers", "Header files", "files", HeaderBytes),
-      plain("bitmap", "Free-page maps", "upkeep", DataFile.BitmapBytes),
-      plain("reserved", "Reserved pages", "upkeep", DataFile.ReservedBytes),
+  const leaf = (name: string, title: string, kind: Part["kind"], size: number): Part => ({ name, title, kind, size });
+  const files = (list: typeof Journals) => list.map((f) => leaf(f.Name, f.Name, "files", f.AllocatedSpaceInBytes));
+  return groupParts(`${Type}/${Name}`, Type === "Documents" ? "Documents" : Name, Type === "Documents" ? "documents" : "index", [
+    ...groupTables(Structures),
+    groupParts("@journals", "Journals", "files", files(Journals)),
+    leaf("@free", "Free space", "free", DataFile.FreeSpaceInBytes),
+    leaf("@ahead", "Preallocated", "free", DataFile.PreallocatedSpaceInBytes),
+    groupParts("@upkeep", "Headers and free-page maps", "upkeep", [
+      leaf("headers", "Header files", "files", HeaderBytes),
+      leaf("bitmap", "Free-page maps", "upkeep", DataFile.BitmapBytes),
+      leaf("reserved", "Reserved pages", "upkeep", DataFile.ReservedBytes),
       ...files(TempFiles),
     ]),
   ]);

@@ -2,20 +2,20 @@
   The failed documents of a subscription: dead letters, and documents that are waiting for a retry.
 -->
 <script lang="ts">
-  import { count } from "../../lib/format";
-  import { place, setQuery } from "../../lib/router.svelte";
+  import { formatCount } from "../../lib/format";
+  import { currentRoute, setQuery } from "../../lib/router.svelte";
   import Card from "./Card.svelte";
   import Failures from "./Failures.svelte";
   import type { Subscription } from "./subscriptions";
 
-  let { subscription: s, changed }: { subscription: Subscription; changed: () => Promise<void> } = $props();
+  let { subscription: s, onChange }: { subscription: Subscription; onChange: () => Promise<void> } = $props();
 
   let card: Card;
 
-  const kind = $derived(place.query.failed === "Retrying" ? "Retrying" : "Dead");
+  const kind = $derived(currentRoute.query.failed === "Retrying" ? "Retrying" : "Dead");
   const tabs = $derived([
-    { key: "Dead", title: `Dead letters (${count(s.DeadLetters)})` },
-    { key: "Retrying", title: `Waiting for a retry (${count(s.Retrying)})` },
+    { key: "Dead", title: `Dead letters (${formatCount(s.DeadLetters)})` },
+    { key: "Retrying", title: `Waiting for a retry (${formatCount(s.Retrying)})` },
   ]);
 </script>
 
@@ -28,6 +28,6 @@
     </div>
   {/snippet}
   <div role="tabpanel" aria-label={kind === "Dead" ? "Dead letters" : "Waiting for a retry"}>
-    {#key kind}<Failures name={s.SubscriptionName} {kind} {changed} settled={() => card?.keepFocus()} />{/key}
+    {#key kind}<Failures name={s.SubscriptionName} {kind} {onChange} onActionDone={() => card?.keepFocus()} />{/key}
   </div>
 </Card>

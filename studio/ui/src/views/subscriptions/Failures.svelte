@@ -4,27 +4,27 @@
   import { SvelteSet } from "svelte/reactivity";
 
   import Confirm from "../../components/Confirm.svelte";
-  import Pager, { startWithin } from "../../components/Pager.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import { ago, count, instant, many, time } from "../../lib/format";
-  import { done, problem } from "../../lib/notices.svelte";
+  import Pager, { clampPageStart } from "../../components/Pager.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { formatAgo, formatCount, parseTimestamp, pluralize, formatTime } from "../../lib/format";
+  import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
   import { Polled } from "../../lib/polled.svelte";
   import { link } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import Message from "./Message.svelte";
-  import { changeFailures } from "./actions";
-  import { route, seconds } from "./subscriptions";
+  import CollapsibleError from "./CollapsibleError.svelte";
+  import { retryOrDiscard } from "./actions";
+  import { subscriptionsPath, formatSeconds } from "./subscriptions";
 
   let {
     name,
     kind,
-    changed,
-    settled,
+    onChange,
+    onActionDone,
   }: {
     name: string;
     kind: "Dead" | "Retrying";
-    changed: () => Promise<void>;
-    settled: () => void; // called when an action has finished, which may have removed its button
+    onChange: () => Promise<void>;
+    onActionDone: () => void; // called when an action has finished, which may have removed its button
   } = $props();
 
   interface Failure {
@@ -36,62 +36,62 @@
     NextTry: string | null;
   }
 
-  const PAGE = 20;
+  const PAGE_SIZE = 20;
 
   let start = $state(0);
   let busy = $state(false);
   // null for ids means all documents
-  let asking = $state.raw<{ what: "retry" | "discard"; ids: string[] | null } | null>(null);
+  let dialog = $state.raw<{ action: "retry" | "discard"; ids: string[] | null } | null>(null);
 
   // The prop is invalidated by every status response for the subscription. This derived value
   // changes only when the name does.
   const subscription = $derived(name);
   const list = new Polled<{ TotalResults: number; Results: Failure[] }>(
-    route("dead-letters"),
-    () => ({ name: subscription, state: kind, start, pageSize: PAGE }),
+    subscriptionsPath("dead-letters"),
+    () => ({ name: subscription, state: kind, start, pageSize: PAGE_SIZE }),
     1000,
   );
-  const marked = new SvelteSet<string>();
+  const checked = new SvelteSet<string>();
 
   const rows = $derived(list.value?.Results ?? []);
   const total = $derived(list.value?.TotalResults ?? 0);
   // only rows on the current page
-  const chosen = $derived([...new Set(rows.map((f) => f.Id))].filter((id) => marked.has(id)));
+  const selected = $derived([...new Set(rows.map((f) => f.Id))].filter((id) => checked.has(id)));
   const noun = $derived(kind === "Dead" ? "dead letter" : "waiting document");
 
   $effect(() => {
-    if (list.value) start = startWithin(start, PAGE, total);
+    if (list.value) start = clampPageStart(start, PAGE_SIZE, total);
   });
 
-  const mark = (ids: string[], on: boolean) => ids.forEach((id) => (on ? marked.add(id) : marked.delete(id)));
+  const setChecked = (ids: string[], on: boolean) => ids.forEach((id) => (on ? checked.add(id) : checked.delete(id)));
 
-  async function act(what: "retry" | "discard", ids: string[] | null) {
-    const n = await changeFailures(name, what, ids ?? kind);
-    done(what === "retry" ? `${many(n, "document")} will be sent again.` : `${many(n, noun)} discarded.`);
-    marked.clear();
-    await Promise.all([list.refresh(), changed()]);
+  async function applyAction(action: "retry" | "discard", ids: string[] | null) {
+    const n = await retryOrDiscard(name, action, ids ?? kind);
+    notifySuccess(action === "retry" ? `${pluralize(n, "document")} will be sent again.` : `${pluralize(n, noun)} discarded.`);
+    checked.clear();
+    await Promise.all([list.refresh(), onChange()]);
   }
 
   async function retry(ids: string[]) {
     if (busy) return;
     busy = true;
-    await act("retry", ids).catch((e) => problem(e, "Couldn't retry"));
+    await applyAction("retry", ids).catch((e) => notifyError(e, "Couldn't retry"));
     busy = false;
     close();
   }
 
   function close() {
-    asking = null;
-    void tick().then(settled);
+    dialog = null;
+    void tick().then(onActionDone);
   }
 
   function due(at: string) {
-    const left = Math.ceil((instant(at) - list.seenAt) / 1000);
-    return left > 0 ? `next in ${seconds(left)}` : "due now";
+    const left = Math.ceil((parseTimestamp(at) - list.seenAt) / 1000);
+    return left > 0 ? `next in ${formatSeconds(left)}` : "due now";
   }
 </script>
 
-{#if list.failure}<Problem error={list.failure} />{/if}
+{#if list.failure}<ErrorMessage error={list.failure} />{/if}
 {#if list.value && total === 0}
   <p class="soft">
     {kind === "Dead" ? "No dead letters. A document becomes one when its last try fails." : "No documents are waiting for a retry."}
@@ -99,14 +99,14 @@
 {:else if list.value}
   {#if may("write")}
     <div class="tools">
-      {#if chosen.length}
-        <button class="button" onclick={() => retry(chosen)}>Retry {count(chosen.length)} selected</button>
-        <button class="button danger" onclick={() => (asking = { what: "discard", ids: chosen })}>
-          Discard {count(chosen.length)} selected
+      {#if selected.length}
+        <button class="button" onclick={() => retry(selected)}>Retry {formatCount(selected.length)} selected</button>
+        <button class="button danger" onclick={() => (dialog = { action: "discard", ids: selected })}>
+          Discard {formatCount(selected.length)} selected
         </button>
       {:else}
-        <button class="button" onclick={() => (asking = { what: "retry", ids: null })}>Retry all</button>
-        <button class="button danger" onclick={() => (asking = { what: "discard", ids: null })}>Discard all</button>
+        <button class="button" onclick={() => (dialog = { action: "retry", ids: null })}>Retry all</button>
+        <button class="button danger" onclick={() => (dialog = { action: "discard", ids: null })}>Discard all</button>
       {/if}
     </div>
   {/if}
@@ -119,10 +119,10 @@
               <input
                 type="checkbox"
                 aria-label="Select all on this page"
-                checked={rows.every((f) => marked.has(f.Id))}
-                indeterminate={chosen.length > 0 && !rows.every((f) => marked.has(f.Id))}
+                checked={rows.every((f) => checked.has(f.Id))}
+                indeterminate={selected.length > 0 && !rows.every((f) => checked.has(f.Id))}
                 onchange={(e) =>
-                  mark(
+                  setChecked(
                     rows.map((f) => f.Id),
                     e.currentTarget.checked,
                   )}
@@ -143,16 +143,16 @@
                 <input
                   type="checkbox"
                   aria-label="Select {f.Id}"
-                  checked={marked.has(f.Id)}
-                  onchange={(e) => mark([f.Id], e.currentTarget.checked)}
+                  checked={checked.has(f.Id)}
+                  onchange={(e) => setChecked([f.Id], e.currentTarget.checked)}
                 />
               </td>
             {/if}
             <td><a href={link("document", { id: f.Id })}>{f.Id}</a></td>
             <td class="error">
-              <Message text={f.Error} />
-              <div class="soft small" title="Last failed at {time(f.FailedAt)}">
-                {many(f.Tries, "try", "tries")}, last {ago(f.FailedAt, list.seenAt)}{kind === "Retrying" && f.NextTry
+              <CollapsibleError text={f.Error} />
+              <div class="soft small" title="Last failed at {formatTime(f.FailedAt)}">
+                {pluralize(f.Tries, "try", "tries")}, last {formatAgo(f.FailedAt, list.seenAt)}{kind === "Retrying" && f.NextTry
                   ? `, ${due(f.NextTry)}`
                   : ""}
               </div>
@@ -165,14 +165,14 @@
       </tbody>
     </table>
   </div>
-  <Pager label="{noun}s" {start} size={PAGE} {total} move={(to) => (start = to)} />
+  <Pager label="{noun}s" {start} size={PAGE_SIZE} {total} onMove={(to) => (start = to)} />
 {/if}
 
-{#if asking}
-  {@const { what, ids } = asking}
-  {@const question = `${what === "retry" ? "Retry" : "Discard"} ${many(ids?.length ?? total, noun)}`}
-  <Confirm title="{question}?" act={question} yes={() => act(what, ids)} {close}>
-    {#if what === "retry"}
+{#if dialog}
+  {@const { action, ids } = dialog}
+  {@const question = `${action === "retry" ? "Retry" : "Discard"} ${pluralize(ids?.length ?? total, noun)}`}
+  <Confirm title="{question}?" confirmLabel={question} onConfirm={() => applyAction(action, ids)} {close}>
+    {#if action === "retry"}
       <p>Workers get each document again, as it is now.</p>
     {:else}
       <p>The documents stay in the database, but workers don't get them again until they change.</p>

@@ -1,10 +1,10 @@
 <!-- Form fields for all options of a subscription except its name and query. -->
 <script lang="ts">
   import { get } from "../../lib/api";
-  import { place } from "../../lib/router.svelte";
+  import { currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import Card from "./Card.svelte";
-  import Duration from "./Duration.svelte";
+  import DurationInput from "./DurationInput.svelte";
   import type { Draft } from "./draft";
 
   let { draft = $bindable(), isNew }: { draft: Draft; isNew: boolean } = $props();
@@ -13,7 +13,7 @@
 
   const tags = $derived([...new Set([...nodes, draft.MentorNode])].filter(Boolean).sort());
 
-  get<{ Nodes: { ClusterTag: string }[] }>("topology", { query: { name: place.database } }).then(
+  get<{ Nodes: { ClusterTag: string }[] }>("topology", { query: { name: currentRoute.database } }).then(
     ({ Nodes }) => (nodes = Nodes.map((n) => n.ClusterTag)),
     () => {}, // without the list, the cluster still chooses a node
   );
@@ -63,7 +63,7 @@
 <Card title="Delivery">
   <div class="fields">
     <label class="field"><span>Ordering key</span><input class="input mono" placeholder="Document ID" bind:value={draft.OrderBy} /></label>
-    <Duration label="Visibility timeout" empty="None" bind:value={draft.VisibilityTimeout} />
+    <DurationInput label="Visibility timeout" placeholder="None" bind:value={draft.VisibilityTimeout} />
   </div>
   <p class="soft small">
     Documents with the same value in the ordering key, such as <code>Company</code>, are processed in order. A batch that isn't acknowledged
@@ -80,8 +80,8 @@
     <label class="field">
       <span>Tries</span><input class="input" type="number" min="0" placeholder="No limit" bind:value={draft.Retries} />
     </label>
-    <Duration label="First delay" empty="1 s" bind:value={draft.RetryAfter} />
-    <Duration label="Longest delay" empty="15 min" bind:value={draft.RetryAfterMax} />
+    <DurationInput label="First delay" placeholder="1 s" bind:value={draft.RetryAfter} />
+    <DurationInput label="Longest delay" placeholder="15 min" bind:value={draft.RetryAfterMax} />
   </div>
   <p class="soft small">The delay doubles after each failed delivery. After its last try, a document becomes a dead letter.</p>
 </Card>
@@ -104,7 +104,7 @@
         <label class="field">
           <span>Documents per request</span><input class="input" type="number" min="1" placeholder="1" bind:value={draft.Webhook.MaxDocs} />
         </label>
-        <Duration label="Request timeout" empty="30 s" bind:value={draft.Webhook.Timeout} />
+        <DurationInput label="Request timeout" placeholder="30 s" bind:value={draft.Webhook.Timeout} />
       </div>
       <div class="fields">
         <label class="field">

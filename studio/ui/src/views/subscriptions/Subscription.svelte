@@ -3,10 +3,10 @@
   history.
 -->
 <script lang="ts">
-  import { place } from "../../lib/router.svelte";
-  import Page from "./Page.svelte";
+  import { currentRoute } from "../../lib/router.svelte";
+  import SubscriptionDetails from "./SubscriptionDetails.svelte";
 
-  const name = $derived(place.query.name ?? "");
+  const name = $derived(currentRoute.query.name ?? "");
 </script>
 
-{#key name}<Page {name} />{/key}
+{#key name}<SubscriptionDetails {name} />{/key}

@@ -6,21 +6,31 @@
   import { untrack } from "svelte";
   import Plus from "@lucide/svelte/icons/plus";
 
-  import Pager, { startWithin } from "../../components/Pager.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import Verdict from "../../components/Verdict.svelte";
-  import { count, many } from "../../lib/format";
-  import { link, place, setQuery } from "../../lib/router.svelte";
+  import Pager, { clampPageStart } from "../../components/Pager.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import StatusSummary from "../../components/StatusSummary.svelte";
+  import { formatCount, pluralize } from "../../lib/format";
+  import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import Letter from "../cluster/Letter.svelte";
-  import Live from "../cluster/Live.svelte";
-  import Delete from "./Delete.svelte";
-  import Empty from "./Empty.svelte";
-  import { switchLabel, switchState } from "./actions";
-  import { extended, RATE_SECONDS, type Sample } from "./history";
-  import { judgeAll, lagDocuments, mayChange, rateText, seconds, STATES, urgency, watchAll, type Subscription } from "./subscriptions";
+  import NodeBadge from "../cluster/NodeBadge.svelte";
+  import LiveIndicator from "../cluster/LiveIndicator.svelte";
+  import DeleteSubscription from "./DeleteSubscription.svelte";
+  import NoSubscriptions from "./NoSubscriptions.svelte";
+  import { toggleLabel, toggleDisabled } from "./actions";
+  import { appendSample, RATE_SECONDS, type Sample } from "./history";
+  import {
+    summarizeSubscriptions,
+    lagDocuments,
+    mayChange,
+    rateText,
+    formatSeconds,
+    STATES,
+    urgency,
+    watchAll,
+    type Subscription,
+  } from "./subscriptions";
 
-  const PAGE = 50;
+  const PAGE_SIZE = 50;
   const ORDERS: Record<string, (s: Subscription) => number> = { "": urgency, name: () => 0, lag: (s) => s.Lag?.Seconds ?? 0 };
   const names = new Intl.Collator(undefined, { numeric: true });
 
@@ -29,19 +39,19 @@
   let deleting = $state.raw<Subscription | null>(null);
 
   const all = $derived(list.value?.Results ?? []);
-  const filter = $derived(place.query.filter ?? "");
+  const filter = $derived(currentRoute.query.filter ?? "");
   const found = $derived.by(() => {
     const words = filter.toLowerCase().split(/\s+/).filter(Boolean);
-    const weight = ORDERS[place.query.sort ?? ""] ?? urgency;
+    const weight = ORDERS[currentRoute.query.sort ?? ""] ?? urgency;
     return all
       .filter((s) => words.every((word) => `${s.SubscriptionName} ${STATES[s.State].label} ${s.Query}`.toLowerCase().includes(word)))
       .sort((a, b) => weight(b) - weight(a) || names.compare(a.SubscriptionName, b.SubscriptionName));
   });
-  const start = $derived(startWithin(Number(place.query.start), PAGE, found.length));
+  const start = $derived(clampPageStart(Number(currentRoute.query.start), PAGE_SIZE, found.length));
 
   $effect(() => {
     const [before, at] = [untrack(() => samples), list.seenAt / 1000];
-    samples = new Map(all.map((s) => [s.SubscriptionId, extended(before.get(s.SubscriptionId) ?? [], s, at, RATE_SECONDS)]));
+    samples = new Map(all.map((s) => [s.SubscriptionId, appendSample(before.get(s.SubscriptionId) ?? [], s, at, RATE_SECONDS)]));
   });
 </script>
 
@@ -60,7 +70,7 @@
         <select
           class="input"
           aria-label="Order"
-          value={place.query.sort ?? ""}
+          value={currentRoute.query.sort ?? ""}
           onchange={(e) => setQuery({ sort: e.currentTarget.value, start: null })}
         >
           <option value="">Problems first</option>
@@ -68,15 +78,15 @@
           <option value="lag">Longest lag first</option>
         </select>
       {/if}
-      <span class="soft">{found.length < all.length ? `${count(found.length)} of ` : ""}{many(all.length, "subscription")}</span>
-      <span class="push"><Live of={list} /></span>
+      <span class="soft">{found.length < all.length ? `${formatCount(found.length)} of ` : ""}{pluralize(all.length, "subscription")}</span>
+      <span class="push"><LiveIndicator polled={list} /></span>
       {#if may("write")}<a class="button main" href={link("subscription-editor")}><Plus size={14} /> New subscription</a>{/if}
     </div>
     <div class="body">
       {#if all.length === 0}
-        <Empty />
+        <NoSubscriptions />
       {:else}
-        <Verdict {...judgeAll(all)} />
+        <StatusSummary {...summarizeSubscriptions(all)} />
         <section class="card sideways">
           {#if found.length === 0}
             <p class="soft">No subscriptions match “{filter}”.</p>
@@ -89,7 +99,7 @@
                 </tr>
               </thead>
               <tbody>
-                {#each found.slice(start, start + PAGE) as s (s.SubscriptionId)}
+                {#each found.slice(start, start + PAGE_SIZE) as s (s.SubscriptionId)}
                   {@const name = s.SubscriptionName}
                   {@const rate = samples.get(s.SubscriptionId)?.at(-1)?.rate ?? null}
                   {@const waiting = s.Workers.filter((w) => w.Waiting).length}
@@ -101,27 +111,31 @@
                     </td>
                     <td class="state"><span class="tag {STATES[s.State].tone}">{STATES[s.State].label}</span></td>
                     <td data-label="Owner">
-                      {#if s.Owner}<Letter tag={s.Owner} />{/if}<span class="soft small">{s.OwnerReason}</span>
+                      {#if s.Owner}<NodeBadge tag={s.Owner} />{/if}<span class="soft small">{s.OwnerReason}</span>
                     </td>
                     <td class="number" data-label="Workers">
-                      <span class:soft={!s.Workers.length}>{count(s.Workers.length - waiting)}</span>
-                      {#if waiting}<div class="soft small">{count(waiting)} waiting</div>{/if}
+                      <span class:soft={!s.Workers.length}>{formatCount(s.Workers.length - waiting)}</span>
+                      {#if waiting}<div class="soft small">{formatCount(waiting)} waiting</div>{/if}
                     </td>
                     <td class="number lag" data-label="Lag">
                       {#if !s.Lag}<span class="soft">Unknown</span>
                       {:else if s.Lag.Documents === 0}<span class="soft">None</span>
-                      {:else}{seconds(s.Lag.Seconds)}
+                      {:else}{formatSeconds(s.Lag.Seconds)}
                         <div class="soft small">{lagDocuments(s.Lag)}</div>{/if}
                     </td>
                     <td class="number" data-label="Per second"><span class:soft={!rate}>{rate === null ? "–" : rateText(rate)}</span></td>
                     <td class="number" data-label="Dead letters">
-                      <span class={s.DeadLetters ? "tag bad" : "soft"}>{count(s.DeadLetters)}</span>
-                      {#if s.Retrying}<div class="soft small">{count(s.Retrying)} retrying</div>{/if}
+                      <span class={s.DeadLetters ? "tag bad" : "soft"}>{formatCount(s.DeadLetters)}</span>
+                      {#if s.Retrying}<div class="soft small">{formatCount(s.Retrying)} retrying</div>{/if}
                     </td>
                     <td class="buttons">
                       {#if mayChange(s)}
-                        <button class="button bare" aria-label="{switchLabel(s)} {name}" onclick={() => switchState(s).then(list.refresh)}>
-                          {switchLabel(s)}
+                        <button
+                          class="button bare"
+                          aria-label="{toggleLabel(s)} {name}"
+                          onclick={() => toggleDisabled(s).then(list.refresh)}
+                        >
+                          {toggleLabel(s)}
                         </button>
                         <button class="button bare" aria-label="Delete {name}" onclick={() => (deleting = s)}>Delete</button>
                       {/if}
@@ -130,15 +144,15 @@
                 {/each}
               </tbody>
             </table>
-            <Pager label="subscriptions" {start} size={PAGE} total={found.length} move={(to) => setQuery({ start: to || null })} />
+            <Pager label="subscriptions" {start} size={PAGE_SIZE} total={found.length} onMove={(to) => setQuery({ start: to || null })} />
           {/if}
         </section>
       {/if}
     </div>
   </div>
-{:else if list.failure}<Problem error={list.failure} />{/if}
+{:else if list.failure}<ErrorMessage error={list.failure} />{/if}
 
-{#if deleting}<Delete subscription={deleting} deleted={list.refresh} close={() => (deleting = null)} />{/if}
+{#if deleting}<DeleteSubscription subscription={deleting} onDeleted={list.refresh} close={() => (deleting = null)} />{/if}
 
 <style>
   .filter {

@@ -1,15 +1,15 @@
 <!-- Shows the query of a subscription and the options that are set. -->
 <script lang="ts">
-  import { many } from "../../lib/format";
+  import { pluralize } from "../../lib/format";
   import Card from "./Card.svelte";
-  import { millisecondsOf } from "./draft";
-  import { seconds, type Definition } from "./subscriptions";
+  import { parseTimeSpan } from "./draft";
+  import { formatSeconds, type Definition } from "./subscriptions";
 
   let { definition: d }: { definition: Definition } = $props();
 
   const span = (text?: string | null) => {
-    const ms = millisecondsOf(text);
-    return ms ? seconds(ms / 1000) : "";
+    const ms = parseTimeSpan(text);
+    return ms ? formatSeconds(ms / 1000) : "";
   };
 
   const options = $derived(
@@ -19,7 +19,7 @@
       ["Deletes", d.Deletes && "Included"],
       ["Ordering key", d.OrderBy],
       ["Visibility timeout", span(d.VisibilityTimeout)],
-      ["Dead letter after", d.Retries && many(d.Retries, "failed delivery", "failed deliveries")],
+      ["Dead letter after", d.Retries && pluralize(d.Retries, "failed delivery", "failed deliveries")],
       ["Retry delay", d.Retries && `${span(d.RetryAfter) || "1 s"}, doubled up to ${span(d.RetryAfterMax) || "15 min"}`],
       ["Delayed delivery", d.Delayed && "Until @refresh"],
       ["Preferred node", d.MentorNode && d.MentorNode + (d.PinToMentorNode ? ", pinned" : "")],

@@ -6,31 +6,31 @@
   import { tick } from "svelte";
 
   import Confirm from "../../components/Confirm.svelte";
-  import Pager, { startWithin } from "../../components/Pager.svelte";
+  import Pager, { clampPageStart } from "../../components/Pager.svelte";
   import { post } from "../../lib/api";
-  import { ago, count, time } from "../../lib/format";
-  import { done } from "../../lib/notices.svelte";
+  import { formatAgo, formatCount, formatTime } from "../../lib/format";
+  import { notifySuccess } from "../../lib/notifications.svelte";
   import { may } from "../../lib/session.svelte";
   import Card from "./Card.svelte";
-  import { route, type Subscription } from "./subscriptions";
+  import { subscriptionsPath, type Subscription } from "./subscriptions";
 
-  let { subscription: s, changed }: { subscription: Subscription; changed: () => Promise<void> } = $props();
+  let { subscription: s, onChange }: { subscription: Subscription; onChange: () => Promise<void> } = $props();
 
-  const PAGE = 10;
+  const PAGE_SIZE = 10;
 
   let card: Card;
-  let wanted = $state(0);
+  let requested = $state(0);
   let dropping = $state<{ id?: string } | null>(null); // no ID means all workers
 
-  const start = $derived(startWithin(wanted, PAGE, s.Workers.length));
+  const start = $derived(clampPageStart(requested, PAGE_SIZE, s.Workers.length));
   // the server would reconnect a webhook at once
   const mayDrop = $derived(may("write") && !s.Webhook);
 
   async function drop() {
     const { id } = dropping!;
-    await post(route("drop"), { query: { name: s.SubscriptionName, workerId: id } });
-    done(id ? `Worker ${id} dropped.` : `All workers of ${s.SubscriptionName} dropped.`);
-    await changed();
+    await post(subscriptionsPath("drop"), { query: { name: s.SubscriptionName, workerId: id } });
+    notifySuccess(id ? `Worker ${id} dropped.` : `All workers of ${s.SubscriptionName} dropped.`);
+    await onChange();
   }
 
   function close() {
@@ -44,7 +44,7 @@
     {#if mayDrop && s.Workers.length > 1}<button class="button" onclick={() => (dropping = {})}>Drop all workers</button>{/if}
   {/snippet}
   {#if s.Workers.length === 0}
-    <p class="soft">None connected.{s.LastBatchAckTime ? ` The last batch was acknowledged ${ago(s.LastBatchAckTime)}.` : ""}</p>
+    <p class="soft">None connected.{s.LastBatchAckTime ? ` The last batch was acknowledged ${formatAgo(s.LastBatchAckTime)}.` : ""}</p>
   {:else}
     <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
     <div class="sideways" tabindex="0">
@@ -57,18 +57,18 @@
         </thead>
         <tbody>
           <!-- Workers choose their own IDs, so the IDs may not be unique. -->
-          {#each s.Workers.slice(start, start + PAGE) as w, i (`${i} ${w.Id}`)}
+          {#each s.Workers.slice(start, start + PAGE_SIZE) as w, i (`${i} ${w.Id}`)}
             <tr>
               <td class="who">
                 {w.Id}
                 {#if w.Waiting}<span class="tag">Waiting</span>{/if}
-                <div class="soft small" title="Connected at {time(w.ConnectedAt)}">
-                  {[w.Protocol, w.Address, `connected ${ago(w.ConnectedAt)}`].filter(Boolean).join(", ")}
+                <div class="soft small" title="Connected at {formatTime(w.ConnectedAt)}">
+                  {[w.Protocol, w.Address, `connected ${formatAgo(w.ConnectedAt)}`].filter(Boolean).join(", ")}
                 </div>
               </td>
               <td class="optional">{w.Strategy}</td>
-              <td class="number">{count(w.InFlight)}</td>
-              <td class="number">{count(w.Delivered)}</td>
+              <td class="number">{formatCount(w.InFlight)}</td>
+              <td class="number">{formatCount(w.Delivered)}</td>
               <td class="buttons">
                 {#if mayDrop}<button class="button bare" aria-label="Drop {w.Id}" onclick={() => (dropping = { id: w.Id })}>
                     Drop
@@ -79,15 +79,15 @@
         </tbody>
       </table>
     </div>
-    <Pager label="workers" {start} size={PAGE} total={s.Workers.length} move={(to) => (wanted = to)} />
+    <Pager label="workers" {start} size={PAGE_SIZE} total={s.Workers.length} onMove={(to) => (requested = to)} />
   {/if}
 </Card>
 
 {#if dropping}
   <Confirm
     title={dropping.id ? "Drop worker?" : "Drop all workers?"}
-    act={dropping.id ? "Drop worker" : "Drop all workers"}
-    yes={drop}
+    confirmLabel={dropping.id ? "Drop worker" : "Drop all workers"}
+    onConfirm={drop}
     {close}
   >
     <p class="who">

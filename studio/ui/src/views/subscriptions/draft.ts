@@ -23,12 +23,12 @@ export interface Draft {
 
 // parseTimeSpan converts a time span such as "1.02:03:04.5" to milliseconds. It returns null for a
 // missing or zero span.
-export function millisecondsOf(span?: string | null): number | null {
+export function parseTimeSpan(span?: string | null): number | null {
   const [, days = 0, hours, minutes, seconds] = /^(?:(\d+)\.)?(\d+):(\d+):([\d.]+)$/.exec(span ?? "") ?? [];
   return Math.round(((+days * 24 + Number(hours)) * 3600 + Number(minutes) * 60 + Number(seconds)) * 1000) || null;
 }
 
-export function timeSpan(milliseconds: number | null): string {
+export function formatTimeSpan(milliseconds: number | null): string {
   const ms = Math.round(milliseconds ?? 0);
   const days = Math.floor(ms / 86_400_000);
   return (days ? `${days}.` : "") + new Date(ms % 86_400_000).toISOString().slice(11, ms % 1000 ? 23 : 19);
@@ -41,7 +41,7 @@ export const exampleCollection = (collections: Record<string, number>) =>
     .sort((a, b) => b[1] - a[1])[0]?.[0] ?? "Orders";
 
 // toDraft returns the editor's initial state, for a saved subscription or a new one.
-export const draftOf = (d?: Definition): Draft => ({
+export const toDraft = (d?: Definition): Draft => ({
   Name: d?.SubscriptionName ?? "",
   // the editor normalizes line endings, which would otherwise look like a change
   Query: d?.Query.replace(/\r\n?/g, "\n") ?? "",
@@ -54,44 +54,44 @@ export const draftOf = (d?: Definition): Draft => ({
   Delayed: d?.Delayed ?? false,
   OrderBy: d?.OrderBy ?? "",
   Retries: d?.Retries || null,
-  VisibilityTimeout: millisecondsOf(d?.VisibilityTimeout),
-  RetryAfter: millisecondsOf(d?.RetryAfter),
-  RetryAfterMax: millisecondsOf(d?.RetryAfterMax),
+  VisibilityTimeout: parseTimeSpan(d?.VisibilityTimeout),
+  RetryAfter: parseTimeSpan(d?.RetryAfter),
+  RetryAfterMax: parseTimeSpan(d?.RetryAfterMax),
   hasWebhook: Boolean(d?.Webhook?.Url),
   Webhook: {
     Url: d?.Webhook?.Url ?? "",
     SecretName: d?.Webhook?.SecretName ?? "",
     PreviousSecretName: d?.Webhook?.PreviousSecretName ?? "",
     MaxDocs: d?.Webhook?.MaxDocs || null,
-    Timeout: millisecondsOf(d?.Webhook?.Timeout),
+    Timeout: parseTimeSpan(d?.Webhook?.Timeout),
   },
 });
 
 // startPoint returns the start point in the server's format, or undefined to keep the current
 // position.
-export function startOf({ start, time, vector }: Draft): string | undefined {
+export function startPoint({ start, time, vector }: Draft): string | undefined {
   if (start === "time") return new Date(time).toJSON() ?? "";
   return { keep: undefined, beginning: "BeginningOfTime", now: "LastDocument", vector: vector.trim() }[start];
 }
 
-function requestOf(d: Draft): Record<string, unknown> {
+function toRequest(d: Draft): Record<string, unknown> {
   const { Name, Query, MentorNode, Deletes, Delayed, Webhook: w } = d;
   return {
     ...{ Name, Query, MentorNode, Deletes, Delayed },
-    ChangeVector: startOf(d),
+    ChangeVector: startPoint(d),
     PinToMentorNode: MentorNode !== "" && d.PinToMentorNode,
     OrderBy: d.OrderBy.trim(),
     Retries: d.Retries ?? 0,
-    VisibilityTimeout: timeSpan(d.VisibilityTimeout),
-    RetryAfter: timeSpan(d.RetryAfter),
-    RetryAfterMax: timeSpan(d.RetryAfterMax),
-    Webhook: d.hasWebhook ? { ...w, Url: w.Url.trim(), MaxDocs: w.MaxDocs ?? 0, Timeout: timeSpan(w.Timeout) } : {},
+    VisibilityTimeout: formatTimeSpan(d.VisibilityTimeout),
+    RetryAfter: formatTimeSpan(d.RetryAfter),
+    RetryAfterMax: formatTimeSpan(d.RetryAfterMax),
+    Webhook: d.hasWebhook ? { ...w, Url: w.Url.trim(), MaxDocs: w.MaxDocs ?? 0, Timeout: formatTimeSpan(w.Timeout) } : {},
   };
 }
 
 // changedProperties returns the request properties in which draft differs from before. Sending only
 // these preserves concurrent changes by other users.
-export function changesOf(draft: Draft, before: Draft): Record<string, unknown> {
-  const old = requestOf(before);
-  return Object.fromEntries(Object.entries(requestOf(draft)).filter(([key, value]) => JSON.stringify(value) !== JSON.stringify(old[key])));
+export function changedProperties(draft: Draft, before: Draft): Record<string, unknown> {
+  const old = toRequest(before);
+  return Object.fromEntries(Object.entries(toRequest(draft)).filter(([key, value]) => JSON.stringify(value) !== JSON.stringify(old[key])));
 }

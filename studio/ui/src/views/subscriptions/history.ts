@@ -2,8 +2,8 @@
 // comparing successive responses.
 
 import { get } from "../../lib/api";
-import { instant } from "../../lib/format";
-import { route, type Subscription } from "./subscriptions";
+import { parseTimestamp } from "../../lib/format";
+import { subscriptionsPath, type Subscription } from "./subscriptions";
 
 export const RATE_SECONDS = 5; // the window over which a rate is averaged
 // After this long without a response, as in a hidden tab, the period in between is treated as
@@ -20,10 +20,15 @@ export interface Sample {
 }
 
 // appendSample returns the samples of the last keepSeconds, followed by a new sample for s.
-export function extended(samples: Sample[], s: Pick<Subscription, "Owner" | "Delivered" | "Lag">, at: number, keep: number): Sample[] {
+export function appendSample(
+  samples: Sample[],
+  s: Pick<Subscription, "Owner" | "Delivered" | "Lag">,
+  at: number,
+  keepSeconds: number,
+): Sample[] {
   const last = samples.at(-1);
   if (last && at <= last.at) return samples;
-  const now: Sample = {
+  const sample: Sample = {
     at,
     owner: s.Owner,
     delivered: s.Delivered,
@@ -31,29 +36,33 @@ export function extended(samples: Sample[], s: Pick<Subscription, "Owner" | "Del
     seconds: s.Lag?.Seconds ?? null,
     rate: null,
   };
-  const kept = samples.filter((old) => old === last || at - old.at <= keep);
-  if (last && at - last.at > GAP_SECONDS) return [...kept, { ...last, at: last.at + 1, documents: null, seconds: null, rate: null }, now];
+  const recent = samples.filter((old) => old === last || at - old.at <= keepSeconds);
+  if (last && at - last.at > GAP_SECONDS)
+    return [...recent, { ...last, at: last.at + 1, documents: null, seconds: null, rate: null }, sample];
 
   // The delivery count starts from a different number after a restart or a change of owner, so the
   // rate must not span either.
-  let next = now;
-  for (let i = kept.length - 1; i >= 0 && at - next.at < RATE_SECONDS; i--) {
-    const old = kept[i]!;
-    if (old.owner !== now.owner || old.delivered > next.delivered || next.at - old.at > GAP_SECONDS / 2) break;
-    now.rate = (now.delivered - old.delivered) / (at - old.at);
+  let next = sample;
+  for (let i = recent.length - 1; i >= 0 && at - next.at < RATE_SECONDS; i--) {
+    const old = recent[i]!;
+    if (old.owner !== sample.owner || old.delivered > next.delivered || next.at - old.at > GAP_SECONDS / 2) break;
+    sample.rate = (sample.delivered - old.delivered) / (at - old.at);
     next = old;
   }
-  return [...kept, now];
+  return [...recent, sample];
 }
 
 // loadHistory returns the samples that the owner node has kept, with their times converted to the
 // browser's clock.
-export async function past(name: string, signal: AbortSignal): Promise<Sample[]> {
-  type Kept = Pick<Subscription, "Delivered" | "Lag"> & { Time: string };
-  const { Time, Owner, Results } = await get<{ Time: string; Owner: string; Results: Kept[] }>(route("history"), {
+export async function loadHistory(name: string, signal: AbortSignal): Promise<Sample[]> {
+  type HistoryEntry = Pick<Subscription, "Delivered" | "Lag"> & { Time: string };
+  const { Time, Owner, Results } = await get<{ Time: string; Owner: string; Results: HistoryEntry[] }>(subscriptionsPath("history"), {
     query: { name },
     signal,
   });
-  const ahead = instant(Time) - Date.now();
-  return Results.reduce((samples: Sample[], s) => extended(samples, { ...s, Owner }, (instant(s.Time) - ahead) / 1000, Infinity), []);
+  const clockOffset = parseTimestamp(Time) - Date.now();
+  return Results.reduce(
+    (samples: Sample[], s) => appendSample(samples, { ...s, Owner }, (parseTimestamp(s.Time) - clockOffset) / 1000, Infinity),
+    [],
+  );
 }

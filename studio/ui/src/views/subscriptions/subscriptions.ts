@@ -1,11 +1,11 @@
 // The subscription types of the API, and their summaries for operators.
 
-import { ApiError, of } from "../../lib/api";
-import { count, duration, many } from "../../lib/format";
+import { ApiError, databasePath } from "../../lib/api";
+import { formatCount, formatDuration, pluralize } from "../../lib/format";
 import { Polled } from "../../lib/polled.svelte";
-import { place } from "../../lib/router.svelte";
+import { currentRoute } from "../../lib/router.svelte";
 import { may } from "../../lib/session.svelte";
-import { sentence, type Tone, type Verdict } from "../cluster/cluster";
+import { toSentence, type Tone, type HealthSummary } from "../cluster/cluster";
 
 export interface Webhook {
   Url: string;
@@ -70,14 +70,16 @@ export const STATES: Record<Subscription["State"], { label: string; tone: Tone }
   Stopped: { label: "Stopped", tone: "bad" },
 };
 
-export const route = (rest = "") => of(place.database, rest ? `subscriptions/${rest}` : "subscriptions");
+export const subscriptionsPath = (rest = "") => databasePath(currentRoute.database, rest ? `subscriptions/${rest}` : "subscriptions");
 
 // watchAll polls the status of all subscriptions. The server measures the lag of each one for every
 // response, so a long list is polled less often.
 export const watchAll = () =>
-  new Polled<{ Results: Subscription[] }>(route("status"), undefined, (last) => Math.min(1000 + 1.5 * (last?.Results.length ?? 0), 2500));
+  new Polled<{ Results: Subscription[] }>(subscriptionsPath("status"), undefined, (last) =>
+    Math.min(1000 + 1.5 * (last?.Results.length ?? 0), 2500),
+  );
 
-export const watchOne = (name: string) => new Polled<{ Results: Subscription[] }>(route("status"), () => ({ name }), 1000);
+export const watchOne = (name: string) => new Polled<{ Results: Subscription[] }>(subscriptionsPath("status"), () => ({ name }), 1000);
 
 export const isMissing = (e: unknown) => e instanceof ApiError && e.type === "SubscriptionDoesNotExistException";
 
@@ -92,52 +94,57 @@ const isHalted = (s: Subscription) => s.State === "Stopped" || (s.State === "Dis
 export const urgency = (s: Subscription) => (isHalted(s) ? 3 : s.DeadLetters > 0 ? 2 : s.State === "Retrying" ? 1 : 0);
 
 export const lagDocuments = ({ Documents, AtLeast }: NonNullable<Subscription["Lag"]>) =>
-  AtLeast ? `${count(Documents)}+ documents` : many(Documents, "document");
+  AtLeast ? `${formatCount(Documents)}+ documents` : pluralize(Documents, "document");
 
-export function seconds(s: number): string {
+export function formatSeconds(s: number): string {
   if (s >= 2 * 86_400) return `${Math.floor(s / 86_400)} days`;
-  return s < 60 ? `${Number(s.toFixed(s < 1 ? 2 : 1))} s` : duration(s * 1000);
+  return s < 60 ? `${Number(s.toFixed(s < 1 ? 2 : 1))} s` : formatDuration(s * 1000);
 }
 
-export const rateText = (perSecond: number) => (perSecond < 10 ? String(Number(perSecond.toFixed(1))) : count(Math.round(perSecond)));
+export const rateText = (perSecond: number) => (perSecond < 10 ? String(Number(perSecond.toFixed(1))) : formatCount(Math.round(perSecond)));
 
-export function judgeAll(list: Subscription[]): Verdict {
-  const having = (is: (s: Subscription) => boolean, what: string) => {
+export function summarizeSubscriptions(list: Subscription[]): HealthSummary {
+  const countText = (is: (s: Subscription) => boolean, what: string) => {
     const n = list.filter(is).length;
-    return n ? [`${count(n)} ${what}`] : [];
+    return n ? [`${formatCount(n)} ${what}`] : [];
   };
   const dead = list.reduce((sum, s) => sum + s.DeadLetters, 0);
   const text =
-    sentence(
+    toSentence(
       [
-        ...having((s) => s.State === "Stopped", "stopped"),
-        ...having((s) => s.State === "Retrying", "retrying"),
-        ...having((s) => s.State === "Running", "running"),
-        ...having((s) => s.State === "Idle", "idle"),
-        ...having((s) => s.State === "NoWorker", "without a worker"),
-        ...having((s) => s.State === "Disabled", "disabled"),
+        ...countText((s) => s.State === "Stopped", "stopped"),
+        ...countText((s) => s.State === "Retrying", "retrying"),
+        ...countText((s) => s.State === "Running", "running"),
+        ...countText((s) => s.State === "Idle", "idle"),
+        ...countText((s) => s.State === "NoWorker", "without a worker"),
+        ...countText((s) => s.State === "Disabled", "disabled"),
       ].join(", "),
-    ) + (dead ? ` ${many(dead, "dead letter")}.` : "");
+    ) + (dead ? ` ${pluralize(dead, "dead letter")}.` : "");
   const n = list.filter(urgency).length;
   if (n === 0) return { good: true, title: "No subscription is failing", text };
-  return { good: false, title: `${count(n)} of ${many(list.length, "subscription")} ${n === 1 ? "needs" : "need"} attention`, text };
+  return {
+    good: false,
+    title: `${formatCount(n)} of ${pluralize(list.length, "subscription")} ${n === 1 ? "needs" : "need"} attention`,
+    text,
+  };
 }
 
-export function judgeOne(s: Subscription): Verdict {
-  const why = (otherwise: string) => (s.Reason ? sentence(s.Reason) : otherwise);
-  if (s.State === "Stopped") return { good: false, bad: true, title: "This subscription is stopped", text: why("No node can run it.") };
+export function summarizeSubscription(s: Subscription): HealthSummary {
+  const reasonOr = (otherwise: string) => (s.Reason ? toSentence(s.Reason) : otherwise);
+  if (s.State === "Stopped")
+    return { good: false, bad: true, title: "This subscription is stopped", text: reasonOr("No node can run it.") };
   if (s.State === "Disabled")
     return {
       good: false,
       title: "This subscription is disabled",
-      text: why("Workers are refused. It keeps its position until you enable it."),
+      text: reasonOr("Workers are refused. It keeps its position until you enable it."),
     };
   if (s.State === "Retrying")
-    return { good: false, title: "Deliveries are failing", text: why("Documents that failed are sent again after a delay.") };
+    return { good: false, title: "Deliveries are failing", text: reasonOr("Documents that failed are sent again after a delay.") };
   if (s.DeadLetters > 0)
     return {
       good: false,
-      title: `${many(s.DeadLetters, "document")} couldn't be processed`,
+      title: `${pluralize(s.DeadLetters, "document")} couldn't be processed`,
       text: "Dead letters don't hold up other documents. Fix the cause, then retry them.",
     };
   if (s.State === "NoWorker")

@@ -3,7 +3,7 @@
   user can retry or discard them.
 -->
 <script lang="ts" module>
-  export interface Letter {
+  export interface DeadLetter {
     Id: string;
     Transform: string;
     ChangeVector: string;
@@ -21,66 +21,66 @@
   import { tick, untrack } from "svelte";
 
   import Confirm from "../../components/Confirm.svelte";
-  import Pager, { startWithin } from "../../components/Pager.svelte";
-  import Problem from "../../components/Problem.svelte";
+  import Pager, { clampPageStart } from "../../components/Pager.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
   import { post } from "../../lib/api";
-  import { ago, many, time } from "../../lib/format";
-  import { done, problem } from "../../lib/notices.svelte";
+  import { formatAgo, pluralize, formatTime } from "../../lib/format";
+  import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
   import { Polled } from "../../lib/polled.svelte";
   import { link } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import { readable } from "../etl/steps";
+  import { formatIfJson } from "../etl/steps";
   import Card from "../subscriptions/Card.svelte";
-  import Message from "../subscriptions/Message.svelte";
-  import { route, type Draft } from "./draft.svelte";
-  import Stack from "./Stack.svelte";
+  import CollapsibleError from "../subscriptions/CollapsibleError.svelte";
+  import { apiPath, type Draft } from "./draft.svelte";
+  import CardStack from "./CardStack.svelte";
 
-  let { draft, test }: { draft: Draft; test: (letter: Letter) => void } = $props();
+  let { draft, test }: { draft: Draft; test: (letter: DeadLetter) => void } = $props();
 
-  const PAGE = 20;
+  const PAGE_SIZE = 20;
   const [path, noun] = untrack(() => draft.kind) === "QueueSink" ? ["queue-sink", "message"] : ["etl", "document"];
 
   let start = $state(0);
   // no ID means all dead letters
-  let asking = $state.raw<{ what: "retry" | "discard"; id?: string } | null>(null);
+  let dialog = $state.raw<{ action: "retry" | "discard"; id?: string } | null>(null);
   let card: Card;
 
   const name = $derived(draft.name);
-  const list = new Polled<{ TotalResults: number; Results: Letter[] }>(
-    route(`${path}/dead-letters`),
-    () => ({ name, start, pageSize: PAGE }),
+  const list = new Polled<{ TotalResults: number; Results: DeadLetter[] }>(
+    apiPath(`${path}/dead-letters`),
+    () => ({ name, start, pageSize: PAGE_SIZE }),
     1000,
   );
   const total = $derived(list.value?.TotalResults ?? 0);
 
   $effect(() => {
-    if (list.value) start = startWithin(start, PAGE, total);
+    if (list.value) start = clampPageStart(start, PAGE_SIZE, total);
   });
 
-  async function act(what: "retry" | "discard", id?: string) {
+  async function applyAction(action: "retry" | "discard", id?: string) {
     const body = id === undefined ? { All: true } : { Ids: [id] };
-    const { Count } = await post(route(`admin/${path}/dead-letters/${what}`), { query: { name }, body });
-    done(what === "retry" ? `${many(Count, noun)} will be tried again.` : `${many(Count, "dead letter")} discarded.`);
+    const { Count } = await post(apiPath(`admin/${path}/dead-letters/${action}`), { query: { name }, body });
+    notifySuccess(action === "retry" ? `${pluralize(Count, noun)} will be tried again.` : `${pluralize(Count, "dead letter")} discarded.`);
     await list.refresh();
   }
 
   function close() {
-    asking = null;
+    dialog = null;
     void tick().then(() => card?.keepFocus());
   }
 
-  const retry = (id: string) => act("retry", id).then(close, (e) => problem(e, "Couldn't retry"));
+  const retry = (id: string) => applyAction("retry", id).then(close, (e) => notifyError(e, "Couldn't retry"));
 </script>
 
-<Stack>
-  <Card title={total ? many(total, "dead letter") : "Dead letters"} bind:this={card}>
+<CardStack>
+  <Card title={total ? pluralize(total, "dead letter") : "Dead letters"} bind:this={card}>
     {#snippet tools()}
       {#if total && may("admin")}
-        <button class="button" onclick={() => (asking = { what: "retry" })}>Retry all</button>
-        <button class="button danger" onclick={() => (asking = { what: "discard" })}>Discard all</button>
+        <button class="button" onclick={() => (dialog = { action: "retry" })}>Retry all</button>
+        <button class="button danger" onclick={() => (dialog = { action: "discard" })}>Discard all</button>
       {/if}
     {/snippet}
-    {#if list.failure}<Problem error={list.failure} />{/if}
+    {#if list.failure}<ErrorMessage error={list.failure} />{/if}
     {#if list.value && total === 0}
       <p class="soft">No dead letters. A {noun} that fails is listed here, and the others go on.</p>
     {:else if total && draft.isChanged}<p class="warn">A retry runs the saved script. Save your changes first.</p>{/if}
@@ -89,18 +89,18 @@
         <li>
           <div class="what">
             {#if noun === "document" && !letter.Deleted}<a href={link("document", { id: letter.Id })}>{letter.Id}</a>{:else}{letter.Id}{/if}
-            <div class="soft small" title={time(letter.FailedAt)}>
-              {letter.Deleted ? "Deleted, " : ""}{letter.Transform}, {ago(letter.FailedAt, list.seenAt)}
+            <div class="soft small" title={formatTime(letter.FailedAt)}>
+              {letter.Deleted ? "Deleted, " : ""}{letter.Transform}, {formatAgo(letter.FailedAt, list.seenAt)}
             </div>
             {#if letter.Retrying}<span class="tag">Waits for its retry</span>{/if}
           </div>
           <div class="why">
             <span class="tag bad">{letter.Line ? `Line ${letter.Line}` : letter.Step === "Load" ? "Refused" : "Script"}</span>
             <div>
-              <Message text={letter.Error} />
+              <CollapsibleError text={letter.Error} />
               {#if letter.Input}<details>
                   <summary class="soft">Input</summary>
-                  <pre>{readable(letter.Input)}</pre>
+                  <pre>{formatIfJson(letter.Input)}</pre>
                 </details>{/if}
             </div>
           </div>
@@ -111,7 +111,7 @@
               <button
                 class="button bare danger"
                 aria-label="Discard {letter.Id}"
-                onclick={() => (asking = { what: "discard", id: letter.Id })}
+                onclick={() => (dialog = { action: "discard", id: letter.Id })}
               >
                 Discard
               </button>
@@ -120,15 +120,15 @@
         </li>
       {/each}
     </ul>
-    <Pager label="dead letters" {start} size={PAGE} {total} move={(to) => (start = to)} />
+    <Pager label="dead letters" {start} size={PAGE_SIZE} {total} onMove={(to) => (start = to)} />
   </Card>
-</Stack>
+</CardStack>
 
-{#if asking}
-  {@const { what, id } = asking}
-  {@const question = `${what === "retry" ? "Retry" : "Discard"} ${many(id === undefined ? total : 1, "dead letter")}`}
-  <Confirm title="{question}?" act={question} yes={() => act(what, id)} {close}>
-    {#if what === "retry"}<p>The saved script runs on each {noun} again.</p>
+{#if dialog}
+  {@const { action, id } = dialog}
+  {@const question = `${action === "retry" ? "Retry" : "Discard"} ${pluralize(id === undefined ? total : 1, "dead letter")}`}
+  <Confirm title="{question}?" confirmLabel={question} onConfirm={() => applyAction(action, id)} {close}>
+    {#if action === "retry"}<p>The saved script runs on each {noun} again.</p>
     {:else if noun === "message"}<p>The broker doesn't deliver these messages again, so they are lost.</p>
     {:else}<p>The documents stay in the database, but aren't sent again until they change.</p>{/if}
   </Confirm>

@@ -3,52 +3,52 @@
   import Plus from "@lucide/svelte/icons/plus";
   import type { Snippet } from "svelte";
 
-  import Editor, { type Mark } from "../../components/Editor.svelte";
+  import Editor, { type ErrorMarker } from "../../components/Editor.svelte";
   import { manualLink } from "../../lib/manual";
   import { may } from "../../lib/session.svelte";
   import type { Definition } from "./draft.svelte";
 
   let {
     scripts = $bindable(),
-    chosen = $bindable(),
+    selected = $bindable(),
     hidden,
     noun,
     help,
     hint = "",
-    marks,
-    fresh,
+    markers,
+    createNew,
     run,
     source,
     below,
-    beside,
+    dryRunPanel,
   }: {
     scripts: Definition[];
-    chosen: number;
+    selected: number;
     // set while another tab is shown, which preserves the dry run and the undo history
     hidden: boolean;
     noun: string; // for example "transform"
     help: string; // the page of the manual that lists the available functions
     hint?: string;
-    marks: Mark[];
-    fresh: () => Definition | Promise<Definition>;
+    markers: ErrorMarker[];
+    createNew: () => Definition | Promise<Definition>;
     run: () => void;
     source: Snippet<[Definition]>;
     below?: Snippet;
-    beside: Snippet;
+    dryRunPanel: Snippet;
   } = $props();
 
-  const script = $derived(scripts[chosen]);
+  const script = $derived(scripts[selected]);
 
   $effect(() => {
-    if (chosen > 0 && chosen >= scripts.length) chosen = Math.max(0, scripts.length - 1);
+    if (selected > 0 && selected >= scripts.length) selected = Math.max(0, scripts.length - 1);
   });
 
   async function add() {
-    const made = await fresh();
-    let Name = made.Name;
-    for (let i = 2; scripts.some((s) => s.Name?.toLowerCase() === Name.toLowerCase()); i++) Name = `${made.Name}-${i}`;
-    scripts = [...scripts, { ...made, Name }];
-    chosen = scripts.length - 1;
+    const created = await createNew();
+    let Name = created.Name;
+    for (let i = 2; scripts.some((s) => s.Name?.toLowerCase() === Name.toLowerCase()); i++) Name = `${created.Name}-${i}`;
+    scripts = [...scripts, { ...created, Name }];
+    selected = scripts.length - 1;
   }
 </script>
 
@@ -56,7 +56,7 @@
   <div class="scripts">
     <div class="bar">
       {#each scripts as { Name, Disabled }, i (i)}
-        <button class="button bare name" aria-pressed={i === chosen} onclick={() => (chosen = i)}>
+        <button class="button bare name" aria-pressed={i === selected} onclick={() => (selected = i)}>
           <span>{Name || "Unnamed"}{Disabled ? " (disabled)" : ""}</span>
         </button>
       {/each}
@@ -90,7 +90,7 @@
             language="javascript"
             bind:value={() => script.Script ?? "", (text) => (script.Script = text)}
             readonly={!may("admin")}
-            {marks}
+            {markers}
             {hint}
             submit={run}
           />
@@ -99,7 +99,7 @@
     {/if}
     {@render below?.()}
   </div>
-  {#if may("admin")}<section aria-label="Dry run">{@render beside()}</section>{/if}
+  {#if may("admin")}<section aria-label="Dry run">{@render dryRunPanel()}</section>{/if}
 </div>
 
 <style>

@@ -5,10 +5,10 @@
 <script lang="ts">
   import type { Target } from "./targets";
 
-  let { target, line }: { target: Target; line: "solid" | "dashed" | "dotted" } = $props();
+  let { target, lineStyle }: { target: Target; lineStyle: "solid" | "dashed" | "dotted" } = $props();
 </script>
 
-<div class="target {line}">
+<div class="target {lineStyle}">
   <i class:sends={target.sends} class:receives={target.receives}></i>
   <span class="hidden-text">{target.sends && target.receives ? "To and from" : target.sends ? "To" : "From"}</span>
   <div class="box">

@@ -2,19 +2,25 @@
 <script lang="ts">
   import { untrack } from "svelte";
 
-  import { ago, count, time } from "../../lib/format";
+  import { formatAgo, formatCount, formatTime } from "../../lib/format";
   import { may } from "../../lib/session.svelte";
-  import Letter from "../cluster/Letter.svelte";
+  import NodeBadge from "../cluster/NodeBadge.svelte";
   import { watchSinks } from "../replication/replication";
-  import Actions from "./Actions.svelte";
-  import { kindOf, pageOf } from "./kinds";
+  import TaskActions from "./TaskActions.svelte";
+  import { kindOf, taskLink } from "./kinds";
   import Lag from "./Lag.svelte";
   import Remarks from "./Remarks.svelte";
   import Target from "./Target.svelte";
-  import { summaryOf, targetOf, type Info } from "./targets";
+  import { summaryOf, targetOf, type TaskInfo } from "./targets";
   import type { Row } from "./tasks";
 
-  let { row, info, now, alone, changed }: { row: Row; info?: Info; now: number; alone: boolean; changed: () => unknown } = $props();
+  let {
+    row,
+    info,
+    now,
+    singleDatabase,
+    onChange,
+  }: { row: Row; info?: TaskInfo; now: number; singleDatabase: boolean; onChange: () => unknown } = $props();
 
   const t = $derived(row.task);
   const kind = $derived(kindOf(t));
@@ -26,14 +32,14 @@
 
   // The format of a position depends on the task type. Timestamps are formatted like all other
   // times.
-  const shown = (position: string) => (/^\d{4}-\d\d-\d\dT/.test(position) ? time(position) : position);
+  const formatPosition = (position: string) => (/^\d{4}-\d\d-\d\dT/.test(position) ? formatTime(position) : position);
 </script>
 
 <tr>
   <td class="owner">
     {#key t.Owner}
       <span>
-        {#if t.Owner}<Letter tag={t.Owner} />{:else}<span class={t.Paused ? "soft" : "bad"}>None</span>{/if}
+        {#if t.Owner}<NodeBadge tag={t.Owner} />{:else}<span class={t.Paused ? "soft" : "bad"}>None</span>{/if}
       </span>
     {/key}
     {#if t.Owner}<div class="soft small">{t.State === "Moving" && t.Holder ? `taking over from ${t.Holder}` : t.Why}</div>{/if}
@@ -42,24 +48,31 @@
     <div>
       <kind.icon size={16} />
       <div>
-        {#if pageOf(t)}<a href={pageOf(t)}><b>{t.Name}</b></a>{:else}<b>{t.Name}</b>{/if}
-        <div class="soft small">{alone ? "" : `${t.Database}: `}{summaryOf(row, info)}</div>
+        {#if taskLink(t)}<a href={taskLink(t)}><b>{t.Name}</b></a>{:else}<b>{t.Name}</b>{/if}
+        <div class="soft small">{singleDatabase ? "" : `${t.Database}: `}{summaryOf(row, info)}</div>
       </div>
     </div>
   </td>
   <td class="target">
-    {#if target}<Target {target} {line} />{:else if t.Position}<div class="position soft small">Position: {shown(t.Position)}</div>{/if}
+    {#if target}<Target {target} lineStyle={line} />{:else if t.Position}<div class="position soft small">
+        Position: {formatPosition(t.Position)}
+      </div>{/if}
   </td>
   <td class="state"><span class="tag {row.tone}">{row.state}</span></td>
   <td class="lag" title={t.Position && `Position: ${t.Position}`}>
     <Lag lag={t.Lag} {now} />
     {#if t.Processed && !t.Lag?.Items}
-      <div class="soft small" title={t.LastProgress && `Last ${ago(t.LastProgress, now)}`}>{count(t.Processed)} processed</div>
+      <div class="soft small" title={t.LastProgress && `Last ${formatAgo(t.LastProgress, now)}`}>{formatCount(t.Processed)} processed</div>
     {/if}
   </td>
   <td class="remarks"><Remarks {row} {now} /></td>
   <td class="actions">
-    {#if may("admin", t.Database)}<Actions task={t} called={alone ? t.Name : `${t.Name} of ${t.Database}`} compact {changed} />{/if}
+    {#if may("admin", t.Database)}<TaskActions
+        task={t}
+        label={singleDatabase ? t.Name : `${t.Name} of ${t.Database}`}
+        compact
+        {onChange}
+      />{/if}
   </td>
 </tr>
 

@@ -6,45 +6,45 @@
   import Plus from "@lucide/svelte/icons/plus";
 
   import Dialog from "../../components/Dialog.svelte";
-  import Pager, { startWithin } from "../../components/Pager.svelte";
-  import Problem from "../../components/Problem.svelte";
+  import Pager, { clampPageStart } from "../../components/Pager.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
   import Tabs from "../../components/Tabs.svelte";
-  import Verdict from "../../components/Verdict.svelte";
-  import { of } from "../../lib/api";
-  import { count } from "../../lib/format";
+  import StatusSummary from "../../components/StatusSummary.svelte";
+  import { databasePath } from "../../lib/api";
+  import { formatCount } from "../../lib/format";
   import { Polled } from "../../lib/polled.svelte";
-  import { link, place, setQuery } from "../../lib/router.svelte";
+  import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import TasksOff from "../backups/TasksOff.svelte";
-  import Live from "../cluster/Live.svelte";
+  import TasksOffNotice from "../backups/TasksOffNotice.svelte";
+  import LiveIndicator from "../cluster/LiveIndicator.svelte";
   import { watchAll } from "../subscriptions/subscriptions";
   import { attention } from "./attention.svelte";
-  import Choices from "./Choices.svelte";
+  import TaskTypePicker from "./TaskTypePicker.svelte";
   import { GROUPS, kindOf, tabs } from "./kinds";
-  import { summaryOf, targetOf, type Info } from "./targets";
+  import { summaryOf, targetOf, type TaskInfo } from "./targets";
   import TaskRow from "./TaskRow.svelte";
-  import { judgeTasks, keyOf, withStandings, type Row, type TaskList } from "./tasks";
+  import { summarizeTasks, keyOf, withHealth, type Row, type TaskList } from "./tasks";
 
-  const PAGE = 50;
+  const PAGE_SIZE = 50;
   const DEFINITIONS_MS = 10_000; // polling interval for task definitions, which rarely change
 
-  const database = place.database;
-  const list = new Polled<TaskList>(database ? of(database, "tasks/status") : "admin/cluster/tasks", undefined, 1000);
+  const database = currentRoute.database;
+  const list = new Polled<TaskList>(database ? databasePath(database, "tasks/status") : "admin/cluster/tasks", undefined, 1000);
   const subscriptions = database ? watchAll() : undefined;
-  const infos = database ? new Polled<{ OngoingTasks: Info[] }>(of(database, "tasks"), undefined, DEFINITIONS_MS) : undefined;
+  const infos = database ? new Polled<{ OngoingTasks: TaskInfo[] }>(databasePath(database, "tasks"), undefined, DEFINITIONS_MS) : undefined;
 
   let choosing = $state(false);
 
-  const all = $derived(withStandings(list.value?.Tasks ?? [], subscriptions?.value?.Results));
+  const all = $derived(withHealth(list.value?.Tasks ?? [], subscriptions?.value?.Results));
   const infoByName = $derived(new Map(infos?.value?.OngoingTasks.map((i) => [`${i.TaskType}/${i.TaskName}`, i])));
   const infoOf = ({ task }: Row) => infoByName.get(`${task.Kind}/${task.Name}`);
 
-  const { kind = "", filter = "" } = $derived(place.query);
+  const { kind = "", filter = "" } = $derived(currentRoute.query);
   const ofKind = (group: string) => all.filter((r) => !group || kindOf(r.task).group === group);
   const groups = $derived(["", ...GROUPS].filter((group) => group === kind || ofKind(group).length > 0));
   const rows = $derived(ofKind(kind).filter(matches));
-  const start = $derived(startWithin(Number(place.query.start), PAGE, rows.length));
-  const shown = $derived(rows.slice(start, start + PAGE));
+  const start = $derived(clampPageStart(Number(currentRoute.query.start), PAGE_SIZE, rows.length));
+  const shown = $derived(rows.slice(start, start + PAGE_SIZE));
 
   function matches(row: Row) {
     const target = targetOf(row, infoOf(row));
@@ -75,13 +75,13 @@
       <div class="kinds" role="group" aria-label="Kind of task">
         {#each groups as group (group)}
           <button class="button bare" aria-pressed={group === kind} onclick={() => setQuery({ kind: group, start: null })}>
-            {group || "All"} <span class="soft">{count(ofKind(group).length)}</span>
+            {group || "All"} <span class="soft">{formatCount(ofKind(group).length)}</span>
           </button>
         {/each}
       </div>
     {/if}
     <span class="push" title={list.value && `Seen from node ${list.value.NodeTag}`}>
-      {#if list.value}<Live of={list} />{/if}
+      {#if list.value}<LiveIndicator polled={list} />{/if}
     </span>
     <input
       class="input"
@@ -92,9 +92,9 @@
     />
   </div>
   <div class="body">
-    {#if database}<TasksOff {database} />{/if}
+    {#if database}<TasksOffNotice {database} />{/if}
     {#if !list.value}
-      {#if list.failure}<Problem error={list.failure} />{:else}<p class="soft" role="status">Loading tasks…</p>{/if}
+      {#if list.failure}<ErrorMessage error={list.failure} />{:else}<p class="soft" role="status">Loading tasks…</p>{/if}
     {:else if all.length === 0 && list.value.HasLeader}
       <h2>No tasks yet</h2>
       <p class="soft intro">
@@ -102,9 +102,9 @@
         {#if database}<a href={link("keeping")}>deletes expired documents</a>.{:else}deletes expired documents. Open a database to create
           one.{/if}
       </p>
-      {#if database}<Choices />{/if}
+      {#if database}<TaskTypePicker />{/if}
     {:else}
-      <Verdict {...judgeTasks(list.value.HasLeader, all)} />
+      <StatusSummary {...summarizeTasks(list.value.HasLeader, all)} />
       {#if rows.length > 0}
         <section class="card flush">
           <table>
@@ -117,12 +117,12 @@
             <tbody>
               {#each shown as row, i (keyOf(row.task))}
                 {#if headingAt(i)}<tr class="heading"><td colspan="7"><h3>{headingAt(i)}</h3></td></tr>{/if}
-                <TaskRow {row} info={infoOf(row)} now={list.seenAt} alone={database !== ""} {changed} />
+                <TaskRow {row} info={infoOf(row)} now={list.seenAt} singleDatabase={database !== ""} onChange={changed} />
               {/each}
             </tbody>
           </table>
         </section>
-        <Pager label="tasks" {start} size={PAGE} total={rows.length} move={(to) => setQuery({ start: to || null })} />
+        <Pager label="tasks" {start} size={PAGE_SIZE} total={rows.length} onMove={(to) => setQuery({ start: to || null })} />
       {:else if all.length > 0}
         <p class="soft">No task matches. <button class="link" onclick={() => setQuery({ kind: null, filter: null })}>Show all</button></p>
       {/if}
@@ -130,7 +130,7 @@
   </div>
 </div>
 
-{#if choosing}<Dialog title="New task" width={680} close={() => (choosing = false)}><Choices /></Dialog>{/if}
+{#if choosing}<Dialog title="New task" width={680} close={() => (choosing = false)}><TaskTypePicker /></Dialog>{/if}
 
 <style>
   .kinds {

@@ -1,22 +1,22 @@
 // The draft of an ETL task, a queue sink or a replication task. Editors modify the object that the
 // server sent, so properties that they don't know are preserved.
 
-import { get, of, post, put } from "../../lib/api";
-import { place } from "../../lib/router.svelte";
+import { get, databasePath, post, put } from "../../lib/api";
+import { currentRoute } from "../../lib/router.svelte";
 import type { Task } from "./tasks";
 
 export type Definition = Record<string, any>;
 
-export const route = (rest: string) => of(place.database, rest);
+export const apiPath = (rest: string) => databasePath(currentRoute.database, rest);
 
 // The properties that are set by task actions, not in the editor.
-const OF_THE_TASK = ["TaskId", "Disabled", "MentorNode", "PinToMentorNode"];
+const TASK_STATE_PROPERTIES = ["TaskId", "Disabled", "MentorNode", "PinToMentorNode"];
 
 const isBlank = (value: unknown) => value === null || value === "" || value === false || (Array.isArray(value) && value.length === 0);
 
 // canonicalJson is equal for equivalent definitions, so that checking and then clearing a checkbox
 // is not a change.
-const essence = (d: Definition) =>
+const canonicalJson = (d: Definition) =>
   JSON.stringify(d, (_, value) =>
     value?.constructor === Object
       ? Object.fromEntries(
@@ -28,8 +28,8 @@ const essence = (d: Definition) =>
   );
 
 // toEditable removes TASK_STATE_PROPERTIES, and fills in the defaults that the server assumes.
-export function editable(stored: Definition): Definition {
-  const d = Object.fromEntries(Object.entries(stored).filter(([name]) => !OF_THE_TASK.includes(name)));
+export function toEditable(stored: Definition): Definition {
+  const d = Object.fromEntries(Object.entries(stored).filter(([name]) => !TASK_STATE_PROPERTIES.includes(name)));
   if (d.EtlType === "Sql") d.QuoteTables ??= true;
   if (d.EtlType === "Olap") d.RunFrequency ||= "0 * * * *";
   for (const list of ["Transforms", "Scripts"]) {
@@ -42,31 +42,31 @@ function store(kind: string, body: Definition) {
   const query = { id: body.TaskId || null };
   switch (kind) {
     case "QueueSink":
-      return put(route("admin/queue-sink"), { query, body });
+      return put(apiPath("admin/queue-sink"), { query, body });
     case "Replication":
-      return post(route("admin/tasks/external-replication"), { body: { Watcher: body } });
+      return post(apiPath("admin/tasks/external-replication"), { body: { Watcher: body } });
     case "PullReplicationAsHub":
-      return put(route("admin/tasks/pull-replication/hub"), { body });
+      return put(apiPath("admin/tasks/pull-replication/hub"), { body });
     case "PullReplicationAsSink":
-      return post(route("admin/tasks/sink-pull-replication"), { body: { PullReplicationAsSink: body } });
+      return post(apiPath("admin/tasks/sink-pull-replication"), { body: { PullReplicationAsSink: body } });
     default:
-      return put(route("admin/etl"), { query, body });
+      return put(apiPath("admin/etl"), { query, body });
   }
 }
 
 async function read(kind: string, name: string) {
-  const { TaskId, TaskName, Configuration } = await get(route("task"), { query: { type: kind, taskName: name } });
-  return { id: TaskId as number, definition: editable({ ...Configuration, Name: TaskName }) };
+  const { TaskId, TaskName, Configuration } = await get(apiPath("task"), { query: { type: kind, taskName: name } });
+  return { id: TaskId as number, definition: toEditable({ ...Configuration, Name: TaskName }) };
 }
 
 export class Draft {
   readonly kind: string;
-  now = $state<Definition>({});
+  current = $state<Definition>({});
   saved = $state.raw<Definition>({}); // for a new task, the initial definition
   id = $state(0); // 0 until the task is saved
 
   constructor(kind: string, definition: Definition, id = 0) {
-    [this.kind, this.id, this.saved, this.now] = [kind, id, definition, structuredClone(definition)];
+    [this.kind, this.id, this.saved, this.current] = [kind, id, definition, structuredClone(definition)];
   }
 
   static async load(kind: string, name: string) {
@@ -80,19 +80,19 @@ export class Draft {
   }
 
   get isChanged() {
-    return essence(this.now) !== essence(this.saved);
+    return canonicalJson(this.current) !== canonicalJson(this.saved);
   }
 
   // save preserves the task's current paused state and node assignment, which may have changed
   // since the editor was opened.
   async save(task: Task | undefined) {
-    const sent = { ...$state.snapshot(this.now), Name: this.now.Name.trim() };
-    const kept = task && { Disabled: task.Paused, MentorNode: task.PreferredNode, PinToMentorNode: task.Pinned };
-    const { TaskId } = await store(this.kind, { ...sent, ...kept, TaskId: this.id });
+    const sent = { ...$state.snapshot(this.current), Name: this.current.Name.trim() };
+    const taskState = task && { Disabled: task.Paused, MentorNode: task.PreferredNode, PinToMentorNode: task.Pinned };
+    const { TaskId } = await store(this.kind, { ...sent, ...taskState, TaskId: this.id });
     // the stored definition has masks in place of secrets
     const { definition } = await read(this.kind, sent.Name).catch(() => ({ definition: sent }));
     // unless the user has kept typing
-    if (essence({ ...this.now, Name: sent.Name }) === essence(sent)) this.now = structuredClone(definition);
+    if (canonicalJson({ ...this.current, Name: sent.Name }) === canonicalJson(sent)) this.current = structuredClone(definition);
     [this.id, this.saved] = [TaskId, definition];
   }
 }

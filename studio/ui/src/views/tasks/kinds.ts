@@ -20,17 +20,24 @@ export interface Kind {
   view: string; // the path of its view
   needs?: Permission; // the permission required to open the view, if more than "read"
   connection?: string; // the type of its connection string
-  does?: string; // set for the types that "New task" offers
+  description?: string; // set for the types that "New task" offers
 }
 
-const etl = (title: string, connection: string, does: string): Kind => ({ title, group: "ETL", icon: Send, view: "etl", connection, does });
-const replication = (title: string, does: string, connection?: string): Kind => ({
+const etl = (title: string, connection: string, description: string): Kind => ({
+  title,
+  group: "ETL",
+  icon: Send,
+  view: "etl",
+  connection,
+  description,
+});
+const replication = (title: string, description: string, connection?: string): Kind => ({
   title,
   group: "Replication",
   icon: ArrowLeftRight,
   view: "replication",
   connection,
-  does,
+  description,
 });
 const maintenance = (title: string, view: string): Kind => ({ title, group: "Maintenance", icon: CalendarClock, view });
 
@@ -46,7 +53,7 @@ export const KINDS: Record<string, Kind> = {
     icon: Inbox,
     view: "queue-sink",
     connection: "Queue",
-    does: "Documents from the messages of Kafka or RabbitMQ",
+    description: "Documents from the messages of Kafka or RabbitMQ",
   },
   Replication: replication("External replication", "Sends every change to another cluster, with a delay if you want", "Raven"),
   PullReplicationAsHub: replication("Replication hub", "Accepts connections from sinks, with filters by document ID"),
@@ -56,9 +63,16 @@ export const KINDS: Record<string, Kind> = {
     group: "Subscriptions",
     icon: Rss,
     view: "subscription",
-    does: "Changes for your workers, or for a webhook",
+    description: "Changes for your workers, or for a webhook",
   },
-  Backup: { title: "Backup", group: "Backups", icon: Archive, view: "backups", needs: "admin", does: "Scheduled or continuous backups" },
+  Backup: {
+    title: "Backup",
+    group: "Backups",
+    icon: Archive,
+    view: "backups",
+    needs: "admin",
+    description: "Scheduled or continuous backups",
+  },
   Expiration: maintenance("Deletes expired documents", "keeping"),
   Refresh: maintenance("Updates documents that are due", "keeping"),
   TimeSeriesPolicies: maintenance("Rolls up time series", "time-series"),
@@ -68,7 +82,7 @@ export const KINDS: Record<string, Kind> = {
 export const kindOf = (t: Task): Kind => KINDS[t.Kind] ?? KINDS[t.Name] ?? maintenance(t.Kind, "");
 
 // taskLink returns the URL of a task's view, or "" if there is none that the user may open.
-export function pageOf(t: Task, tab = ""): string {
+export function taskLink(t: Task, tab = ""): string {
   const { view, group, needs = "read" } = kindOf(t);
   if (!view || !may(needs, t.Database)) return "";
   if (group === "Maintenance" || group === "Backups") return link(view, {}, t.Database);

@@ -10,14 +10,14 @@ import Search from "@lucide/svelte/icons/text-search";
 import Unplug from "@lucide/svelte/icons/unplug";
 import Webhook from "@lucide/svelte/icons/webhook";
 
-import { many } from "../../lib/format";
-import { listed } from "../cluster/cluster";
-import { modeOf } from "../replication/replication";
+import { pluralize } from "../../lib/format";
+import { joinWithAnd } from "../cluster/cluster";
+import { parseMode } from "../replication/replication";
 import { kindOf } from "./kinds";
 import { isBackup, isSubscription, type Row } from "./tasks";
 
 // TaskInfo is a task in the format that the official clients read.
-export interface Info {
+export interface TaskInfo {
   TaskType: string;
   TaskName: string;
   Configuration?: Record<string, any>;
@@ -46,22 +46,22 @@ const hostOf = (url: string) => (URL.canParse(url) ? new URL(url).host : "");
 
 // targetOf returns undefined for a task that works within its database. For a hub, sinks names the
 // connected sinks.
-export function targetOf({ task, subscription }: Row, info?: Info, sinks?: string[]): Target | undefined {
-  const out = { sends: true, receives: false };
-  const { toSink, toHub } = modeOf(info?.Configuration?.Mode ?? info?.Mode);
+export function targetOf({ task, subscription }: Row, info?: TaskInfo, sinks?: string[]): Target | undefined {
+  const outbound = { sends: true, receives: false };
+  const { toSink, toHub } = parseMode(info?.Configuration?.Mode ?? info?.Mode);
   if (isSubscription(task)) {
-    if (!subscription) return { icon: Cpu, title: "Workers", text: "", ...out };
+    if (!subscription) return { icon: Cpu, title: "Workers", text: "", ...outbound };
     const { Webhook: hook, Workers } = subscription;
-    if (hook) return { icon: Webhook, title: "Webhook", text: hostOf(hook.Url), ...out };
-    if (Workers.length === 0) return { icon: Unplug, title: "No worker", text: "", ...out };
-    return { icon: Cpu, title: many(Workers.length, "worker"), text: Workers.map((w) => w.Id).join(", "), ...out };
+    if (hook) return { icon: Webhook, title: "Webhook", text: hostOf(hook.Url), ...outbound };
+    if (Workers.length === 0) return { icon: Unplug, title: "No worker", text: "", ...outbound };
+    return { icon: Cpu, title: pluralize(Workers.length, "worker"), text: Workers.map((w) => w.Id).join(", "), ...outbound };
   }
   if (isBackup(task)) {
     const names = info?.BackupDestinations?.map((name) => (name === "Local" ? "Folder" : name)) ?? [];
-    return { icon: Archive, title: listed(names) || "Backup files", text: "", ...out };
+    return { icon: Archive, title: joinWithAnd(names) || "Backup files", text: "", ...outbound };
   }
   if (task.Kind === "PullReplicationAsHub") {
-    const title = !sinks ? "Sinks" : sinks.length ? many(sinks.length, "sink") : "No sink";
+    const title = !sinks ? "Sinks" : sinks.length ? pluralize(sinks.length, "sink") : "No sink";
     return { icon: sinks?.length === 0 ? Unplug : Network, title, text: sinks?.join(", ") ?? "", sends: toSink, receives: toHub };
   }
   if (!task.Target) return undefined;
@@ -70,13 +70,13 @@ export function targetOf({ task, subscription }: Row, info?: Info, sinks?: strin
   const text = Location.replace(/^https?:\/\/(.*)\/databases\/(.*)$/, "$2 at $1");
   const target = { icon: ICONS[Driver ?? ""] ?? Database, title: Driver ?? "Unsupported", text };
   if (task.Kind === "PullReplicationAsSink") return { ...target, sends: toHub, receives: toSink };
-  return task.Kind === "QueueSink" ? { ...target, sends: false, receives: true } : { ...target, ...out };
+  return task.Kind === "QueueSink" ? { ...target, sends: false, receives: true } : { ...target, ...outbound };
 }
 
 // summaryOf returns the type of a task and the sources that it reads.
-export function summaryOf({ task }: Row, info?: Info): string {
+export function summaryOf({ task }: Row, info?: TaskInfo): string {
   const { title } = kindOf(task);
   const parts: any[] = info?.Configuration?.Transforms ?? info?.Configuration?.Scripts ?? [];
   const sources = new Set<string>(parts.flatMap((p) => (p.ApplyToAllDocuments ? "all documents" : (p.Collections ?? p.Queues ?? []))));
-  return sources.size ? `${title} of ${listed([...sources])}` : title;
+  return sources.size ? `${title} of ${joinWithAnd([...sources])}` : title;
 }

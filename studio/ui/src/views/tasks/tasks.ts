@@ -1,7 +1,7 @@
 // A task is background work that one node, its owner, performs for all replicas of a database.
 
-import { many } from "../../lib/format";
-import type { Tone, Verdict } from "../cluster/cluster";
+import { pluralize } from "../../lib/format";
+import type { Tone, HealthSummary } from "../cluster/cluster";
 import type { Subscription } from "../subscriptions/subscriptions";
 
 export interface TaskList {
@@ -67,12 +67,12 @@ export const isOngoing = (t: Task) => Boolean(t.TaskId) && !isSubscription(t) &&
 
 // qualifiedName returns the name that identifies a task in API routes. It includes the type for
 // user-named tasks, whose names may collide with other tasks.
-export const nameOf = (t: Task) => (isSubscription(t) || isBackup(t) || isOngoing(t) ? `${t.Kind}/${t.Name}` : t.Name);
+export const qualifiedName = (t: Task) => (isSubscription(t) || isBackup(t) || isOngoing(t) ? `${t.Kind}/${t.Name}` : t.Name);
 
-export const keyOf = (t: Task) => `${t.Database}/${nameOf(t)}`;
+export const keyOf = (t: Task) => `${t.Database}/${qualifiedName(t)}`;
 
 // TaskHealth combines the cluster's state of a task with the status that is specific to its type.
-export interface Standing {
+export interface TaskHealth {
   state: string;
   tone: Tone;
   reason: string;
@@ -80,9 +80,9 @@ export interface Standing {
   urgency: number; // above 0 if the task needs attention; higher is worse
 }
 
-export function standingOf(t: Task, subscription?: Subscription): Standing {
-  const own = t.Details?.Status ?? (subscription?.State === "NoWorker" ? "Waiting" : subscription?.State);
-  const state = (t.State === "Active" || t.State === "Failing") && own && own !== "Disabled" ? own : t.State;
+export function taskHealth(t: Task, subscription?: Subscription): TaskHealth {
+  const ownState = t.Details?.Status ?? (subscription?.State === "NoWorker" ? "Waiting" : subscription?.State);
+  const state = (t.State === "Active" || t.State === "Failing") && ownState && ownState !== "Disabled" ? ownState : t.State;
   const reason = t.State === "Stopped" ? t.Why : (t.Details?.Reason ?? subscription?.Reason ?? "");
   const deadLetters = t.Details?.DeadLetters ?? subscription?.DeadLetters ?? 0;
   // paused by the server, because users give no reason
@@ -92,22 +92,22 @@ export function standingOf(t: Task, subscription?: Subscription): Standing {
 }
 
 // withHealth pairs each task with its health, most urgent first.
-export function withStandings(tasks: Task[], subscriptions: Subscription[] = []) {
+export function withHealth(tasks: Task[], subscriptions: Subscription[] = []) {
   const byName = new Map(subscriptions.map((s) => [s.SubscriptionName, s]));
   return tasks
     .map((task) => {
       const subscription = isSubscription(task) ? byName.get(task.Name) : undefined;
-      const standing = standingOf(task, subscription);
+      const health = taskHealth(task, subscription);
       // only the broker knows how many messages are waiting
-      const isBlind = task.Kind === "QueueSink" && standing.tone !== "good" && standing.state !== "Idle";
-      return { task: isBlind ? { ...task, Lag: null } : task, subscription, ...standing };
+      const lagUnknown = task.Kind === "QueueSink" && health.tone !== "good" && health.state !== "Idle";
+      return { task: lagUnknown ? { ...task, Lag: null } : task, subscription, ...health };
     })
     .sort((a, b) => b.urgency - a.urgency);
 }
 
-export type Row = ReturnType<typeof withStandings>[number];
+export type Row = ReturnType<typeof withHealth>[number];
 
-export function judgeTasks(hasLeader: boolean, rows: Row[]): Verdict {
+export function summarizeTasks(hasLeader: boolean, rows: Row[]): HealthSummary {
   if (!hasLeader)
     return {
       good: false,
@@ -117,7 +117,8 @@ export function judgeTasks(hasLeader: boolean, rows: Row[]): Verdict {
     };
   const text = "Each task has one owner. If that node is away, another one continues where it stopped.";
   const stuck = rows.filter((r) => r.urgency).length;
-  if (stuck) return { good: false, title: `${stuck} of ${many(rows.length, "task")} ${stuck === 1 ? "needs" : "need"} attention`, text };
+  if (stuck)
+    return { good: false, title: `${stuck} of ${pluralize(rows.length, "task")} ${stuck === 1 ? "needs" : "need"} attention`, text };
   const paused = rows.filter((r) => r.task.Paused).length;
   return { good: true, title: paused ? `No task is failing, ${paused} paused` : "No task is failing", text };
 }

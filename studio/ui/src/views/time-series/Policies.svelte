@@ -2,12 +2,12 @@
 <script lang="ts">
   import Trash from "@lucide/svelte/icons/trash-2";
 
-  import Sideways from "../../components/Sideways.svelte";
+  import HorizontalScroll from "../../components/HorizontalScroll.svelte";
   import { may } from "../../lib/session.svelte";
-  import Length from "./Length.svelte";
+  import PeriodInput from "./PeriodInput.svelte";
   import { nextRollup, type Collection } from "./policies";
 
-  let { collection = $bindable(), mistake, remove }: { collection: Collection; mistake: string; remove: () => void } = $props();
+  let { collection = $bindable(), error, remove }: { collection: Collection; error: string; remove: () => void } = $props();
 
   const reveal = (message: HTMLElement) => message.scrollIntoView({ block: "nearest" });
 </script>
@@ -20,22 +20,22 @@
         Remove
       </button>{/if}
   </header>
-  <Sideways>
+  <HorizontalScroll>
     <table class="plain">
       <thead><tr><th>Policy</th><th>Interval</th><th>Retention</th><th><span class="hidden-text">Remove</span></th></tr></thead>
       <tbody>
         <tr>
           <td>Raw entries</td>
           <td class="soft">–</td>
-          <td><Length label="Retention of raw entries" endless bind:length={collection.keep} /></td>
+          <td><PeriodInput label="Retention of raw entries" allowForever bind:period={collection.keep} /></td>
           <td></td>
         </tr>
         {#each collection.rollups as rollup, i (rollup)}
           {@const name = rollup.name || `rollup ${i + 1}`}
           <tr>
             <td><input class="input name" required aria-label="Name of rollup {i + 1}" bind:value={rollup.name} /></td>
-            <td><Length label="Interval of {name}" bind:length={rollup.every} /></td>
-            <td><Length label="Retention of {name}" endless bind:length={rollup.keep} /></td>
+            <td><PeriodInput label="Interval of {name}" bind:period={rollup.every} /></td>
+            <td><PeriodInput label="Retention of {name}" allowForever bind:period={rollup.keep} /></td>
             <td class="buttons">
               {#if may("admin")}
                 <button type="button" class="button bare icon" aria-label="Remove {name}" onclick={() => collection.rollups.splice(i, 1)}>
@@ -47,8 +47,8 @@
         {/each}
       </tbody>
     </table>
-  </Sideways>
-  {#if mistake}<p class="bad" role="alert" use:reveal>{mistake}</p>{/if}
+  </HorizontalScroll>
+  {#if error}<p class="bad" role="alert" use:reveal>{error}</p>{/if}
   {#if may("admin")}
     <footer>
       <button type="button" class="button" onclick={() => collection.rollups.push(nextRollup(collection))}>Add rollup</button>

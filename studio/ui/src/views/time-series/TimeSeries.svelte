@@ -3,47 +3,51 @@
   import AddCollection from "../../components/AddCollection.svelte";
   import ConfigurationForm from "../../components/ConfigurationForm.svelte";
   import Confirm from "../../components/Confirm.svelte";
-  import { messageOf } from "../../lib/api";
+  import { errorMessage } from "../../lib/api";
   import { Configuration } from "../../lib/configuration.svelte";
-  import { done } from "../../lib/notices.svelte";
+  import { notifySuccess } from "../../lib/notifications.svelte";
   import { may } from "../../lib/session.svelte";
-  import Names from "./Names.svelte";
-  import { draftOf, forever, losses, mistakeOf, storedOf, type Collection } from "./policies";
+  import ValueNames from "./ValueNames.svelte";
+  import { toDraft, forever, describeDeletions, validateNames, toStored, type Collection } from "./policies";
   import Policies from "./Policies.svelte";
 
-  const c = new Configuration({ path: "timeseries", draftOf, storedOf });
-  let lost = $state.raw<string[]>([]); // the deletions that the user has to confirm
+  const c = new Configuration({ path: "timeseries", toDraft, toStored });
+  let pendingDeletions = $state.raw<string[]>([]); // the deletions that the user has to confirm
   let sent = $state.raw<string[]>([]); // the collections of the last save, as JSON
 
-  const message = $derived(c.failure ? messageOf(c.failure) : "");
-  const headOf = (collection: string) => `collection ${JSON.stringify(collection)}: `;
+  const message = $derived(c.failure ? errorMessage(c.failure) : "");
+  const errorPrefix = (collection: string) => `collection ${JSON.stringify(collection)}: `;
 
   // The server's error starts with the collection whose policies it rejected. The error is shown at
   // that collection until its policies are edited.
-  function refusalOf(collection: Collection): string {
-    const head = headOf(collection.name);
+  function errorFor(collection: Collection): string {
+    const head = errorPrefix(collection.name);
     if (!message.startsWith(head) || !sent.includes(JSON.stringify(collection))) return "";
     const text = message.slice(head.length).replaceAll(/policy 'rawpolicy'/g, "policy for raw entries");
     return `${text[0]!.toUpperCase()}${text.slice(1)}.`;
   }
 
-  function ask() {
+  function validateAndSave() {
     const draft = c.draft!;
-    if (draft.named.some((_, i) => mistakeOf(draft.named, i))) {
+    if (draft.named.some((_, i) => validateNames(draft.named, i))) {
       document.querySelector("main [role=alert].bad")?.scrollIntoView({ block: "nearest" });
       return;
     }
-    lost = losses(draftOf(c.stored), draft);
-    if (lost.length === 0) void save();
+    pendingDeletions = describeDeletions(toDraft(c.stored), draft);
+    if (pendingDeletions.length === 0) void save();
   }
 
   async function save() {
     sent = c.draft!.collections.map((collection) => JSON.stringify(collection));
-    if (await c.save()) done("Time series configuration saved.");
+    if (await c.save()) notifySuccess("Time series configuration saved.");
   }
 </script>
 
-<ConfigurationForm of={c} save={ask} placed={sent.some((text) => message.startsWith(headOf(JSON.parse(text).name)))}>
+<ConfigurationForm
+  configuration={c}
+  save={validateAndSave}
+  inlineErrors={sent.some((text) => message.startsWith(errorPrefix(JSON.parse(text).name)))}
+>
   {@const draft = c.draft!}
   <section>
     <h2>Retention and rollups</h2>
@@ -52,7 +56,7 @@
       in a time series such as <code>HeartRate@ByHour</code>. Entries older than their retention are deleted.
     </p>
     {#each draft.collections as collection, i (collection.name)}
-      <Policies bind:collection={draft.collections[i]!} mistake={refusalOf(collection)} remove={() => draft.collections.splice(i, 1)} />
+      <Policies bind:collection={draft.collections[i]!} error={errorFor(collection)} remove={() => draft.collections.splice(i, 1)} />
     {:else}
       <p>
         No policies yet, so all entries are kept. {#if may("admin")}Add a collection to set its retention and rollups.{/if}
@@ -60,7 +64,7 @@
     {/each}
     {#if may("admin")}
       <AddCollection
-        taken={draft.collections.map(({ name }) => name)}
+        existing={draft.collections.map(({ name }) => name)}
         add={(name) => draft.collections.push({ name, on: true, keep: forever(), rollups: [] })}
       />
     {/if}
@@ -77,7 +81,7 @@
       change the data.
     </p>
     {#each draft.named as named, i (named)}
-      <Names bind:named={draft.named[i]!} mistake={mistakeOf(draft.named, i)} remove={() => draft.named.splice(i, 1)} />
+      <ValueNames bind:named={draft.named[i]!} error={validateNames(draft.named, i)} remove={() => draft.named.splice(i, 1)} />
     {:else}
       <p>No named values yet.</p>
     {/each}
@@ -91,11 +95,11 @@
   </section>
 </ConfigurationForm>
 
-{#if lost.length}
-  <Confirm title="Delete old entries?" act="Save and delete" yes={save} close={() => (lost = [])}>
+{#if pendingDeletions.length}
+  <Confirm title="Delete old entries?" confirmLabel="Save and delete" onConfirm={save} close={() => (pendingDeletions = [])}>
     <p>With this configuration, the server permanently deletes:</p>
     <ul>
-      {#each lost as what, i (i)}<li>{what}</li>{/each}
+      {#each pendingDeletions as what, i (i)}<li>{what}</li>{/each}
     </ul>
   </Confirm>
 {/if}

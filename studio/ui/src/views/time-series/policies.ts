@@ -1,7 +1,7 @@
 // Converts the time series configuration between the server's format and the form.
 
-import { many } from "../../lib/format";
-import { daysOf, spanOf } from "../keeping/policies";
+import { pluralize } from "../../lib/format";
+import { spanToDays, daysToSpan } from "../keeping/policies";
 
 interface TimeValue {
   Value: number;
@@ -34,25 +34,25 @@ export type Unit = keyof typeof UNITS;
 export const VALUE_MAX = 2 ** 31 - 1; // in seconds or months
 export const NAMES_MAX = 32; // the most values that an entry can have
 
-export interface Length {
+export interface Period {
   count: number | null;
   unit: Unit | "forever";
 }
 
 export interface Rollup {
   name: string;
-  every: Length;
-  keep: Length;
+  every: Period;
+  keep: Period;
 }
 
 export interface Collection {
   name: string;
   on: boolean;
-  keep: Length; // the retention of raw entries
+  keep: Period; // the retention of raw entries
   rollups: Rollup[];
 }
 
-export interface Named {
+export interface NamedValues {
   collection: string;
   series: string;
   values: string[];
@@ -60,28 +60,28 @@ export interface Named {
 
 export interface Draft {
   collections: Collection[];
-  named: Named[];
+  named: NamedValues[];
   minutes: number | null; // the interval between policy runs; null means the default
 }
 
-export const forever = (): Length => ({ count: null, unit: "forever" });
+export const forever = (): Period => ({ count: null, unit: "forever" });
 
-function lengthOf(v: TimeValue | undefined): Length {
+function toPeriod(v: TimeValue | undefined): Period {
   const unit = (Object.keys(UNITS) as Unit[]).find((u) => UNITS[u].Unit === v?.Unit && v.Value % UNITS[u].Value === 0);
   return unit ? { count: v!.Value / UNITS[unit].Value, unit } : forever();
 }
 
-const timeOf = ({ count, unit }: Length): TimeValue =>
+const toTimeValue = ({ count, unit }: Period): TimeValue =>
   unit === "forever" ? { Value: VALUE_MAX, Unit: "None" } : { Value: (count ?? 0) * UNITS[unit].Value, Unit: UNITS[unit].Unit };
 
-export function draftOf(stored: Stored | null): Draft {
-  const days = daysOf(stored?.PolicyCheckFrequency);
+export function toDraft(stored: Stored | null): Draft {
+  const days = spanToDays(stored?.PolicyCheckFrequency);
   return {
     collections: Object.entries(stored?.Collections ?? {}).map(([name, c]) => ({
       name,
       on: !c.Disabled,
-      keep: lengthOf(c.RawPolicy?.RetentionTime),
-      rollups: (c.Policies ?? []).map((p) => ({ name: p.Name, every: lengthOf(p.AggregationTime), keep: lengthOf(p.RetentionTime) })),
+      keep: toPeriod(c.RawPolicy?.RetentionTime),
+      rollups: (c.Policies ?? []).map((p) => ({ name: p.Name, every: toPeriod(p.AggregationTime), keep: toPeriod(p.RetentionTime) })),
     })),
     named: Object.entries(stored?.NamedValues ?? {}).flatMap(([collection, all]) =>
       Object.entries(all ?? {}).map(([series, values]) => ({ collection, series, values: [...(values ?? [])] })),
@@ -90,7 +90,7 @@ export function draftOf(stored: Stored | null): Draft {
   };
 }
 
-export function storedOf(draft: Draft): Stored {
+export function toStored(draft: Draft): Stored {
   // Collection names are case-insensitive on the server, so merge the names for "Users" and
   // "users".
   const named = new Map<string, [collection: string, series: [string, string[]][]]>();
@@ -105,13 +105,17 @@ export function storedOf(draft: Draft): Stored {
         c.name,
         {
           Disabled: !c.on,
-          RawPolicy: { Name: "rawpolicy", RetentionTime: timeOf(c.keep) },
-          Policies: c.rollups.map((r) => ({ Name: r.name.trim(), AggregationTime: timeOf(r.every), RetentionTime: timeOf(r.keep) })),
+          RawPolicy: { Name: "rawpolicy", RetentionTime: toTimeValue(c.keep) },
+          Policies: c.rollups.map((r) => ({
+            Name: r.name.trim(),
+            AggregationTime: toTimeValue(r.every),
+            RetentionTime: toTimeValue(r.keep),
+          })),
         },
       ]),
     ),
     NamedValues: Object.fromEntries([...named.values()].map(([collection, series]) => [collection, Object.fromEntries(series)])),
-    PolicyCheckFrequency: draft.minutes ? spanOf(draft.minutes / 1440) : null,
+    PolicyCheckFrequency: draft.minutes ? daysToSpan(draft.minutes / 1440) : null,
   };
 }
 
@@ -119,31 +123,35 @@ const same = (a: string, b: string) => a.trim().toLowerCase() === b.trim().toLow
 
 // validateNames returns the error in row i, or "". Duplicate rows are an error, because the server
 // would keep only one row per time series.
-export function mistakeOf(named: Named[], i: number): string {
+export function validateNames(named: NamedValues[], i: number): string {
   const { collection, series, values } = named[i]!;
   if (series && named.slice(0, i).some((n) => same(n.collection, collection) && same(n.series, series)))
     return `${series} in ${collection} already has names. Remove one of the two.`;
-  const twice = values.find((v, k) => v && values.slice(0, k).some((before) => same(before, v)));
-  return twice ? `Two values are called ${twice}. Give each its own name.` : "";
+  const duplicate = values.find((v, k) => v && values.slice(0, k).some((before) => same(before, v)));
+  return duplicate ? `Two values are called ${duplicate}. Give each its own name.` : "";
 }
 
-const secondsOf = (length: Length) => {
-  const { Value, Unit } = timeOf(length);
+const secondsOf = (length: Period) => {
+  const { Value, Unit } = toTimeValue(length);
   return Unit === "None" ? Infinity : Unit === "Month" ? Value * 30.5 * 86_400 : Value;
 };
 
 // describeDeletions lists the entries that the old configuration kept and the new one deletes.
-export function losses(before: Draft, after: Draft): string[] {
+export function describeDeletions(before: Draft, after: Draft): string[] {
   return after.collections
     .filter((c) => c.on)
     .flatMap((c) => {
-      const was = before.collections.find((b) => b.on && same(b.name, c.name));
+      const previousPolicy = before.collections.find((b) => b.on && same(b.name, c.name));
       return [
-        { what: "Raw entries", keep: c.keep, kept: was?.keep },
-        ...c.rollups.map((r) => ({ what: `${r.name} rollups`, keep: r.keep, kept: was?.rollups.find((b) => same(b.name, r.name))?.keep })),
+        { label: "Raw entries", keep: c.keep, previous: previousPolicy?.keep },
+        ...c.rollups.map((r) => ({
+          label: `${r.name} rollups`,
+          keep: r.keep,
+          previous: previousPolicy?.rollups.find((b) => same(b.name, r.name))?.keep,
+        })),
       ]
-        .filter(({ keep, kept }) => secondsOf(keep) < secondsOf(kept ?? forever()))
-        .map(({ what, keep }) => `${what} in ${c.name} older than ${many(keep.count!, keep.unit)}`);
+        .filter(({ keep, previous }) => secondsOf(keep) < secondsOf(previous ?? forever()))
+        .map(({ label, keep }) => `${label} in ${c.name} older than ${pluralize(keep.count!, keep.unit)}`);
     });
 }
 

@@ -8,35 +8,48 @@
 
   import Grid, { type Column } from "../../components/Grid.svelte";
   import { isAborted } from "../../lib/api";
-  import { save } from "../../lib/files";
-  import { bytes, clock, count, duration, many, time } from "../../lib/format";
-  import { listen } from "../../lib/live";
-  import { problem } from "../../lib/notices.svelte";
-  import { place, setQuery } from "../../lib/router.svelte";
+  import { saveFile } from "../../lib/files";
+  import { formatBytes, formatClock, formatCount, formatDuration, pluralize, formatTime } from "../../lib/format";
+  import { openFeed } from "../../lib/live";
+  import { notifyError } from "../../lib/notifications.svelte";
+  import { currentRoute, setQuery } from "../../lib/router.svelte";
   import { server } from "../../lib/state.svelte";
   import { Tail } from "../../lib/tail.svelte";
   import { trafficHistory } from "../../lib/traffic";
-  import Pace from "./Pace.svelte";
-  import { isFailed, isMissing, isSlow, paceOf, PARTS, Rates, read, SHOWN, spanOf, standInsOf, write, type Request } from "./requests";
-  import Whole from "./Whole.svelte";
+  import ThroughputChart from "./ThroughputChart.svelte";
+  import {
+    isFailed,
+    isMissing,
+    isSlow,
+    throughputOf,
+    BUCKET_COUNT,
+    Rates,
+    parseRequests,
+    FILTERS,
+    spanOf,
+    requestsFromHistory,
+    serializeRequests,
+    type Request,
+  } from "./requests";
+  import RequestDialog from "./RequestDialog.svelte";
 
-  const KEPT = 5000; // older requests are dropped
+  const REQUESTS_MAX = 5000; // older requests are dropped
 
-  const filter = $derived((place.query.filter ?? "").toLowerCase());
-  const kind = $derived(place.query.kind ?? "");
-  const db = $derived(place.database || (place.query.database ?? ""));
+  const filter = $derived((currentRoute.query.filter ?? "").toLowerCase());
+  const kind = $derived(currentRoute.query.kind ?? "");
+  const db = $derived(currentRoute.database || (currentRoute.query.database ?? ""));
 
-  const fits = (r: Request) =>
-    (SHOWN[kind] ?? SHOWN[""]!).fits(r) &&
+  const matches = (r: Request) =>
+    (FILTERS[kind] ?? FILTERS[""]!).matches(r) &&
     (!filter || `${r.HttpMethod} ${r.RequestUri} ${r.ResponseStatusCode} ${r.CustomInfo} ${r.ClientIP}`.toLowerCase().includes(filter));
 
-  const live = new Tail<Request>(KEPT, fits);
+  const live = new Tail<Request>(REQUESTS_MAX, matches);
   // an imported file, shown instead of live data
   let file = $state.raw<{ name: string; tail: Tail<Request>; span: [number, number] } | null>(null);
   const tail = $derived(file?.tail ?? live);
   let rates = $state.raw(new Rates([]));
   // the server's totals for the minute up to the request with the ID last
-  let past = $state.raw<{ last: number; sums: Request[] } | null>(null);
+  let history = $state.raw<{ last: number; sums: Request[] } | null>(null);
   let paused = $state(false);
   let connected = $state(true);
   let lost = $state(0);
@@ -45,14 +58,14 @@
   $effect(() => {
     void [db, file];
     live.clear();
-    past = null;
+    history = null;
     lost = 0;
   });
 
   // The totals include neither query texts nor individual durations, so these filters cannot use
   // them.
-  const counted = $derived(filter || kind === "slow" ? null : past);
-  const isNew = (r: Request) => r.RequestId > (counted?.last ?? 0);
+  const usableHistory = $derived(filter || kind === "slow" ? null : history);
+  const isNew = (r: Request) => r.RequestId > (usableHistory?.last ?? 0);
 
   $effect(() => {
     void [db, filter, kind];
@@ -61,21 +74,21 @@
 
   $effect(() => {
     void [db, filter, kind];
-    rates = new Rates([...(counted?.sums.filter(fits) ?? []), ...untrack(() => live.rows.toReversed().filter(isNew))]);
+    rates = new Rates([...(usableHistory?.sums.filter(matches) ?? []), ...untrack(() => live.rows.toReversed().filter(isNew))]);
   });
 
   $effect(() => {
     if (paused || file) return;
-    const stop = new AbortController();
-    const feed = listen<{ Lost: number; Requests: Request[] }>(
+    const controller = new AbortController();
+    const feed = openFeed<{ Lost: number; Requests: Request[] }>(
       "admin/traffic-watch",
       {
         opened() {
           connected = true;
-          past = null; // a restarted server numbers its requests from 1 again
-          trafficHistory({ resourceName: db, seconds: PARTS }, stop.signal).then(
-            (told) => (past = { last: told.LastRequestId, sums: standInsOf(told) }),
-            (e) => isAborted(e) || problem(e, "Couldn't load the last minute"),
+          history = null; // a restarted server numbers its requests from 1 again
+          trafficHistory({ resourceName: db, seconds: BUCKET_COUNT }, controller.signal).then(
+            (payload) => (history = { last: payload.LastRequestId, sums: requestsFromHistory(payload) }),
+            (e) => isAborted(e) || notifyError(e, "Couldn't load the last minute"),
           );
         },
         closed: () => (connected = false),
@@ -84,12 +97,12 @@
           for (const r of Requests) r.at = at;
           lost += Lost;
           live.add(Requests);
-          rates.add(Requests.filter(fits).filter(isNew));
+          rates.add(Requests.filter(matches).filter(isNew));
         },
       },
       { resourceName: db },
     );
-    return () => (feed.close(), stop.abort());
+    return () => (feed.close(), controller.abort());
   });
 
   const columns: Column[] = [
@@ -102,26 +115,26 @@
     { key: "path", title: "Path", width: 500, fills: true },
   ];
 
-  const pace = $derived.by(() => {
-    if (!file) return (now: number) => rates.pace(now);
-    const whole = paceOf(tail.rows, file.span);
-    return () => whole;
+  const getThroughput = $derived.by(() => {
+    if (!file) return (now: number) => rates.throughput(now);
+    const throughput = throughputOf(tail.rows, file.span);
+    return () => throughput;
   });
 
-  const exportFile = () => save(file?.name ?? `traffic-${db || server.node}.ndjson`, write(tail.rows.toReversed()));
+  const exportFile = () => saveFile(file?.name ?? `traffic-${db || server.node}.ndjson`, serializeRequests(tail.rows.toReversed()));
 
   async function importFile(event: { currentTarget: HTMLInputElement }) {
     const input = event.currentTarget;
-    const chosen = input.files?.[0];
+    const selected = input.files?.[0];
     input.value = "";
-    if (!chosen) return;
+    if (!selected) return;
     try {
-      const list = read(await chosen.text());
-      const all = new Tail<Request>(list.length, fits);
+      const list = parseRequests(await selected.text());
+      const all = new Tail<Request>(list.length, matches);
       all.add(list);
-      file = { name: chosen.name, tail: all, span: spanOf(list) };
+      file = { name: selected.name, tail: all, span: spanOf(list) };
     } catch (e) {
-      problem(e, chosen.name);
+      notifyError(e, selected.name);
     }
   }
 </script>
@@ -129,7 +142,9 @@
 <div class="view">
   <div class="bar">
     {#if file}
-      <span>Recorded {time(new Date(file.span[0]).toISOString())} to {time(new Date(file.span[1]).toISOString()).slice(11)}</span>
+      <span>
+        Recorded {formatTime(new Date(file.span[0]).toISOString())} to {formatTime(new Date(file.span[1]).toISOString()).slice(11)}
+      </span>
       <button class="button" onclick={() => (file = null)}>Close file</button>
     {:else}
       <button class="button" onclick={() => (paused = !paused)}>
@@ -141,22 +156,22 @@
       type="search"
       placeholder="Path, query or status"
       aria-label="Filter"
-      value={place.query.filter ?? ""}
+      value={currentRoute.query.filter ?? ""}
       oninput={(e) => setQuery({ filter: e.currentTarget.value })}
     />
     <select class="input" aria-label="Kind" value={kind} onchange={(e) => setQuery({ kind: e.currentTarget.value })}>
-      {#each Object.entries(SHOWN) as [key, { name }] (key)}<option value={key}>{name}</option>{/each}
+      {#each Object.entries(FILTERS) as [key, { name }] (key)}<option value={key}>{name}</option>{/each}
     </select>
-    {#if !place.database && !file}
+    {#if !currentRoute.database && !file}
       <select class="input" aria-label="Database" value={db} onchange={(e) => setQuery({ database: e.currentTarget.value })}>
         <option value="">All databases</option>
         {#each server.databases ?? [] as d (d.Name)}<option>{d.Name}</option>{/each}
       </select>
     {/if}
     <span class="soft small">
-      {count(tail.rows.length)} of {count(tail.total)}{#if tail.waiting}, {count(tail.waiting)} new above{/if}
+      {formatCount(tail.rows.length)} of {formatCount(tail.total)}{#if tail.waiting}, {formatCount(tail.waiting)} new above{/if}
     </span>
-    {#if lost}<span class="warn small">{many(lost, "request")} skipped to keep up</span>{/if}
+    {#if lost}<span class="warn small">{pluralize(lost, "request")} skipped to keep up</span>{/if}
     <span class="push files">
       <button class="button" disabled={tail.rows.length === 0} onclick={exportFile}><Download size={14} /> Export</button>
       <label class="button">
@@ -165,12 +180,12 @@
     </span>
   </div>
   {#if file}
-    <Pace {pace} />
+    <ThroughputChart {getThroughput} />
   {:else if paused}
     <p class="still">Paused. Requests made while paused won't be shown.</p>
   {:else if !connected}
     <p class="still" role="alert">Connection lost. Reconnecting…</p>
-  {:else}<Pace {pace} />{/if}
+  {:else}<ThroughputChart {getThroughput} />{/if}
   {#if tail.rows.length === 0}
     <p class="none soft">
       {tail.total && (filter || kind)
@@ -185,9 +200,9 @@
         {columns}
         count={tail.rows.length}
         row={tail.row}
-        need={tail.need}
+        onVisibleRange={tail.setVisibleRange}
         {cell}
-        click
+        openOnClick
         open={(i) => (shown = tail.row(i) ?? null)}
       />
     {/key}
@@ -195,17 +210,17 @@
 </div>
 
 {#snippet cell(r: Request, column: Column)}
-  {#if column.key === "time"}{clock(Date.parse(r.TimeStamp))}
+  {#if column.key === "time"}{formatClock(Date.parse(r.TimeStamp))}
   {:else if column.key === "method"}{r.HttpMethod}
   {:else if column.key === "status"}<span class:bad={isFailed(r)} class:warn={isMissing(r)}>{r.ResponseStatusCode}</span>
-  {:else if column.key === "duration"}<span class:warn={isSlow(r)}>{duration(r.ElapsedMilliseconds)}</span>
-  {:else if column.key === "received"}{r.RequestSizeInBytes ? bytes(r.RequestSizeInBytes) : ""}
-  {:else if column.key === "sent"}{r.ResponseSizeInBytes ? bytes(r.ResponseSizeInBytes) : ""}
+  {:else if column.key === "duration"}<span class:warn={isSlow(r)}>{formatDuration(r.ElapsedMilliseconds)}</span>
+  {:else if column.key === "received"}{r.RequestSizeInBytes ? formatBytes(r.RequestSizeInBytes) : ""}
+  {:else if column.key === "sent"}{r.ResponseSizeInBytes ? formatBytes(r.ResponseSizeInBytes) : ""}
   {:else if r.CustomInfo}{r.RequestUri.split("?")[0]} <code class="soft">{r.CustomInfo}</code>
   {:else}{r.RequestUri}{/if}
 {/snippet}
 
-{#if shown}<Whole request={shown} close={() => (shown = null)} />{/if}
+{#if shown}<RequestDialog request={shown} close={() => (shown = null)} />{/if}
 
 <style>
   .files {

@@ -1,6 +1,6 @@
 // The requests that /admin/traffic-watch reports, and their totals per second.
 
-import { instant } from "../../lib/format";
+import { parseTimestamp } from "../../lib/format";
 import type { TrafficHistory } from "../../lib/traffic";
 
 export interface Request {
@@ -23,7 +23,7 @@ export interface Request {
 type Kind = "read" | "write" | "query" | "watch";
 
 // Monitoring tools, including the Studio, poll these paths.
-const WATCH =
+const MONITORING_PATHS =
   /\/(stats|operations|debug|logs|traffic-watch|traffic-history|changes|healthcheck|version|topology|whoami|performance)(\/|$)|^\/(databases|studio(\/.*)?|)$/i;
 const QUERY = /\/queries$/i;
 const READ = /\/(docs|multi_get|has-changed|bulk|export|test)$/i; // these are reads even with POST
@@ -32,7 +32,7 @@ function kindOf({ HttpMethod, RequestUri }: Request): Kind {
   const path = RequestUri.split("?")[0]!;
   const reads = HttpMethod === "GET" || HttpMethod === "HEAD";
   if (QUERY.test(path) && (reads || HttpMethod === "POST")) return "query";
-  if (reads) return WATCH.test(path) ? "watch" : "read";
+  if (reads) return MONITORING_PATHS.test(path) ? "watch" : "read";
   return HttpMethod === "POST" && READ.test(path) ? "read" : "write";
 }
 
@@ -47,16 +47,16 @@ export const isSlow = (r: Request) => r.ElapsedMilliseconds >= SLOW_MS && !isFee
 
 // FILTERS are the options of the view's filter. The default excludes monitoring requests, which
 // would drown out the others.
-export const SHOWN: Record<string, { name: string; fits: (r: Request) => boolean }> = {
-  "": { name: "Data requests", fits: (r) => kindOf(r) !== "watch" },
-  read: { name: "Reads", fits: (r) => kindOf(r) === "read" },
-  write: { name: "Writes", fits: (r) => kindOf(r) === "write" },
-  query: { name: "Queries", fits: (r) => kindOf(r) === "query" },
-  watch: { name: "Monitoring", fits: (r) => kindOf(r) === "watch" },
-  failed: { name: "Failed", fits: isFailed },
-  missing: { name: "Not found", fits: isMissing },
-  slow: { name: "Slow", fits: isSlow },
-  all: { name: "All", fits: () => true },
+export const FILTERS: Record<string, { name: string; matches: (r: Request) => boolean }> = {
+  "": { name: "Data requests", matches: (r) => kindOf(r) !== "watch" },
+  read: { name: "Reads", matches: (r) => kindOf(r) === "read" },
+  write: { name: "Writes", matches: (r) => kindOf(r) === "write" },
+  query: { name: "Queries", matches: (r) => kindOf(r) === "query" },
+  watch: { name: "Monitoring", matches: (r) => kindOf(r) === "watch" },
+  failed: { name: "Failed", matches: isFailed },
+  missing: { name: "Not found", matches: isMissing },
+  slow: { name: "Slow", matches: isSlow },
+  all: { name: "All", matches: () => true },
 };
 
 // parametersOf returns the URL parameters of a request, except the query text, which is shown
@@ -73,19 +73,19 @@ export interface Sum {
 }
 
 // Throughput holds the request totals of a period.
-export interface Pace {
-  parts: Sum[]; // of equal duration, oldest first
+export interface Throughput {
+  buckets: Sum[]; // of equal duration, oldest first
   length: number; // the duration of all buckets together, in seconds
   sum: Sum; // the total of the buckets from which rates are computed
-  over: number; // the duration that sum covers
+  sumSeconds: number; // the duration that sum covers
 }
 
-export const PARTS = 60;
-const MEAN = 5; // rates over fewer seconds would fluctuate
+export const BUCKET_COUNT = 60;
+const AVERAGE_SECONDS = 5; // rates over fewer seconds would fluctuate
 
-const none = (): Sum => ({ count: 0, failed: 0, received: 0, sent: 0, time: 0 });
+const emptySum = (): Sum => ({ count: 0, failed: 0, received: 0, sent: 0, time: 0 });
 
-function join(sum: Sum, r: Request) {
+function addRequest(sum: Sum, r: Request) {
   sum.count += r.Count ?? 1;
   if (isFailed(r)) sum.failed += r.Count ?? 1;
   sum.received += r.RequestSizeInBytes;
@@ -93,45 +93,45 @@ function join(sum: Sum, r: Request) {
   sum.time += isFeed(r) ? 0 : r.ElapsedMilliseconds;
 }
 
-function total(parts: Sum[]): Sum {
-  const all = none();
-  for (const part of parts) for (const key of Object.keys(all) as (keyof Sum)[]) all[key] += part[key];
+function total(buckets: Sum[]): Sum {
+  const all = emptySum();
+  for (const part of buckets) for (const key of Object.keys(all) as (keyof Sum)[]) all[key] += part[key];
   return all;
 }
 
 // Rates keeps one total for each recent second. A request counts in the second in which it was
 // received from the feed.
 export class Rates {
-  #seconds: Sum[] = Array.from({ length: PARTS }, none); // the last element is the current second
+  #seconds: Sum[] = Array.from({ length: BUCKET_COUNT }, emptySum); // the last element is the current second
   #now = 0; // the current second, in Unix time
 
   constructor(list: Request[]) {
     this.add(list);
   }
 
-  #until(ms: number): Sum[] {
+  #advanceTo(ms: number): Sum[] {
     const now = Math.floor(ms / 1000);
-    const steps = Math.max(0, Math.min(PARTS, now - this.#now));
-    if (steps > 0) this.#seconds = [...this.#seconds.slice(steps), ...Array.from({ length: steps }, none)];
+    const steps = Math.max(0, Math.min(BUCKET_COUNT, now - this.#now));
+    if (steps > 0) this.#seconds = [...this.#seconds.slice(steps), ...Array.from({ length: steps }, emptySum)];
     this.#now = Math.max(now, this.#now);
     return this.#seconds;
   }
 
   add(list: Request[]) {
-    for (const r of list) join(this.#until(r.at).at(-1)!, r);
+    for (const r of list) addRequest(this.#advanceTo(r.at).at(-1)!, r);
   }
 
   // throughput returns the totals of the minute that ends at ms, in Unix milliseconds.
-  pace(ms: number): Pace {
-    const parts = this.#until(ms);
-    return { parts, length: PARTS, sum: total(parts.slice(-1 - MEAN, -1)), over: MEAN };
+  throughput(ms: number): Throughput {
+    const buckets = this.#advanceTo(ms);
+    return { buckets, length: BUCKET_COUNT, sum: total(buckets.slice(-1 - AVERAGE_SECONDS, -1)), sumSeconds: AVERAGE_SECONDS };
   }
 }
 
 // requestsFromHistory returns a synthetic request for each of the server's totals, with times
 // converted to the browser's clock. RequestUri holds the route pattern, not a URL.
-export function standInsOf({ To, Results }: TrafficHistory): Request[] {
-  const ahead = instant(To) - Date.now();
+export function requestsFromHistory({ To, Results }: TrafficHistory): Request[] {
+  const clockOffset = parseTimestamp(To) - Date.now();
   return Results.map((sum) => ({
     ...sum,
     TimeStamp: sum.Time,
@@ -141,7 +141,7 @@ export function standInsOf({ To, Results }: TrafficHistory): Request[] {
     DatabaseName: "",
     CustomInfo: "",
     ClientIP: "",
-    at: Math.min(Date.parse(sum.Time) + 500 - ahead, Date.now()),
+    at: Math.min(Date.parse(sum.Time) + 500 - clockOffset, Date.now()),
   }));
 }
 
@@ -155,20 +155,20 @@ export function spanOf(list: Request[]): [number, number] {
 }
 
 // throughputOf returns the totals of requests that ended within a time range.
-export function paceOf(list: Request[], [from, to]: [number, number]): Pace {
-  const parts = Array.from({ length: PARTS }, none);
+export function throughputOf(list: Request[], [from, to]: [number, number]): Throughput {
+  const buckets = Array.from({ length: BUCKET_COUNT }, emptySum);
   const length = Math.max(1000, to - from);
-  for (const r of list) join(parts[Math.min(PARTS - 1, Math.floor((PARTS * (endOf(r) - from)) / length))]!, r);
-  return { parts, length: length / 1000, sum: total(parts), over: length / 1000 };
+  for (const r of list) addRequest(buckets[Math.min(BUCKET_COUNT - 1, Math.floor((BUCKET_COUNT * (endOf(r) - from)) / length))]!, r);
+  return { buckets, length: length / 1000, sum: total(buckets), sumSeconds: length / 1000 };
 }
 
 // serializeRequests returns the lines of an export file, each ending with a newline. The requests
 // are in the server's format, oldest first.
-export const write = (list: Request[]): string[] => list.map((r) => JSON.stringify({ ...r, at: undefined }) + "\n");
+export const serializeRequests = (list: Request[]): string[] => list.map((r) => JSON.stringify({ ...r, at: undefined }) + "\n");
 
 // parseRequests parses an exported file. It throws an Error that explains what is wrong with an
 // invalid file.
-export function read(text: string): Request[] {
+export function parseRequests(text: string): Request[] {
   const list = text
     .split("\n")
     .filter((line) => line.trim())

@@ -6,55 +6,55 @@
   import Download from "@lucide/svelte/icons/download";
 
   import Editor from "../../components/Editor.svelte";
-  import Names, { list, listed } from "../../components/Names.svelte";
-  import Operation from "../../components/Operation.svelte";
-  import { address, get, of } from "../../lib/api";
-  import { count } from "../../lib/format";
-  import { done, finished, operations, problem } from "../../lib/notices.svelte";
-  import { place, setQuery } from "../../lib/router.svelte";
-  import { forSpreadsheet } from "../../lib/spreadsheet";
-  import { current } from "../../lib/state.svelte";
+  import CheckboxList, { formatNameList, parseNameList } from "../../components/CheckboxList.svelte";
+  import OperationStatus from "../../components/OperationStatus.svelte";
+  import { apiUrl, get, databasePath } from "../../lib/api";
+  import { formatCount } from "../../lib/format";
+  import { notifySuccess, waitForOperation, operations, notifyError } from "../../lib/notifications.svelte";
+  import { currentRoute, setQuery } from "../../lib/router.svelte";
+  import { spreadsheetParams } from "../../lib/spreadsheet";
+  import { currentDatabase } from "../../lib/state.svelte";
   import { kinds } from "./transfer";
 
-  const forms = [
-    { name: "dump", title: "Full export (.ravendbdump)", ending: "ravendbdump" },
-    { name: "lines", title: "Documents as JSON Lines", ending: "jsonl" },
-    { name: "spreadsheet", title: "Documents as CSV for spreadsheets", ending: "csv" },
-    { name: "csv", title: "Documents as exact CSV, to import again", ending: "csv" },
+  const formats = [
+    { name: "dump", title: "Full export (.ravendbdump)", extension: "ravendbdump" },
+    { name: "lines", title: "Documents as JSON Lines", extension: "jsonl" },
+    { name: "spreadsheet", title: "Documents as CSV for spreadsheets", extension: "csv" },
+    { name: "csv", title: "Documents as exact CSV, to import again", extension: "csv" },
   ];
 
-  const form = $derived(forms.find((f) => f.name === place.query.format) ?? forms[0]!);
-  const chosenKinds = $derived(listed(place.query.kinds));
-  const chosenCollections = $derived(listed(place.query.collections));
-  let script = $state(place.query.script ?? "");
-  let scripted = $state(place.query.script !== undefined);
+  const format = $derived(formats.find((f) => f.name === currentRoute.query.format) ?? formats[0]!);
+  const chosenKinds = $derived(parseNameList(currentRoute.query.kinds));
+  const chosenCollections = $derived(parseNameList(currentRoute.query.collections));
+  let script = $state(currentRoute.query.script ?? "");
+  let useScript = $state(currentRoute.query.script !== undefined);
 
   const collections = $derived(
-    Object.entries(current.collections)
+    Object.entries(currentDatabase.collections)
       .sort(([a], [b]) => a.localeCompare(b))
-      .map(([name, n]) => ({ name, title: `${name} (${count(n)})` })),
+      .map(([name, n]) => ({ name, title: `${name} (${formatCount(n)})` })),
   );
-  const shown = $derived(operations.list.filter((o) => o.database === place.database && o.Kind === "DatabaseExport").slice(0, 3));
+  const shown = $derived(operations.list.filter((o) => o.database === currentRoute.database && o.Kind === "DatabaseExport").slice(0, 3));
 
   async function start() {
-    const { database } = place;
+    const { database } = currentRoute;
     setQuery({ script });
     try {
-      const { Id } = await get(of(database, "operations/next-operation-id"));
+      const { Id } = await get(databasePath(database, "operations/next-operation-id"));
       const link = document.createElement("a");
-      link.href = address(of(database, "smuggler/export"), {
+      link.href = apiUrl(databasePath(database, "smuggler/export"), {
         operationId: Id,
-        ...(form.name === "spreadsheet" ? forSpreadsheet : { format: form.name }),
+        ...(format.name === "spreadsheet" ? spreadsheetParams : { format: format.name }),
         collections: chosenCollections,
-        operateOnTypes: form.name === "dump" ? chosenKinds.join(",") : "",
-        options: scripted && script.trim() ? JSON.stringify({ TransformScript: script }) : "",
+        operateOnTypes: format.name === "dump" ? chosenKinds.join(",") : "",
+        options: useScript && script.trim() ? JSON.stringify({ TransformScript: script }) : "",
       }).href;
-      link.download = `${database}.${form.ending}`;
+      link.download = `${database}.${format.extension}`;
       link.click();
-      await finished(database, Id);
-      done(`Export of ${database} completed.`);
+      await waitForOperation(database, Id);
+      notifySuccess(`Export of ${database} completed.`);
     } catch (e) {
-      problem(e, "Export");
+      notifyError(e, "Export");
     }
   }
 </script>
@@ -68,26 +68,32 @@
     <div class="choices">
       <fieldset>
         <legend>Format</legend>
-        {#each forms as f (f.name)}
+        {#each formats as f (f.name)}
           <label class="check">
-            <input type="radio" name="form" checked={f === form} onchange={() => setQuery({ format: f.name })} />
+            <input type="radio" name="form" checked={f === format} onchange={() => setQuery({ format: f.name })} />
             {f.title}
           </label>
         {/each}
       </fieldset>
-      {#if form.name === "dump"}
-        <Names title="Include" all="Everything" names={kinds} chosen={chosenKinds} choose={(names) => setQuery({ kinds: list(names) })} />
+      {#if format.name === "dump"}
+        <CheckboxList
+          title="Include"
+          allLabel="Everything"
+          names={kinds}
+          selected={chosenKinds}
+          onChange={(names) => setQuery({ kinds: formatNameList(names) })}
+        />
       {/if}
-      <Names
+      <CheckboxList
         title="Collections"
-        all="All collections"
+        allLabel="All collections"
         names={collections}
-        chosen={chosenCollections}
-        choose={(names) => setQuery({ collections: list(names) })}
+        selected={chosenCollections}
+        onChange={(names) => setQuery({ collections: formatNameList(names) })}
       />
       <div class="script">
-        <label class="check"><input type="checkbox" bind:checked={scripted} /> <b>Use transform script</b></label>
-        {#if scripted}
+        <label class="check"><input type="checkbox" bind:checked={useScript} /> <b>Use transform script</b></label>
+        {#if useScript}
           <p class="soft small">In the script, <code>this</code> is the document. <code>throw 'skip'</code> skips it.</p>
           <div class="editor">
             <Editor
@@ -102,7 +108,7 @@
     </div>
     {#if shown.length}
       <section aria-label="Exports" class="card">
-        {#each shown as operation (operation.Id)}<Operation {operation} />{/each}
+        {#each shown as operation (operation.Id)}<OperationStatus {operation} />{/each}
       </section>
     {/if}
   </div>

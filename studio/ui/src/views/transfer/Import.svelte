@@ -6,127 +6,139 @@
   import Upload from "@lucide/svelte/icons/upload";
 
   import Editor from "../../components/Editor.svelte";
-  import Names, { list, listed } from "../../components/Names.svelte";
-  import Operation from "../../components/Operation.svelte";
-  import Problem from "../../components/Problem.svelte";
-  import { ApiError, get, messageOf, of } from "../../lib/api";
-  import { bytes, count, many } from "../../lib/format";
-  import { done, follow, isRunning, operations } from "../../lib/notices.svelte";
-  import { figuresOf } from "../../lib/operations";
-  import { link, place, setQuery } from "../../lib/router.svelte";
-  import { refresh } from "../../lib/state.svelte";
+  import CheckboxList, { formatNameList, parseNameList } from "../../components/CheckboxList.svelte";
+  import OperationStatus from "../../components/OperationStatus.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { ApiError, get, errorMessage, databasePath } from "../../lib/api";
+  import { formatBytes, formatCount, pluralize } from "../../lib/format";
+  import { notifySuccess, watchOperations, isRunning, operations } from "../../lib/notifications.svelte";
+  import { describeReport } from "../../lib/operations";
+  import { link, currentRoute, setQuery } from "../../lib/router.svelte";
+  import { refreshState } from "../../lib/state.svelte";
   import Preview from "./Preview.svelte";
-  import { collectionOf, type DryRun, look, noChoices, queryOf, type Seen, send, typedByWholeFile, type Upload as Sent } from "./reading";
-  import Reading from "./Reading.svelte";
-  import Report from "./Report.svelte";
-  import { kinds, type Told } from "./transfer";
+  import {
+    collectionFromFileName,
+    type DryRun,
+    previewImport,
+    defaultOptions,
+    queryOf,
+    type PreviewResult,
+    send,
+    inferColumnTypes,
+    type Upload as UploadRequest,
+  } from "./import";
+  import ParseOptions from "./ParseOptions.svelte";
+  import TransferReportView from "./TransferReportView.svelte";
+  import { kinds, type TransferReport } from "./transfer";
 
   const KIND = "DatabaseImport";
-  const TYPING_MS = 250;
+  const DEBOUNCE_MS = 250;
   const WATCH_MS = 250;
   const FORMATS: Record<string, string> = { dump: "Dump", lines: "JSON Lines", array: "JSON array", document: "One document", csv: "CSV" };
 
   let file = $state.raw<File | null>(null);
-  let over = $state(false); // a file is being dragged over the view
-  let choices = $state({ ...noChoices(), collection: place.query.collection ?? "", id: place.query.id ?? "" });
-  let tolerant = $state(false);
-  let scripted = $state(false);
+  let dragOver = $state(false); // a file is being dragged over the view
+  let choices = $state({ ...defaultOptions(), collection: currentRoute.query.collection ?? "", id: currentRoute.query.id ?? "" });
+  let skipInvalid = $state(false);
+  let useScript = $state(false);
   let script = $state("");
   let checkAll = $state(false); // preview the whole file even if it is large
-  let seen = $state.raw<Seen | null>(null);
+  let preview = $state.raw<PreviewResult | null>(null);
   // The last report that contained documents. It is kept so that a wrong option does not remove the
   // controls for correcting it.
   let layout = $state.raw<DryRun>();
-  let looking = $state(false);
-  let looked: ReturnType<typeof look> | undefined;
+  let previewing = $state(false);
+  let previewPromise: ReturnType<typeof previewImport> | undefined;
   let busy = $state<"" | "types" | "import">("");
-  let started = $state.raw<Sent | null>(null);
-  let stopped = $state.raw<{ typed: Sent; mark: string; error: unknown; told?: Told } | null>(null);
+  let started = $state.raw<UploadRequest | null>(null);
+  let stopped = $state.raw<{ typed: UploadRequest; mark: string; error: unknown; report?: TransferReport } | null>(null);
 
-  const kindList = $derived(place.query.kinds ?? "");
-  const chosenKinds = $derived(listed(kindList));
-  const database = $derived(place.database);
+  const kindList = $derived(currentRoute.query.kinds ?? "");
+  const chosenKinds = $derived(parseNameList(kindList));
+  const database = $derived(currentRoute.database);
   const isDump = $derived(layout ? layout.Format === "dump" : /\.ravendbdump(\.\w+)?$/i.test(file?.name ?? ""));
   const isTable = $derived(layout ? layout.Format === "csv" : /\.(csv|tsv|tab|txt)(\.\w+)?$/i.test(file?.name ?? ""));
   const types = $derived(isDump ? chosenKinds.join(",") : "");
-  const upload = $derived<Sent | null>(
-    file && { database, file, query: { ...queryOf(file, choices), operateOnTypes: types }, script: scripted ? script : "" },
+  const upload = $derived<UploadRequest | null>(
+    file && { database, file, query: { ...queryOf(file, choices), operateOnTypes: types }, script: useScript ? script : "" },
   );
-  const operation = $derived(operations.list.find((o) => o.database === place.database && String(o.Id) === place.query.operation));
-  const report = $derived<Told | null>(operation?.State.Result?.Items ? operation.State.Result : operation?.State.Progress);
+  const operation = $derived(
+    operations.list.find((o) => o.database === currentRoute.database && String(o.Id) === currentRoute.query.operation),
+  );
+  const report = $derived<TransferReport | null>(operation?.State.Result?.Items ? operation.State.Result : operation?.State.Progress);
   // no option has changed since the import started
-  const current = $derived(upload !== null && started === upload);
+  const isUnchanged = $derived(upload !== null && started === upload);
 
-  function take(files: FileList | null | undefined) {
-    over = false;
+  function selectFile(files: FileList | null | undefined) {
+    dragOver = false;
     if (busy || !files?.[0]) return;
     const [before, next] = [file, files[0]];
     if (before && before.name !== next.name) {
-      choices = { ...noChoices(), collection: choices.collection === collectionOf(before.name) ? "" : choices.collection };
+      choices = { ...defaultOptions(), collection: choices.collection === collectionFromFileName(before.name) ? "" : choices.collection };
     }
-    choices.collection ||= collectionOf(next.name);
-    [file, seen, layout, stopped, checkAll] = [next, null, undefined, null, false];
+    choices.collection ||= collectionFromFileName(next.name);
+    [file, preview, layout, stopped, checkAll] = [next, null, undefined, null, false];
     setQuery({ operation: null });
   }
 
   $effect(() => {
     if (!upload) return;
-    const [sent, whole, ending] = [upload, checkAll, new AbortController()];
-    looking = true;
-    looked = new Promise((typed) => setTimeout(typed, TYPING_MS)).then(() => look(sent, whole, ending.signal));
-    void looked.then((result) => {
-      if (ending.signal.aborted) return;
-      [seen, looking] = [result, false];
+    const [sent, whole, controller] = [upload, checkAll, new AbortController()];
+    previewing = true;
+    previewPromise = new Promise((typed) => setTimeout(typed, DEBOUNCE_MS)).then(() => previewImport(sent, whole, controller.signal));
+    void previewPromise.then((result) => {
+      if (controller.signal.aborted) return;
+      [preview, previewing] = [result, false];
       if (result.report?.Format && (!result.error || result.report.Preview)) layout = result.report;
     });
-    return () => ending.abort();
+    return () => controller.abort();
   });
 
-  let left = false; // the user has left the view, and the import continues
-  $effect(() => () => (left = true));
+  let destroyed = false; // the user has left the view, and the import continues
+  $effect(() => () => (destroyed = true));
 
   async function start() {
     const sent = upload!;
     [busy, started, stopped] = ["types", sent, null];
     setQuery({ operation: null });
-    const { typed, report } = await looked!;
-    await run(typed ?? (report?.Format === "csv" ? await typedByWholeFile(sent) : sent), "");
+    const { typed, report } = await previewPromise!;
+    await run(typed ?? (report?.Format === "csv" ? await inferColumnTypes(sent) : sent), "");
   }
 
   // run imports a file, starting at a resume marker. It keeps the last marker that the server
   // reported, which is the only way to resume if the server dies.
-  async function run(typed: Sent, mark: string) {
+  async function run(typed: UploadRequest, mark: string) {
     const { database, file } = typed;
     const to = link("documents", { collection: isDump ? "" : String(typed.query.collection) });
-    let watching;
+    let progressTimer;
     [busy, stopped] = ["import", null];
     try {
-      const { Id } = await get(of(database, "operations/next-operation-id"));
-      if (!left) setQuery({ operation: Id, collection: isDump ? "" : choices.collection, id: isDump ? "" : choices.id });
+      const { Id } = await get(databasePath(database, "operations/next-operation-id"));
+      if (!destroyed) setQuery({ operation: Id, collection: isDump ? "" : choices.collection, id: isDump ? "" : choices.id });
       const resume = mark;
-      watching = setInterval(async () => {
-        await follow(place.database);
+      progressTimer = setInterval(async () => {
+        await watchOperations(currentRoute.database);
         mark = operations.list.find((o) => o.database === database && o.Id === Id)?.State.Progress?.Mark ?? mark;
       }, WATCH_MS);
-      const result = await send<Told>(typed, { operationId: Id, size: file.size, resume }, { tolerant });
-      const warnings = result.Warnings ? `, ${many(result.Warnings.length, "warning")}` : "";
-      done(`Import of ${file.name}: ${figuresOf(KIND, result)}${warnings}.`, { text: "View documents", to });
+      const result = await send<TransferReport>(typed, { operationId: Id, size: file.size, resume }, { tolerant: skipInvalid });
+      const warnings = result.Warnings ? `, ${pluralize(result.Warnings.length, "warning")}` : "";
+      notifySuccess(`Import of ${file.name}: ${describeReport(KIND, result)}${warnings}.`, { text: "View documents", to });
     } catch (error) {
-      const told = error instanceof ApiError ? error.body?.Import : undefined;
-      stopped = { typed, error, told, mark: told?.Mark ?? mark };
+      const stopReport = error instanceof ApiError ? error.body?.Import : undefined;
+      stopped = { typed, error, report: stopReport, mark: stopReport?.Mark ?? mark };
     }
-    clearInterval(watching);
-    await follow(place.database);
+    clearInterval(progressTimer);
+    await watchOperations(currentRoute.database);
     busy = "";
-    void refresh();
+    void refreshState();
   }
 
   // Closing the page would abort the upload, so ask first.
   $effect(() => {
     if (!busy) return;
-    const hold = (event: BeforeUnloadEvent) => event.preventDefault();
-    addEventListener("beforeunload", hold);
-    return () => removeEventListener("beforeunload", hold);
+    const preventUnload = (event: BeforeUnloadEvent) => event.preventDefault();
+    addEventListener("beforeunload", preventUnload);
+    return () => removeEventListener("beforeunload", preventUnload);
   });
 </script>
 
@@ -135,20 +147,20 @@
   role="presentation"
   ondragover={(event) => {
     event.preventDefault();
-    over = true;
+    dragOver = true;
   }}
-  ondragleave={() => (over = false)}
+  ondragleave={() => (dragOver = false)}
   ondrop={(event) => {
     event.preventDefault();
-    take(event.dataTransfer?.files);
+    selectFile(event.dataTransfer?.files);
   }}
 >
   <div class="body">
     <div class="choices">
-      <label class="file" class:over>
+      <label class="file" class:over={dragOver}>
         <Upload size={20} />
         {#if file}
-          <span><b>{file.name}</b> <span class="soft">{bytes(file.size)}</span></span>
+          <span><b>{file.name}</b> <span class="soft">{formatBytes(file.size)}</span></span>
           <span class="soft small">Choose another file</span>
         {:else}
           <span><b>Choose a file</b>, or drop it here</span>
@@ -159,7 +171,7 @@
           aria-label="File"
           disabled={!!busy}
           onchange={(event) => {
-            take(event.currentTarget.files);
+            selectFile(event.currentTarget.files);
             // lets the user choose the same file again after correcting it
             event.currentTarget.value = "";
           }}
@@ -169,26 +181,26 @@
       {#if file}
         <fieldset disabled={!!busy}>
           {#if isDump}
-            <Names
+            <CheckboxList
               title="Include"
-              all="Everything"
+              allLabel="Everything"
               names={kinds}
-              chosen={chosenKinds}
-              choose={(names) => setQuery({ kinds: list(names) })}
+              selected={chosenKinds}
+              onChange={(names) => setQuery({ kinds: formatNameList(names) })}
             />
           {:else}
-            <Reading bind:choices report={layout} table={isTable} />
+            <ParseOptions bind:choices report={layout} table={isTable} />
           {/if}
           <div class="switches">
-            <label class="check"><input type="checkbox" bind:checked={tolerant} /> Skip invalid items and continue</label>
+            <label class="check"><input type="checkbox" bind:checked={skipInvalid} /> Skip invalid items and continue</label>
             {#if !isDump}
               <label class="check" title="Otherwise a row gets the same ID each time, so that importing again doubles nothing">
                 <input type="checkbox" bind:checked={choices.newIDs} /> Generate new IDs each time
               </label>
             {/if}
-            <label class="check"><input type="checkbox" bind:checked={scripted} /> Use transform script</label>
+            <label class="check"><input type="checkbox" bind:checked={useScript} /> Use transform script</label>
           </div>
-          {#if scripted}
+          {#if useScript}
             <div class="script">
               <p class="soft small">In the script, <code>this</code> is the document. <code>throw 'skip'</code> skips it.</p>
               <div class="editor">
@@ -197,47 +209,47 @@
             </div>
           {/if}
           <div class="switches">
-            <button class="button main" onclick={start}><Upload size={14} /> Import into {place.database}</button>
+            <button class="button main" onclick={start}><Upload size={14} /> Import into {currentRoute.database}</button>
             <span class="soft small" role="status">
-              {#if busy === "types"}Checking the whole file first…{:else if looking}Updating the preview…{/if}
+              {#if busy === "types"}Checking the whole file first…{:else if previewing}Updating the preview…{/if}
             </span>
           </div>
         </fieldset>
       {/if}
       {#if stopped}
-        {@const { typed, mark, told, error } = stopped}
+        {@const { typed, mark, report: stopReport, error } = stopped}
         {@const items = parseInt(mark) || 0}
         <section class="card" aria-label="Interruption">
-          <h2>{told ? "Import stopped" : "Import interrupted"}</h2>
+          <h2>{stopReport ? "Import stopped" : "Import interrupted"}</h2>
           <p class="bad reason" role="alert">
             {error instanceof TypeError
               ? "The connection to the server was lost, or the file has changed since you chose it."
-              : messageOf(error).split(" (everything before this point")[0]}
+              : errorMessage(error).split(" (everything before this point")[0]}
           </p>
           <p>
             {#if items}
-              The file is imported up to item {count(items)}{told ? "" : ", and possibly further"}.
+              The file is imported up to item {formatCount(items)}{stopReport ? "" : ", and possibly further"}.
             {:else}
-              {told || (error instanceof ApiError && error.status < 500)
+              {stopReport || (error instanceof ApiError && error.status < 500)
                 ? "Nothing was written."
                 : "The first items may have been written."}
             {/if}
             {#if !typed.query.source}
               Rows without an ID are stored twice if they are imported again.
             {:else}
-              {told?.ProblemCount ? "You can correct the file and choose it again" : "It is safe to resume or to start over"}: nothing is
-              stored twice.
+              {stopReport?.ProblemCount ? "You can correct the file and choose it again" : "It is safe to resume or to start over"}: nothing
+              is stored twice.
             {/if}
           </p>
-          {#if told}<Report report={told} />{/if}
-          {#if current}
-            {@const invalid = !!told?.ProblemCount && !tolerant}
+          {#if stopReport}<TransferReportView report={stopReport} />{/if}
+          {#if isUnchanged}
+            {@const invalid = !!stopReport?.ProblemCount && !skipInvalid}
             <p>
               <button
                 class="button"
                 disabled={!!busy}
                 onclick={() => {
-                  tolerant ||= invalid;
+                  skipInvalid ||= invalid;
                   void run(typed, items ? mark : "");
                 }}
               >
@@ -248,8 +260,8 @@
         </section>
       {:else if operation}
         <section class="card" aria-label="Import">
-          <Operation {operation} />
-          {#if report?.Items}<Report {report} />{/if}
+          <OperationStatus {operation} />
+          {#if report?.Items}<TransferReportView {report} />{/if}
           {#if !isRunning(operation) && !file}
             <p class="soft small">
               {operation.State.Status === "Completed"
@@ -259,17 +271,17 @@
           {/if}
         </section>
       {/if}
-      {#if seen && !current}
-        <section class="card" aria-label="Preview" aria-busy={looking}>
-          <h2>Preview <span class="soft small">{FORMATS[seen.report?.Format ?? ""] ?? ""}</span></h2>
+      {#if preview && !isUnchanged}
+        <section class="card" aria-label="Preview" aria-busy={previewing}>
+          <h2>Preview <span class="soft small">{FORMATS[preview.report?.Format ?? ""] ?? ""}</span></h2>
           <p class="soft small">
             Nothing is written until you import.
-            {#if !seen.whole}
+            {#if !preview.whole}
               This is the beginning of the file. <button class="link" onclick={() => (checkAll = true)}>Check the whole file</button>
             {/if}
           </p>
-          {#if seen.error}<Problem error={seen.error} />{/if}
-          {#if seen.report?.Items}<Report report={seen.report} />{/if}
+          {#if preview.error}<ErrorMessage error={preview.error} />{/if}
+          {#if preview.report?.Items}<TransferReportView report={preview.report} />{/if}
         </section>
       {/if}
       {#if layout}<fieldset class="preview" disabled={!!busy}><Preview bind:choices report={layout} /></fieldset>{/if}

@@ -3,10 +3,10 @@
   documents as they would be stored.
 -->
 <script lang="ts">
-  import { many } from "../../lib/format";
-  import type { Choices, DryRun } from "./reading";
+  import { pluralize } from "../../lib/format";
+  import type { ImportOptions, DryRun } from "./import";
 
-  let { choices = $bindable(), report }: { choices: Choices; report?: DryRun } = $props();
+  let { choices = $bindable(), report }: { choices: ImportOptions; report?: DryRun } = $props();
 
   const TYPES = ["text", "number", "boolean", "date", "json", "array", "mixed", "skip"];
   const FIELDS_MAX = 50;
@@ -16,10 +16,10 @@
   const fields = $derived([...new Set(documents.flatMap(Object.keys))].filter((name) => name !== "@metadata"));
   const shown = $derived(fields.slice(0, FIELDS_MAX));
 
-  const chosen = (header: string) => choices.columns.find((c) => c.header === header);
+  const selected = (header: string) => choices.columns.find((c) => c.header === header);
   function choose(header: string, change: { type?: string; name?: string }) {
-    if (!chosen(header)) choices.columns.push({ header, type: "", name: "" });
-    Object.assign(chosen(header)!, change);
+    if (!selected(header)) choices.columns.push({ header, type: "", name: "" });
+    Object.assign(selected(header)!, change);
   }
   const short = (text = "") => (text.length > CELL_MAX ? `${text.slice(0, CELL_MAX - 1)}…` : text);
 </script>
@@ -31,7 +31,7 @@
       <thead><tr><th>Column</th><th>Field</th><th>Type</th><th>Samples</th></tr></thead>
       <tbody>
         {#each report.Columns as c (c.Header)}
-          {@const type = chosen(c.Header)?.type ?? ""}
+          {@const type = selected(c.Header)?.type ?? ""}
           <tr class:soft={c.Type === "skip"}>
             <td>{short(c.Header)}</td>
             <td>
@@ -39,7 +39,7 @@
                 class="input"
                 aria-label="Name of {c.Header}"
                 placeholder={c.Name}
-                value={chosen(c.Header)?.name ?? ""}
+                value={selected(c.Header)?.name ?? ""}
                 oninput={(event) => choose(c.Header, { name: event.currentTarget.value })}
               />
             </td>
@@ -56,7 +56,7 @@
             </td>
             <td class="samples">
               <span class="mono small">{short(c.Samples?.join(" · "))}</span>
-              <span class="soft small">{[c.Reason, c.Empty ? many(c.Empty, "empty cell") : ""].filter(Boolean).join("; ")}</span>
+              <span class="soft small">{[c.Reason, c.Empty ? pluralize(c.Empty, "empty cell") : ""].filter(Boolean).join("; ")}</span>
             </td>
           </tr>
         {/each}
@@ -90,7 +90,7 @@
       </tbody>
     </table>
   </div>
-  {#if fields.length > shown.length}<p class="soft small">And {many(fields.length - shown.length, "more field")}.</p>{/if}
+  {#if fields.length > shown.length}<p class="soft small">And {pluralize(fields.length - shown.length, "more field")}.</p>{/if}
 {/if}
 
 <style>

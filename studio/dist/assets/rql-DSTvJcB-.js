@@ -1,1 +1,0 @@
-import{o as e,s as t}from"./json-ACcaMco-.js";var n=e=>`'${e.replaceAll(`\\`,`\\\\`).replaceAll(`'`,`\\'`)}'`;function r(n,r,i={}){try{r.trim()&&JSON.parse(r)}catch(e){throw Error(`The parameters are not valid JSON: ${e.message}`)}return t([...e(JSON.stringify({Query:n,...i})),[`QueryParameters`,r.trim()||`null`]])}export{n,r as t};

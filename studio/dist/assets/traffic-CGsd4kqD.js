@@ -1,1 +1,0 @@
-import{gt as e}from"./index-QvYwlpqE.js";var t=(t,n)=>e(`admin/traffic-history`,{query:t,signal:n});export{t};

@@ -1,0 +1,37 @@
+<!--
+  Renders the Studio once the server has identified the user, and covers it with the sign-in page
+  whenever the server rejects the browser.
+-->
+<script lang="ts">
+  import App from "./App.svelte";
+  import ErrorMessage from "./components/ErrorMessage.svelte";
+  import { currentRoute } from "./lib/router.svelte";
+  import { identify, session } from "./lib/session.svelte";
+  import { theme } from "./lib/preferences.svelte";
+  import SignIn from "./SignIn.svelte";
+  import { findView } from "./views";
+
+  const RETRY_MS = 3000;
+
+  // Preload the view that the URL names while the user is being identified.
+  void findView(currentRoute.view, currentRoute.database)
+    ?.load()
+    .catch(() => {}); // App retries, and reports the error
+
+  async function authenticate() {
+    await identify();
+    if (session.failure) setTimeout(authenticate, RETRY_MS);
+  }
+  void authenticate();
+
+  $effect(() => {
+    document.documentElement.dataset.theme = theme.current;
+  });
+</script>
+
+{#if session.me}
+  <App />
+{:else if session.failure && session.authError === null}
+  <main><ErrorMessage error="{session.failure} Reconnecting…" /></main>
+{/if}
+{#if session.authError !== null}<SignIn />{/if}

@@ -1,0 +1,210 @@
+<!--
+  The command palette. It finds views, databases, collections, indexes and subscriptions by name,
+  and documents by ID prefix.
+-->
+<script lang="ts">
+  import { get, isAborted, databasePath } from "../lib/api";
+  import { modal } from "../lib/modal";
+  import { navigate, link, currentRoute } from "../lib/router.svelte";
+  import { may } from "../lib/session.svelte";
+  import { currentDatabase, server } from "../lib/state.svelte";
+  import { isOffered, views } from "../views";
+
+  // with databasesOnly, only databases are searched
+  let { databasesOnly, close }: { databasesOnly: boolean; close: () => void } = $props();
+
+  interface SearchResult {
+    kind: string;
+    text: string;
+    to: string;
+  }
+
+  const DOCUMENTS_MAX = 8;
+  const DEBOUNCE_MS = 120; // delay after a keystroke before the server is queried
+
+  let typed = $state("");
+  let selected = $state(0);
+  let documents = $state<SearchResult[]>([]);
+  let subscriptions = $state.raw<string[]>([]); // subscription names
+
+  const all = $derived<SearchResult[]>([
+    ...views
+      .filter((v) => (v.group !== undefined || v.of === "server" || v.path === "manual") && isOffered(v, currentRoute.database))
+      .map((v) => ({ kind: "View", text: v.title, to: link(v.path, {}, v.of === "server" ? "" : currentRoute.database), words: v.words })),
+    ...(server.databases ?? []).map((d) => ({ kind: "Database", text: d.Name, to: link("documents", {}, d.Name) })),
+    ...Object.keys(currentDatabase.collections).map((name) => ({
+      kind: "Collection",
+      text: name,
+      to: link("documents", { collection: name }),
+    })),
+    ...(currentDatabase.stats?.Indexes ?? []).map((i) => ({ kind: "Index", text: i.Name, to: link("index", { name: i.Name }) })),
+    ...subscriptions.map((name) => ({ kind: "Subscription", text: name, to: link("subscription", { name }) })),
+  ]);
+
+  const candidates = $derived(databasesOnly ? all.filter((thing) => thing.kind === "Database") : all);
+
+  function rank(thing: SearchResult & { words?: string }, words: string[]): number {
+    const name = thing.text.toLowerCase();
+    const all = `${name} ${thing.kind.toLowerCase()} ${thing.words ?? ""}`;
+    if (!words.every((w) => all.includes(w))) return 0;
+    return name.startsWith(words[0] ?? "") ? 3 : name.includes(words[0] ?? "") ? 2 : 1;
+  }
+
+  const results = $derived.by(() => {
+    const words = typed.toLowerCase().split(/\s+/).filter(Boolean);
+    const matches = candidates.map((thing) => ({ thing, rank: rank(thing, words) })).filter((x) => x.rank > 0);
+    return [
+      ...matches
+        .sort((a, b) => b.rank - a.rank)
+        .slice(0, 20)
+        .map((x) => x.thing),
+      ...documents,
+    ];
+  });
+
+  $effect(() => {
+    if (!currentRoute.database || databasesOnly || !may("read")) return;
+    const controller = new AbortController();
+    get<{ Results: { SubscriptionName: string }[] }>(databasePath(currentRoute.database, "subscriptions"), {
+      signal: controller.signal,
+    }).then(
+      ({ Results }) => (subscriptions = Results.map((s) => s.SubscriptionName)),
+      () => {}, // the rest of the search still works
+    );
+    return () => controller.abort();
+  });
+
+  $effect(() => {
+    const start = typed.trim();
+    selected = 0;
+    if (!start || !currentRoute.database || databasesOnly || !may("read")) {
+      documents = [];
+      return;
+    }
+    const controller = new AbortController();
+    const timer = setTimeout(async () => {
+      try {
+        const query = { startsWith: start, pageSize: DOCUMENTS_MAX, metadataOnly: true };
+        const { Results } = await get(databasePath(currentRoute.database, "docs"), { query, signal: controller.signal });
+        documents = Results.map((d: any) => ({
+          kind: "Document",
+          text: d["@metadata"]["@id"],
+          to: link("document", { id: d["@metadata"]["@id"] }),
+        }));
+      } catch (e) {
+        if (!isAborted(e)) documents = []; // the rest of the search still works
+      }
+    }, DEBOUNCE_MS);
+    return () => {
+      clearTimeout(timer);
+      controller.abort();
+    };
+  });
+
+  function openResult(item: SearchResult | undefined) {
+    if (!item) return;
+    close();
+    navigate(item.to);
+  }
+
+  function onKeydown(event: KeyboardEvent) {
+    if (event.key === "ArrowDown") selected = Math.min(selected + 1, results.length - 1);
+    else if (event.key === "ArrowUp") selected = Math.max(selected - 1, 0);
+    else if (event.key === "Enter") openResult(results[selected]);
+    else return;
+    event.preventDefault();
+    document.getElementById(`found-${selected}`)?.scrollIntoView({ block: "nearest" });
+  }
+</script>
+
+<dialog
+  use:modal
+  aria-label="Search"
+  oncancel={(event) => (event.preventDefault(), close())}
+  onclick={(event) => event.target === event.currentTarget && close()}
+>
+  <input
+    type="text"
+    role="combobox"
+    aria-expanded="true"
+    aria-controls="found"
+    aria-activedescendant={results.length ? `found-${selected}` : undefined}
+    aria-label="Search"
+    placeholder={databasesOnly
+      ? "Search databases"
+      : currentRoute.database
+        ? "Search views, databases, collections, indexes, subscriptions, IDs"
+        : "Search views and databases"}
+    bind:value={typed}
+    onkeydown={onKeydown}
+  />
+  <ul id="found" role="listbox" aria-label="Results">
+    {#each results as item, i (item.kind + item.to)}
+      <!--
+        svelte-ignore a11y_click_events_have_key_events (the input above handles the keyboard)
+      -->
+      <li id="found-{i}" role="option" aria-selected={i === selected} onclick={() => openResult(item)} onpointermove={() => (selected = i)}>
+        <span>{item.text}</span><span class="soft small">{item.kind}</span>
+      </li>
+    {:else}
+      <li class="soft none" role="option" aria-selected="false" aria-disabled="true">No matches.</li>
+    {/each}
+  </ul>
+</dialog>
+
+<style>
+  dialog {
+    width: 560px;
+    max-width: calc(100vw - 32px);
+    margin-top: 12vh;
+    padding: 0;
+    border: 1px solid var(--line);
+    border-radius: 10px;
+    background: var(--raised);
+    color: var(--text);
+    box-shadow: var(--shadow);
+  }
+  dialog::backdrop {
+    background: rgb(10 12 20 / 45%);
+  }
+  input {
+    width: 100%;
+    height: 46px;
+    padding: 0 16px;
+    border: 0;
+    border-bottom: 1px solid var(--line);
+    outline: none;
+    background: none;
+    font-size: 15px;
+  }
+  input::placeholder {
+    color: var(--soft);
+    opacity: 1;
+  }
+  ul {
+    max-height: 380px;
+    margin: 0;
+    padding: 6px;
+    overflow: auto;
+    list-style: none;
+  }
+  li {
+    display: flex;
+    justify-content: space-between;
+    gap: 16px;
+    padding: 6px 10px;
+    border-radius: 5px;
+    cursor: pointer;
+  }
+  li span:first-child {
+    overflow: hidden;
+    text-overflow: ellipsis;
+    white-space: nowrap;
+  }
+  li[aria-selected="true"] {
+    background: var(--chosen);
+  }
+  .none {
+    cursor: default;
+  }
+</style>

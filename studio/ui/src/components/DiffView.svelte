@@ -1,0 +1,47 @@
+<!--
+  A side-by-side diff of two JSON texts. The right side can be made editable, and can then copy
+  changes from the left side.
+-->
+<script lang="ts" module>
+  export interface DiffViewProps {
+    before: string;
+    value: string;
+    labels: [string, string];
+    readonly?: boolean; // defaults to true
+  }
+
+  const load = () => import("../editor/Merge.svelte");
+</script>
+
+<script lang="ts">
+  import ErrorMessage from "./ErrorMessage.svelte";
+
+  let { value = $bindable(), ...rest }: DiffViewProps = $props();
+</script>
+
+<div class="difference">
+  <div class="labels soft small"><span>{rest.labels[0]}</span><span>{rest.labels[1]}</span></div>
+  {#await load() then { default: Merge }}
+    {#key rest.before}<Merge bind:value {...rest} />{/key}
+  {:catch e}
+    <ErrorMessage error={e} />
+  {/await}
+</div>
+
+<style>
+  .difference {
+    display: flex;
+    flex-direction: column;
+    height: 100%;
+    min-height: 0;
+  }
+  .labels {
+    display: grid;
+    grid-template-columns: 1fr 1fr;
+    border-bottom: 1px solid var(--line);
+    background: var(--surface);
+  }
+  .labels span {
+    padding: 5px 12px;
+  }
+</style>

@@ -1,0 +1,26 @@
+<!--
+  Shows an error with the server's own message. Line breaks and position carets are preserved.
+-->
+<script lang="ts">
+  import { errorMessage } from "../lib/api";
+
+  let { error, retry }: { error: unknown; retry?: () => void } = $props();
+</script>
+
+<div class="problem" role="alert">
+  <pre>{errorMessage(error)}</pre>
+  {#if retry}<button class="button" onclick={retry}>Try again</button>{/if}
+</div>
+
+<style>
+  .problem {
+    display: grid;
+    gap: 10px;
+    justify-items: start;
+    margin: 12px 16px;
+    padding: 10px 14px;
+    border-radius: var(--radius);
+    background: var(--bad-back);
+    color: var(--bad);
+  }
+</style>

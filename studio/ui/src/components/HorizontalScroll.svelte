@@ -1,0 +1,42 @@
+<!--
+  A container in which a wide table scrolls horizontally, so that the page does not. It can take
+  keyboard focus while it overflows.
+-->
+<script lang="ts">
+  import type { Snippet } from "svelte";
+
+  let { card = false, children }: { card?: boolean; children: Snippet } = $props();
+
+  let isScrollable = $state(false);
+  let more = $state(false); // there is more content to the right; phones show no scroll bar for it
+
+  function measure(box: HTMLElement) {
+    isScrollable = box.scrollWidth > box.clientWidth;
+    more = box.scrollWidth - box.clientWidth - box.scrollLeft > 1;
+  }
+
+  function observeSize(box: HTMLElement) {
+    const observer = new ResizeObserver(() => measure(box));
+    for (const item of [box, ...box.children]) observer.observe(item);
+    return () => observer.disconnect();
+  }
+</script>
+
+<!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
+<div
+  class="sideways"
+  class:card
+  class:flush={card}
+  class:more
+  onscroll={(event) => measure(event.currentTarget)}
+  tabindex={isScrollable ? 0 : undefined}
+  {@attach observeSize}
+>
+  {@render children()}
+</div>
+
+<style>
+  .more {
+    box-shadow: inset -14px 0 10px -12px var(--soft);
+  }
+</style>

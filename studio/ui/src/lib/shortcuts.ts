@@ -1,0 +1,52 @@
+// Keyboard shortcuts that work regardless of which element has the focus.
+
+export interface Shortcut {
+  keys: string; // for example "?", "mod+k" (Ctrl, or Cmd on a Mac) or "g d" (a sequence)
+  description: string; // shown in the list of shortcuts
+  run: () => void;
+}
+
+const active = new Set<Shortcut>();
+let pendingKey = ""; // the first key of a two-key sequence
+let timer: ReturnType<typeof setTimeout>;
+
+// registerShortcuts enables the shortcuts until the returned function is called. An $effect can
+// return that function as its cleanup.
+export function registerShortcuts(...list: Shortcut[]): () => void {
+  list.forEach((s) => active.add(s));
+  return () => list.forEach((s) => active.delete(s));
+}
+
+export const allShortcuts = () => [...active];
+
+// focusedElement returns the element that has the focus, even inside a shadow root.
+export function focusedElement(): HTMLElement | null {
+  let element = document.activeElement;
+  while (element?.shadowRoot?.activeElement) element = element.shadowRoot.activeElement;
+  return element as HTMLElement | null;
+}
+
+// isTyping reports whether the event comes from a form control or an editor. It uses the composed
+// path, because editors are in shadow roots.
+function isTyping(event: Event) {
+  const [target] = event.composedPath();
+  return target instanceof HTMLElement && (target.isContentEditable || /^(INPUT|TEXTAREA|SELECT)$/.test(target.tagName));
+}
+
+addEventListener("keydown", (event) => {
+  const mod = event.ctrlKey || event.metaKey;
+  if (event.defaultPrevented || event.altKey || event.isComposing || (!mod && isTyping(event)) || document.querySelector("dialog[open]"))
+    return;
+  const key = (mod ? "mod+" : "") + (event.key.length === 1 ? event.key.toLowerCase() : event.key);
+  const list = [...active].reverse(); // the most recently registered shortcut wins
+  const found = list.find((s) => s.keys === `${pendingKey} ${key}`) ?? list.find((s) => s.keys === key);
+  clearTimeout(timer);
+  pendingKey = found || mod ? "" : key;
+  timer = setTimeout(() => (pendingKey = ""), 1000);
+  if (!found) return;
+  event.preventDefault();
+  found.run();
+});
+
+export const formatShortcut = (keys: string) =>
+  keys.replace("mod+", /Mac/.test(navigator.platform) ? "⌘" : "Ctrl ").replace(/\b[a-z]$/, (k) => k.toUpperCase());

@@ -1,0 +1,102 @@
+<!--
+  The layout shared by the access views: their tabs and, on an unsecured node, instructions for
+  securing it.
+-->
+<script lang="ts">
+  import type { Snippet } from "svelte";
+  import LockOpen from "@lucide/svelte/icons/lock-open";
+
+  import Tabs from "../../components/Tabs.svelte";
+  import { exposureWarning } from "../../lib/exposure";
+  import { session } from "../../lib/session.svelte";
+  import Copyable from "./Copyable.svelte";
+
+  // missing names the feature that an unsecured node lacks. It is empty if the node has what the
+  // view shows.
+  let { missing, children }: { missing: string; children: Snippet } = $props();
+
+  const TABS = { access: "People and programs", audit: "Audit log", authority: "Certificate authority" };
+
+  const me = $derived(session.me!);
+</script>
+
+<div class="view">
+  <Tabs label="Access" tabs={TABS} />
+  {#if me.Secured || !missing}
+    {#if me.Secured && me.UnsecuredUrls?.length}
+      <p class="plain-listener">
+        To close {me.UnsecuredUrls.join(" and ")}, move its clients to https, remove it from <code>ServerUrl</code>, and restart the node.
+      </p>
+    {/if}
+    {@render children()}
+  {:else}
+    <section class="unsecured">
+      <LockOpen size={30} />
+      <h2>This server is open to everyone {exposureWarning(me) ? "who can reach it" : "on this machine"}</h2>
+      <p class="soft">
+        It has no TLS and no sign-in, so it has no {missing}. To secure it, restart it on the same data directory with these options:
+      </p>
+      <Copyable text="rookery serve --secure --ServerUrl=https://0.0.0.0:8080" noun="command" />
+      <p class="soft">
+        Your databases stay. The server creates the first administrator's certificate, <code>certificates/admin.pfx</code> in its data directory,
+        and prints the command that adds another node. Import that file into your browser, and open the Studio with https.
+      </p>
+    </section>
+  {/if}
+</div>
+
+<style>
+  .plain-listener {
+    padding: 8px 16px;
+    border-bottom: 1px solid var(--line);
+  }
+  .unsecured {
+    display: grid;
+    gap: 14px;
+    max-width: 720px;
+    padding: 10vh 32px;
+    overflow: auto;
+  }
+  h2 {
+    font-size: 20px;
+  }
+
+  /* Styles for the lists in all access views. */
+  .view :global(.list) {
+    margin-bottom: 12px;
+    padding: 0;
+  }
+  .view :global(.list > header) {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: baseline;
+    justify-content: space-between;
+    gap: 2px 12px;
+    padding: 12px 12px 4px;
+  }
+  .view :global(.list > p) {
+    padding: 6px 12px 12px;
+  }
+  .view :global(.list .scroll) {
+    position: relative;
+    overflow-x: auto;
+  }
+  .view :global(.list td) {
+    padding-block: 5px;
+  }
+  .view :global(.list tbody:last-child tr:last-child td) {
+    border-bottom: 0;
+  }
+  .view :global(.list .name) {
+    min-width: 120px;
+    overflow-wrap: anywhere;
+  }
+  .view :global(.list .actions) {
+    padding-right: 4px;
+    text-align: right;
+    white-space: nowrap;
+  }
+  .view :global(.list .actions .button) {
+    padding: 0 6px;
+  }
+</style>

@@ -1,0 +1,39 @@
+<!-- A dialog that edits the name and the permissions of a certificate or an API key. -->
+<script lang="ts">
+  import { post } from "../../lib/api";
+  import { notifySuccess } from "../../lib/notifications.svelte";
+  import { identify, session } from "../../lib/session.svelte";
+  import { grantOf, type ApiKey, type Certificate } from "./access";
+  import FormDialog from "../../components/FormDialog.svelte";
+  import GrantFields from "./GrantFields.svelte";
+
+  let { credential, close }: { credential: Certificate | ApiKey; close: () => void } = $props();
+
+  // svelte-ignore state_referenced_locally (only the initial value is needed)
+  let [name, grant] = $state([credential.Name, grantOf(credential)]);
+
+  const isOwn = $derived(("Id" in credential ? credential.Id : credential.Thumbprint) === session.me?.Thumbprint);
+
+  async function save() {
+    const body = { Name: name.trim(), ...grantOf(grant) };
+    if ("Id" in credential) await post("admin/api-keys/edit", { body: { Id: credential.Id, ...body } });
+    else await post("admin/certificates/edit", { body: { Thumbprint: credential.Thumbprint, ...body } });
+    notifySuccess(`${"Id" in credential ? "API key" : "Certificate"} ${body.Name} saved.`);
+    if (isOwn) await identify();
+    close();
+  }
+</script>
+
+<FormDialog
+  title="Edit {'Id' in credential ? `${credential.Account} / ` : ''}{credential.Name}"
+  submitLabel="Save"
+  ready={name.trim() !== ""}
+  onSubmit={save}
+  {close}
+>
+  <label class="field"><span>Name</span><input class="input" bind:value={name} maxlength="64" autocomplete="off" /></label>
+  <GrantFields bind:grant />
+  {#if isOwn && grant.SecurityClearance !== credential.SecurityClearance}
+    <p class="warn">You are signed in with this credential. If you lower its clearance, you can't raise it again yourself.</p>
+  {/if}
+</FormDialog>

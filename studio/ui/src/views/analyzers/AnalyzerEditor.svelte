@@ -1,0 +1,200 @@
+<!--
+  The editor for an analyzer's code, with a live preview of the terms that it produces from a sample
+  text.
+-->
+<script lang="ts">
+  import { untrack } from "svelte";
+
+  import Editor from "../../components/Editor.svelte";
+  import { ApiError, isAborted, errorMessage, databasePath, post, put } from "../../lib/api";
+  import { formatCount, pluralize } from "../../lib/format";
+  import { notifySuccess } from "../../lib/notifications.svelte";
+  import { navigate, guardUnsaved, link, currentRoute } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
+  import { isJsonDefinition, mayChange, analyzersPath, sameName, type Analyzer } from "./analyzers";
+  import DeleteAnalyzer from "./DeleteAnalyzer.svelte";
+
+  let props: { analyzer: Analyzer | undefined; all: Analyzer[] } = $props();
+
+  // the parent recreates this component for another analyzer
+  const { analyzer, all } = untrack(() => ({ ...props }));
+  const database = currentRoute.database;
+  const DEBOUNCE_MS = 250; // delay after a keystroke before the server is queried
+  const DEFAULT_CODE = `{\n  "Tokenizer": "Standard",\n  "Filters": ["LowerCase", "Stop", "AsciiFolding", "PorterStem"]\n}`;
+
+  let name = $state(analyzer?.Name ?? "");
+  let code = $state(analyzer?.Code ?? DEFAULT_CODE);
+  let saved = $state(analyzer?.Code ?? DEFAULT_CODE);
+  let serverWide = $state(analyzer?.ServerWide ?? false);
+  let text = $state("The waiters were serving Crème Brûlée at 2 cafés");
+  let result = $state.raw<{ Terms: string[]; Truncated: boolean } | null>(null);
+  let validationError = $state.raw<unknown>(null); // an error in the code or the sample text
+  let saveError = $state(""); // the error of the last save
+  let busy = $state(false);
+  let deleting = $state(false);
+
+  const editable = $derived(analyzer ? mayChange(analyzer) : may("admin"));
+  const changed = $derived(code !== saved || (!analyzer && name !== ""));
+  // A database's own analyzer may shadow a server-wide one, but no analyzer must be overwritten by
+  // accident.
+  const duplicate = $derived(analyzer ? undefined : all.find((a) => sameName(a.Name, name.trim()) && (serverWide || !a.ServerWide)));
+  const markers = $derived(
+    validationError instanceof ApiError && validationError.line
+      ? [{ line: validationError.line, column: validationError.column!, message: validationError.message }]
+      : [],
+  );
+
+  guardUnsaved(() => editable && changed);
+
+  $effect(() => {
+    const body = { Name: name.trim(), Code: code, Text: text };
+    const controller = new AbortController();
+    saveError = "";
+    const timer = setTimeout(
+      () =>
+        post(databasePath(database, "analyzers/test"), { body, signal: controller.signal }).then(
+          (payload) => ([result, validationError] = [payload, null]),
+          (e) => isAborted(e) || ([result, validationError] = [null, e]),
+        ),
+      untrack(() => (result || validationError ? DEBOUNCE_MS : 0)),
+    );
+    return () => (clearTimeout(timer), controller.abort());
+  });
+
+  // Strip the analyzer's name from the message, because the view already shows it.
+  const errorText = (e: unknown) => errorMessage(e).replace(/^analyzer ".*?" cannot be made: (.)/, (_, first) => first.toUpperCase());
+
+  async function save() {
+    if (busy || !editable || !changed || duplicate || !name.trim()) return;
+    const sent = { Name: name.trim(), Code: code };
+    busy = true;
+    try {
+      await put(analyzersPath(database, serverWide), { body: { Analyzers: [sent] } });
+      saved = sent.Code;
+      notifySuccess(
+        `Analyzer ${sent.Name} saved.${analyzer?.indexes.length ? ` Rebuilding ${pluralize(analyzer.indexes.length, "index", "indexes")}.` : ""}`,
+      );
+      if (!analyzer) leave(link("analyzer", { name: sent.Name }));
+    } catch (e) {
+      saveError = errorText(e);
+    }
+    busy = false;
+  }
+
+  function leave(to: string) {
+    guardUnsaved(undefined);
+    navigate(to);
+  }
+</script>
+
+<form class="view" onsubmit={(event) => (event.preventDefault(), save())}>
+  <div class="bar">
+    <span class="path">
+      <a href={link("analyzers")}>Analyzers</a> <span class="soft">/</span> <b>{analyzer?.Name ?? "New analyzer"}</b>
+    </span>
+    {#if analyzer?.ServerWide}<span class="tag">All databases</span>{/if}
+    {#if editable}
+      {#if changed}<span class="tag warn">Unsaved</span>{/if}
+      <span class="push"></span>
+      {#if analyzer}<button type="button" class="button danger" onclick={() => (deleting = true)}>Delete</button>{/if}
+      <button class="button main" disabled={!changed || busy || !!duplicate}>Save</button>
+    {:else}
+      <span class="soft">You can test changes. Saving them requires {serverWide ? "operator access" : `admin access to ${database}`}.</span>
+    {/if}
+  </div>
+  <div class="body">
+    {#if saveError}<p class="bad refusal" role="alert">Not saved. {saveError}</p>{/if}
+    <div class="cards">
+      <section class="card">
+        {#if !analyzer && editable}
+          <label class="field">
+            <span>Name</span>
+            <input class="input" required pattern=".*\S.*" aria-invalid={!!duplicate} bind:value={name} />
+          </label>
+          {#if duplicate}
+            <p class="bad" role="alert">
+              {duplicate.Name} already exists. Choose another name, or <a href={link("analyzer", { name: duplicate.Name })}>open it</a>.
+            </p>
+          {/if}
+          {#if may("operator")}<label class="check">
+              <input type="checkbox" bind:checked={serverWide} /> Define it for all databases
+            </label>{/if}
+        {/if}
+        <h2>Code</h2>
+        <div class="code">
+          <Editor label="Code" language={isJsonDefinition(code) ? "json" : "csharp"} {markers} submit={save} bind:value={code} />
+        </div>
+        {#if validationError}<pre class="bad" role="alert">{errorText(validationError)}</pre>{/if}
+        <p class="soft small">
+          Tokenizers: <code>Standard</code>, <code>Letter</code>, <code>Whitespace</code>, <code>Keyword</code>. Filters, applied in order:
+          <code>LowerCase</code>, <code>AsciiFolding</code>, <code>PorterStem</code>, <code>Reverse</code>, <code>Stop</code>,
+          <code>{`{"Stop": ["der", "die"]}`}</code>, <code>{`{"Length": [2, 50]}`}</code>, <code>{`{"NGram": [2, 6]}`}</code>,
+          <code>{`{"EdgeNGram": [2, 10]}`}</code>. You can also paste a C# class for Lucene.Net.
+        </p>
+        {#if analyzer?.indexes.length}
+          <p>Saving rebuilds the indexes that use it: {analyzer.indexes.join(", ")}.</p>
+        {:else}
+          <p class="soft small">To use it in an index, set a field's Indexing to Search and enter this analyzer's name.</p>
+        {/if}
+      </section>
+      <section class="card">
+        <h2>Test</h2>
+        <textarea class="input" rows="4" aria-label="Text to analyze" bind:value={text}></textarea>
+        {#if result}
+          <h3 role="status">
+            {result.Truncated ? `First ${formatCount(result.Terms.length)} terms` : pluralize(result.Terms.length, "term")}
+          </h3>
+          <ul aria-label="Terms">
+            {#each result.Terms as term, i (i)}<li class="mono">{term}</li>{/each}
+          </ul>
+        {/if}
+      </section>
+    </div>
+  </div>
+</form>
+
+{#if deleting}<DeleteAnalyzer analyzer={analyzer!} onDeleted={() => leave(link("analyzers"))} close={() => (deleting = false)} />{/if}
+
+<style>
+  .path,
+  p {
+    overflow-wrap: anywhere;
+  }
+  .refusal {
+    margin-bottom: 12px;
+  }
+  .card {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr);
+    gap: 8px;
+  }
+  .card h2 {
+    margin: 0;
+  }
+  .code {
+    height: 200px;
+    min-height: 60px;
+    overflow: hidden;
+    border: 1px solid var(--line);
+    border-radius: var(--radius);
+    resize: vertical;
+  }
+  textarea {
+    resize: vertical;
+  }
+  ul {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 6px;
+    margin: 0;
+    padding: 0;
+    list-style: none;
+  }
+  li {
+    padding: 2px 8px;
+    border-radius: 4px;
+    background: var(--chosen);
+    overflow-wrap: anywhere;
+    white-space: pre-wrap;
+  }
+</style>

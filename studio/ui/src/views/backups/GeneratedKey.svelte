@@ -1,0 +1,18 @@
+<!--
+  Shows an encryption key that the browser has generated. The key is shown only here, so the user
+  has to confirm that they saved it.
+-->
+<script lang="ts" module>
+  export const newKey = () => btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(32))));
+  export const KEY_PATTERN = "\\s*[A-Za-z0-9+\\/]{43}=\\s*";
+</script>
+
+<script lang="ts">
+  import Copyable from "../access/Copyable.svelte";
+
+  let { key, consequence, saved = $bindable() }: { key: string; consequence: string; saved: boolean } = $props();
+</script>
+
+<Copyable text={key} noun="key" />
+<p class="soft">This key is shown only once. Without it, {consequence}.</p>
+<label class="check"><input type="checkbox" bind:checked={saved} /> I have saved the key in a safe place</label>

@@ -1,0 +1,113 @@
+<!--
+  Restores directly from a backup target, for when no database or schedule refers to it anymore.
+-->
+<script lang="ts">
+  import Card from "../subscriptions/Card.svelte";
+  import { errorMessage } from "../../lib/api";
+  import { KEY_PATTERN } from "./GeneratedKey.svelte";
+  import { listRestorePoints, newestPointTime, type Listing, type BackupSource } from "./points";
+  import RestorePointPicker from "./RestorePointPicker.svelte";
+  import TargetProblems from "./TargetProblems.svelte";
+  import TargetFields from "./TargetFields.svelte";
+  import { normalizeSettings, KINDS, TARGETS, type TargetKind, type Settings } from "./targets";
+  import { formatLocal } from "./times";
+
+  let kind = $state<TargetKind>("Local");
+  let settings = $state<Record<TargetKind, Settings>>({ Local: {}, S3: {}, Azure: {}, Sftp: {} });
+  let key = $state("");
+  let found = $state.raw<{ source: BackupSource; listing?: Listing; failure?: string }>();
+  let busy = $state(false);
+
+  const source = $derived.by((): BackupSource => {
+    const where = normalizeSettings(kind, settings[kind]);
+    return {
+      Type: kind,
+      ...(kind === "Local" ? { BackupLocation: where.FolderPath } : { Settings: where }),
+      ...(key.trim() && { BackupEncryptionSettings: { EncryptionMode: "UseProvidedKey", Key: key.trim() } }),
+    };
+  });
+  // The listing is discarded once the form describes a different target.
+  const listing = $derived(found?.source === source ? found.listing : undefined);
+  const lanes = $derived(
+    (listing?.lanes ?? [])
+      .map((lane) => ({ ...lane, note: `Until ${formatLocal(newestPointTime(lane))}` }))
+      .sort((a, b) => newestPointTime(b) - newestPointTime(a)),
+  );
+
+  async function find() {
+    if (busy) return;
+    const requested = source;
+    busy = true;
+    found = undefined;
+    found = await listRestorePoints(requested).then(
+      (listing) => ({ source: requested, listing }),
+      (e) => ({ source: requested, failure: errorMessage(e) }),
+    );
+    busy = false;
+  }
+</script>
+
+<div class="view">
+  <div class="body">
+    <div class="stack">
+      <Card title="Where are the backups?">
+        <form class="stack" onsubmit={(e) => (e.preventDefault(), find())}>
+          <div class="row" role="radiogroup" aria-label="Kind of target">
+            {#each KINDS as k (k)}<label class="check">
+                <input type="radio" name="kind" value={k} bind:group={kind} />
+                {TARGETS[k].title}
+              </label>{/each}
+          </div>
+          {#key kind}<TargetFields {kind} bind:settings={settings[kind]} />{/key}
+          <label class="field">
+            <span>Encryption key</span>
+            <input
+              class="input"
+              type="password"
+              autocomplete="new-password"
+              pattern={KEY_PATTERN}
+              title="32 bytes in Base64"
+              placeholder="Only for encrypted backups"
+              bind:value={key}
+            />
+          </label>
+          <p><button class="button" class:main={lanes.length === 0}>{busy ? "Searching…" : "Find backups"}</button></p>
+          {#if found?.failure}<p class="bad" role="alert">{found.failure}</p>{/if}
+        </form>
+      </Card>
+      {#if listing}
+        <RestorePointPicker
+          {lanes}
+          primary
+          empty={listing.problems.length
+            ? ""
+            : "No backups here. Check the folder: a server-wide schedule has one below it for each database."}
+        >
+          {#if listing.needsKey}<p class="bad">
+              {key.trim() ? "Some backups here are encrypted with another key." : "Some backups here are encrypted: enter their key."}
+            </p>
+          {:else}<TargetProblems problems={listing.problems} />{/if}
+        </RestorePointPicker>
+      {/if}
+    </div>
+  </div>
+</div>
+
+<style>
+  .stack {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr);
+    gap: 12px;
+  }
+  form {
+    max-width: 680px;
+  }
+  .row {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 8px 20px;
+  }
+  .bad {
+    overflow-wrap: anywhere;
+  }
+</style>

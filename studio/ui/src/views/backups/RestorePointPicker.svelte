@@ -1,0 +1,136 @@
+<!--
+  Lets the user choose a restore point on the timeline, or by typing a time or a transaction number.
+-->
+<script lang="ts">
+  import ArchiveRestore from "@lucide/svelte/icons/archive-restore";
+  import type { Snippet } from "svelte";
+
+  import Card from "../subscriptions/Card.svelte";
+  import RestoreTimeline from "./RestoreTimeline.svelte";
+  import { newestPointTime, resolvePoint, formatPoint, timelinesOf, parsePoint, type ResolvedPoint, type Lane, type Point } from "./points";
+  import RestoreDialog from "./RestoreDialog.svelte";
+  import { DAY, HOUR, formatLocal, MINUTE } from "./times";
+
+  let {
+    lanes,
+    now = 0,
+    empty,
+    primary = false,
+    children,
+  }: {
+    lanes: Lane[];
+    now?: number; // the timeline extends to this time
+    empty: string; // the text shown when there are no lanes
+    primary?: boolean; // restoring is the primary action of the view
+    children?: Snippet; // error messages
+  } = $props();
+
+  const ZOOMS = { All: Infinity, Day: DAY, Hour: HOUR, Minute: MINUTE };
+
+  let key = $state("");
+  let point = $state.raw<Point>({});
+  let typed = $state("");
+  let zoom = $state(Infinity);
+  let end = $state(Infinity); // the end of the visible range
+  // the selection at the time the dialog opened
+  let restoring = $state.raw<{ lane: Lane; choice: ResolvedPoint } | null>(null);
+
+  const lane = $derived(lanes.find((l) => l.key === key) ?? lanes[0]);
+  const choice = $derived(lane ? resolvePoint(lane, point) : "");
+  const cursor = $derived(point.at ?? (typeof choice === "string" ? undefined : choice.at));
+  const timelines = $derived(lane && point.transaction !== undefined ? timelinesOf(lane, point.transaction) : []);
+
+  const last = $derived(Math.max(now, ...lanes.map(newestPointTime)));
+  const first = $derived(Math.min(last - MINUTE / 6, ...lanes.map((l) => l.backups[0]!.at)));
+  const to = $derived(Math.min(last, Math.max(end, first + zoom)));
+  // leave a margin before the first backup
+  const from = $derived(Math.max(first - (last - first) / 50, to - zoom));
+
+  function choose(selected: Lane, at: Point, text = formatPoint(at)) {
+    [key, point, typed] = [selected.key, at, text];
+    if (cursor !== undefined && (cursor < from || cursor > to)) center();
+  }
+
+  const center = () => (end = point.at === undefined && now ? Infinity : (cursor ?? Infinity) + zoom / 2);
+</script>
+
+<Card title="Restore points">
+  {#snippet tools()}
+    {#if lane}
+      <div class="zooms" role="group" aria-label="Time shown">
+        {#each Object.entries(ZOOMS) as [name, ms] (name)}
+          <button class="button bare" aria-pressed={zoom === ms} onclick={() => ((zoom = ms), center())}>{name}</button>
+        {/each}
+      </div>
+    {/if}
+  {/snippet}
+  {@render children?.()}
+  {#if lane}
+    <RestoreTimeline {lanes} selected={lane} {from} {to} {cursor} onSelect={choose} />
+    <form
+      onsubmit={(event) => {
+        event.preventDefault();
+        if (typeof choice !== "string") restoring = { lane, choice };
+      }}
+    >
+      <label>
+        Time or transaction
+        <input
+          class="input"
+          placeholder="Latest"
+          autocomplete="off"
+          title="In your time zone, unless it ends with Z or an offset"
+          aria-describedby="point-means"
+          bind:value={() => typed, (text) => choose(lane, parsePoint(text), text)}
+        />
+      </label>
+      {#if timelines.length > 1}
+        <select
+          class="input"
+          aria-label="Timeline"
+          bind:value={() => point.timeline ?? timelines[0]!.timeline, (timeline) => (point = { ...point, timeline })}
+        >
+          {#each timelines as t (t.timeline)}<option value={t.timeline}>Timeline {t.timeline}, from {formatLocal(t.from)}</option>{/each}
+        </select>
+      {/if}
+      <p id="point-means" class={typeof choice === "string" || choice.warn ? "warn" : "soft"}>
+        {typeof choice === "string" ? choice : choice.text}
+      </p>
+      <button class="button" class:main={primary} disabled={typeof choice === "string"}>
+        <ArchiveRestore size={15} /> Restore to this point…
+      </button>
+    </form>
+  {:else if empty}<p class="soft">{empty}</p>{/if}
+</Card>
+
+{#if restoring}<RestoreDialog {...restoring} close={() => (restoring = null)} />{/if}
+
+<style>
+  .zooms {
+    display: flex;
+  }
+  [aria-pressed="true"].button {
+    background: var(--chosen);
+  }
+  form {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: center;
+    gap: 8px 14px;
+    margin: 10px -14px 0;
+    padding: 12px 14px 0;
+    border-top: 1px solid var(--line);
+  }
+  input {
+    width: 205px;
+    margin-left: 6px;
+    font-variant-numeric: tabular-nums;
+  }
+  select {
+    max-width: 100%;
+  }
+  form p {
+    flex: 1 1 260px;
+    overflow-wrap: anywhere;
+  }
+</style>

@@ -1,0 +1,256 @@
+<!-- The restore points of each target on a shared time axis. Each lane is a slider. -->
+<script lang="ts">
+  import { atBackup, atTime, neighbor, newestPointTime, type Lane, type Point } from "./points";
+  import { formatLocal, SECOND, roundStep, ticks } from "./times";
+
+  let {
+    lanes,
+    selected,
+    from,
+    to,
+    cursor,
+    onSelect,
+  }: {
+    lanes: Lane[];
+    selected: Lane;
+    from: number; // from and to are the visible range
+    to: number;
+    cursor: number | undefined;
+    onSelect: (lane: Lane, selected: Point) => void;
+  } = $props();
+
+  const SNAP_DISTANCE = 8; // the pointer snaps to a backup within this many pixels
+  const LABEL_WIDTH = 110; // pixels per axis label
+
+  let width = $state(0);
+
+  const fractionAt = (at: number) => Math.min(1, Math.max(0, (at - from) / (to - from)));
+  const left = (at: number) => `${fractionAt(at) * 100}%`;
+  const widthOf = (range: { from: number; to: number }) => `${(fractionAt(range.to) - fractionAt(range.from)) * 100}%`;
+  const visible = <T extends { from: number; to: number }>(all: T[]) => all.filter((r) => r.to >= from && r.from <= to);
+
+  // A lane may have thousands of incremental backups, so at most one is drawn per three pixels.
+  function visibleBackups(lane: Lane) {
+    const inRange = lane.backups.filter((b) => b.at >= from && b.at <= to);
+    const plain = new Map(inRange.filter((b) => !b.full && !b.problem).map((b) => [Math.round((fractionAt(b.at) * width) / 3), b]));
+    return [...plain.values(), ...inRange.filter((b) => b.full || b.problem)];
+  }
+
+  function onPointer(lane: Lane, event: PointerEvent) {
+    const box = (event.currentTarget as HTMLElement).getBoundingClientRect();
+    const msPerPixel = (to - from) / box.width;
+    const at = from + (event.clientX - box.left) * msPerPixel;
+    const [near] = visibleBackups(lane).sort((a, b) => Math.abs(a.at - at) - Math.abs(b.at - at));
+    if (near && Math.abs(near.at - at) <= SNAP_DISTANCE * msPerPixel) onSelect(lane, atBackup(near));
+    else if (at >= to - msPerPixel) onSelect(lane, atTime(lane, to));
+    else onSelect(lane, atTime(lane, Math.round(Math.max(from, at) / SECOND) * SECOND));
+  }
+
+  function onKeydown(lane: Lane, event: KeyboardEvent) {
+    const at = cursor ?? to;
+    const step = event.shiftKey ? SECOND : roundStep((to - from) / 100);
+    const jump = (direction: 1 | -1) => {
+      const next = neighbor(lane, at, direction);
+      return next ? atBackup(next) : direction > 0 ? {} : undefined;
+    };
+    // Without a continuous log, there are no restore points between two backups.
+    const move = (direction: 1 | -1) =>
+      lane.idleUntil || lane.spans.some((s) => s.last > s.first)
+        ? atTime(lane, (direction > 0 ? Math.floor : Math.ceil)(at / SECOND) * SECOND + direction * step)
+        : jump(direction);
+    const keys: Record<string, () => Point | undefined> = {
+      ArrowLeft: () => move(-1),
+      ArrowDown: () => move(-1),
+      ArrowRight: () => move(1),
+      ArrowUp: () => move(1),
+      PageDown: () => jump(-1),
+      PageUp: () => jump(1),
+      Home: () => lane.backups[0] && atBackup(lane.backups[0]),
+      End: () => ({}),
+    };
+    if (!keys[event.key] || event.altKey || event.ctrlKey || event.metaKey) return;
+    event.preventDefault();
+    const next = keys[event.key]!();
+    if (next) onSelect(lane, next);
+  }
+</script>
+
+<div class="lanes">
+  {#each lanes as lane (lane.key)}
+    <div class="name" class:soft={lane !== selected}>
+      <div title={lane.name}>{lane.name}</div>
+      <div class="small soft">{lane.note}</div>
+    </div>
+    <div
+      class="track"
+      role="slider"
+      tabindex="0"
+      aria-label="Restore point in {lane.name}"
+      aria-describedby="lane-keys"
+      aria-valuemin={0}
+      aria-valuemax={100}
+      aria-valuenow={Math.round(fractionAt(cursor ?? to) * 100)}
+      aria-valuetext={formatLocal(cursor ?? to)}
+      onpointerdown={(event) => {
+        if (event.button !== 0) return;
+        event.currentTarget.setPointerCapture(event.pointerId);
+        onPointer(lane, event);
+      }}
+      onpointermove={(event) => event.currentTarget.hasPointerCapture(event.pointerId) && onPointer(lane, event)}
+      onkeydown={(event) => onKeydown(lane, event)}
+    >
+      {#each visible( [...lane.spans, ...((lane.idleUntil ?? 0) > newestPointTime(lane) ? [{ from: newestPointTime(lane), to: lane.idleUntil! }] : [])] ) as span}<i
+          class="mark span"
+          style:left={left(span.from)}
+          style:width={widthOf(span)}
+        ></i>{/each}
+      {#each visible(lane.gaps) as gap}
+        <i
+          class="mark gap"
+          style:left={left(gap.from)}
+          style:width={widthOf(gap)}
+          title="No restore points from {formatLocal(gap.from)} to {formatLocal(gap.to)}"
+        ></i>
+      {/each}
+      {#each visibleBackups(lane) as b}
+        <i
+          class="mark {b.problem ? 'full damaged' : b.full ? 'full' : 'increment'}"
+          class:proven={b.proven && !b.problem}
+          style:left={left(b.at)}
+          title="{b.full ? 'Full' : 'Incremental'} backup, {formatLocal(b.at)}{b.problem ? `: ${b.problem}` : ''}"
+        ></i>
+      {/each}
+      {#if lane === selected && cursor !== undefined}<i class="cursor" style:left={left(cursor)}></i>{/if}
+    </div>
+  {/each}
+  <div class="axis soft small" aria-hidden="true" bind:clientWidth={width}>
+    {#each ticks(from, to, Math.max(2, width / LABEL_WIDTH)) as { at, label } (at)}
+      {#if (1 - fractionAt(at)) * width > LABEL_WIDTH / 2}<span style:left={left(at)}>{label}</span>{/if}
+    {/each}
+  </div>
+</div>
+<div class="legend soft small">
+  <span><i class="mark full proven"></i> Full, proven</span>
+  <span><i class="mark full"></i> Full</span>
+  <span><i class="mark increment"></i> Incremental</span>
+  <span><i class="mark span"></i> Any moment</span>
+  <span><i class="mark gap"></i> Gap</span>
+  <span><i class="mark full damaged"></i> Damaged</span>
+  <span id="lane-keys">Arrow keys move, with Shift by one second. Page Up and Page Down go to a backup.</span>
+</div>
+
+<style>
+  .lanes {
+    display: grid;
+    grid-template-columns: 190px minmax(0, 1fr);
+    align-items: center;
+    gap: 8px 16px;
+    margin: 6px 8px 0 0;
+  }
+  .name {
+    line-height: 1.3;
+  }
+  .name > div {
+    overflow: hidden;
+    text-overflow: ellipsis;
+    white-space: nowrap;
+  }
+  .track {
+    position: relative;
+    height: 24px;
+    border-radius: 4px;
+    outline-offset: 3px;
+    background: var(--hover);
+    cursor: ew-resize;
+    touch-action: pan-y;
+    user-select: none;
+  }
+  .track i {
+    position: absolute;
+  }
+  .span {
+    inset-block: 0;
+    min-width: 2px;
+    background: color-mix(in srgb, var(--accent) 32%, var(--surface));
+  }
+  .gap {
+    inset-block: 0;
+    min-width: 4px;
+    background: repeating-linear-gradient(-45deg, var(--bad) 0 2px, transparent 2px 5px);
+  }
+  .increment {
+    inset-block: 6px;
+    width: 2px;
+    margin-left: -1px;
+    background: var(--accent);
+  }
+  .full {
+    top: 5px;
+    width: 14px;
+    height: 14px;
+    margin-left: -7px;
+    border: 2px solid var(--accent);
+    border-radius: 50%;
+    background: var(--surface);
+  }
+  .full.proven {
+    border-color: var(--good);
+    background: var(--good);
+  }
+  .full.damaged {
+    border-color: var(--bad);
+    border-radius: 2px; /* color must not be the only cue */
+    background: var(--bad-back);
+  }
+  .cursor {
+    inset-block: -5px;
+    width: 2px;
+    margin-left: -1px;
+    background: var(--text);
+  }
+  .axis {
+    position: relative;
+    grid-column: -2;
+    height: 18px;
+    margin-top: -6px;
+  }
+  .axis span {
+    position: absolute;
+    padding-left: 4px;
+    border-left: 1px solid var(--line);
+    white-space: nowrap;
+  }
+  .legend {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 2px 14px;
+    margin-top: 8px;
+  }
+  .legend span {
+    display: inline-flex;
+    align-items: center;
+    gap: 5px;
+  }
+  .legend .mark {
+    height: 10px;
+    margin: 0;
+  }
+  .legend .mark:not(.increment) {
+    width: 10px;
+  }
+  #lane-keys {
+    margin-left: auto;
+    visibility: hidden;
+  }
+  .lanes:focus-within + .legend #lane-keys {
+    visibility: visible;
+  }
+  @media (max-width: 760px) {
+    .lanes {
+      grid-template-columns: minmax(0, 1fr);
+    }
+    #lane-keys {
+      display: none;
+    }
+  }
+</style>

@@ -1,0 +1,50 @@
+<!-- The running action of a backup schedule, with a Cancel button. -->
+<script lang="ts">
+  import { databasePath, post } from "../../lib/api";
+  import { formatBytes } from "../../lib/format";
+  import { notifyError } from "../../lib/notifications.svelte";
+  import NoticeCard from "../cluster/NoticeCard.svelte";
+  import { ACTION_TITLES, type Running } from "./backups";
+  import { formatLongDuration, parseTime } from "./times";
+
+  let { database, name, running, now }: { database: string; name: string; running: Running; now: number } = $props();
+
+  let canceled = $state(0); // the ID of the operation that is being canceled
+
+  const title = $derived(`${ACTION_TITLES[running.Kind]} of “${name}”`);
+  const { Phase = "", DoneBytes = 0, TotalBytes = 0 } = $derived(running.Progress ?? ({} as Partial<NonNullable<Running["Progress"]>>));
+
+  async function cancel() {
+    try {
+      await post(databasePath(database, "operations/kill"), { query: { id: (canceled = running.OperationId) } });
+    } catch (e) {
+      canceled = 0;
+      notifyError(e, "Couldn't cancel the operation");
+    }
+  }
+</script>
+
+<NoticeCard {title}>
+  {#if TotalBytes}<progress value={DoneBytes} max={TotalBytes} aria-label="Progress of {title}"></progress>
+  {:else}<progress aria-label="Progress of {title}"></progress>{/if}
+  <p class="soft small">
+    {[Phase, TotalBytes ? `${formatBytes(DoneBytes)} of ${formatBytes(TotalBytes)}` : DoneBytes && formatBytes(DoneBytes)]
+      .filter(Boolean)
+      .join(": ") || "Starting"}. Running on node
+    {running.Node} for {formatLongDuration(now - parseTime(running.Started))}.
+  </p>
+  {#snippet action()}
+    {#if running.OperationId}
+      {@const isCanceled = canceled === running.OperationId}
+      <button class="button" disabled={isCanceled} onclick={cancel}>{isCanceled ? "Canceling…" : "Cancel"}</button>
+    {/if}
+  {/snippet}
+</NoticeCard>
+
+<style>
+  progress {
+    display: block;
+    width: 100%;
+    accent-color: var(--accent);
+  }
+</style>

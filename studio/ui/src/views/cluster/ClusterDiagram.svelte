@@ -1,0 +1,359 @@
+<!--
+  A diagram of the nodes, their connections, the leader and the owners of tasks. A change of leader
+  or owner is animated. The tables give the same information as text.
+-->
+<script lang="ts">
+  import Crown from "@lucide/svelte/icons/crown";
+
+  import { formatCount, formatDuration, pluralize, formatTime } from "../../lib/format";
+  import { isUnreachable, laggingLinks, getNodeState, type Node, type Status } from "./cluster";
+  import { keyOf, TONES, type Task } from "../tasks/tasks";
+
+  let { status, tasks }: { status: Status; tasks: Task[] } = $props();
+
+  interface Point {
+    x: number;
+    y: number;
+  }
+
+  const CARD_HEIGHT = 52; // in pixels, like all sizes in this file
+  const CHIP_SIZE = 18;
+  const LAG_SHOWN_MS = 500; // shorter lag comes and goes with every write
+
+  let width = $state(0);
+
+  const nodes = $derived(status.Nodes);
+  const narrow = $derived(width < (nodes.length > 4 ? 640 : 480));
+  const cardWidth = $derived(narrow ? 52 : 172);
+  const height = $derived(nodes.length === 2 ? 110 : nodes.length <= 4 ? 280 : 380);
+
+  // Two nodes are placed side by side, and more nodes around the center.
+  const positions = $derived.by(() => {
+    const n = nodes.length;
+    // the first node's angle in half turns: left, upper left or top
+    const begin = n === 2 ? 1 : n === 4 ? 1.25 : 1.5;
+    const angles = nodes.map((_, i) => Math.PI * (begin + (2 * i) / n));
+    const spread = (values: number[], from: number, to: number) => {
+      const [low, high] = [Math.min(...values), Math.max(...values)];
+      return values.map((v) => from + (to - from) * (high - low < 0.01 ? 0.5 : (v - low) / (high - low)));
+    };
+    const side = Math.max(cardWidth / 2 + 16, (width - 560) / 2);
+    const [xs, ys] = [spread(angles.map(Math.cos), side, width - side), spread(angles.map(Math.sin), 42, height - 42)];
+    return new Map(nodes.map((node, i) => [node.Tag, { x: xs[i]!, y: ys[i]! }]));
+  });
+
+  const interpolate = (a: Point, b: Point, share: number) => ({ x: a.x + (b.x - a.x) * share, y: a.y + (b.y - a.y) * share });
+
+  // path returns an SVG path from the edge of one card to the edge of another, offset by aside
+  // pixels to the right of the line between their centers.
+  function path(a: Point, b: Point, aside = 0) {
+    const [dx, dy] = [b.x - a.x, b.y - a.y];
+    const inside = Math.min((cardWidth / 2 + 6) / Math.abs(dx), (CARD_HEIGHT / 2 + 12) / Math.abs(dy), 0.5);
+    const step = aside / (Math.hypot(dx, dy) || 1);
+    const [from, to] = [inside, 1 - inside].map((share) => interpolate(a, b, share)).map((p) => `${p.x - dy * step} ${p.y + dx * step}`);
+    return `M${from}L${to}`;
+  }
+
+  // describeLink returns the state of the connection between two nodes. Where the direction
+  // matters, from and to give it.
+  function describeLink(a: Node, b: Node): { kind: string; from: string; to: string; text: string } {
+    const line = (kind: string, text = "", from = a.Tag, to = b.Tag) => ({ kind, text, from, to });
+    if (!a.Responds || !b.Responds) return line("down");
+    if (isUnreachable(a, b) && isUnreachable(b, a)) return line("cut", "No link");
+    const [from, to] = isUnreachable(b, a) ? [b, a] : [a, b];
+    if (isUnreachable(from, to)) return line("one-way", `${from.Tag} can't reach ${to.Tag}`, from.Tag, to.Tag);
+    const isGone = (n: Node) => n.AwaySince && !status.Databases.some((d) => d.Links.some((l) => l.To === n.Tag && l.Connected));
+    // the leader knows that a node is away some seconds before the node shows as unresponsive
+    if (isGone(a) || isGone(b)) return line("down");
+    const joins = (...tags: (string | null)[]) => tags.includes(a.Tag) && tags.includes(b.Tag);
+    const catchingUp = status.Databases.flatMap((d) =>
+      d.CatchingUp.filter((c) => joins(c.Node, c.Mentor)).map((c) => ({
+        ...c,
+        link: d.Links.find((l) => l.From === c.Mentor && l.To === c.Node),
+      })),
+    );
+    if (catchingUp[0]) {
+      const pending = catchingUp.reduce((sum, c) => sum + (c.link?.Pending ?? 0), 0);
+      return line("feeding", pending ? `${formatCount(pending)} to go` : "Catching up", catchingUp[0].Mentor!, catchingUp[0].Node);
+    }
+    const late = laggingLinks(
+      status.Databases.flatMap((d) => d.Links.filter((l) => joins(l.From, l.To) && d.Members.includes(l.To))),
+      nodes,
+    );
+    if (late.some((l) => !l.Connected)) return line("up", "Not replicating");
+    const lag = Math.max(0, ...late.map((l) => l.LagInMs));
+    return line("up", lag >= LAG_SHOWN_MS ? formatDuration(lag) : "");
+  }
+
+  const lines = $derived(
+    nodes.flatMap((a, i) =>
+      nodes.slice(i + 1).map((b, j) => {
+        // a label in the middle would overlap another one
+        const crosses = j > 0 && j < nodes.length - 2;
+        return {
+          key: `${a.Tag}-${b.Tag}`,
+          ...describeLink(a, b),
+          label: interpolate(positions.get(a.Tag)!, positions.get(b.Tag)!, crosses ? 0.36 : 0.5),
+        };
+      }),
+    ),
+  );
+
+  const owned = $derived(new Map(nodes.map((n) => [n.Tag, tasks.filter((t) => t.Owner === n.Tag)])));
+  const chipsMax = $derived(Math.floor((cardWidth - 10) / CHIP_SIZE));
+  const chips = $derived(
+    tasks.flatMap((task) => {
+      const at = positions.get(task.Owner ?? "");
+      const i = owned.get(task.Owner ?? "")?.indexOf(task) ?? 0;
+      return at && i < chipsMax ? [{ task, x: at.x + cardWidth / 2 - 14 - i * CHIP_SIZE, y: at.y + CARD_HEIGHT / 2 + 1 }] : [];
+    }),
+  );
+
+  const leader = $derived(positions.get(status.Leader ?? ""));
+  const leaderBadge = $derived(
+    leader ? { x: leader.x, y: leader.y - CARD_HEIGHT / 2 - 3 } : { x: width / 2, y: height / 2 + (nodes.length === 3 ? 20 : 0) },
+  );
+
+  function detail(n: Node) {
+    if (!n.Responds) return n.LastHeard ? `since ${formatTime(n.LastHeard).slice(11)}` : "";
+    const taskCount = owned.get(n.Tag)?.length;
+    const feeds = status.Databases.flatMap((d) => d.CatchingUp).filter(
+      (c) => c.Mentor === n.Tag && nodes.some((to) => to.Tag === c.Node && to.Responds),
+    );
+    if (getNodeState(n).name !== "up") return n.Role + (taskCount ? `, ${pluralize(taskCount, "task")}` : "");
+    return feeds.length ? `feeds ${pluralize(feeds.length, "replica")}` : taskCount ? `owns ${pluralize(taskCount, "task")}` : "";
+  }
+
+  const toTranslate = (p: Point) => `${p.x}px ${p.y}px`;
+</script>
+
+<div class="drawing" class:narrow style:height="{height}px" bind:clientWidth={width} aria-hidden="true">
+  {#if width}
+    <svg>
+      {#each ["up", "cut", "feeding"] as kind (kind)}
+        <marker id="arrow-{kind}" class={kind} viewBox="0 0 8 8" refX="7" refY="4" markerWidth="4.5" markerHeight="4.5" orient="auto">
+          <path d="M0 0L8 4L0 8z" />
+        </marker>
+      {/each}
+      {#each lines as l (l.key)}
+        {@const [a, b] = [positions.get(l.from)!, positions.get(l.to)!]}
+        <g data-link={l.key} data-state={l.kind}>
+          {#if l.kind === "one-way"}
+            <path class="line cut" d={path(a, b, 5)} marker-end="url(#arrow-cut)" />
+            <path class="line up" d={path(b, a, 5)} marker-end="url(#arrow-up)" />
+          {:else}
+            <path class="line {l.kind}" d={path(a, b)} marker-end={l.kind === "feeding" ? "url(#arrow-feeding)" : undefined} />
+          {/if}
+        </g>
+      {/each}
+    </svg>
+    {#each lines as l (l.key)}
+      {#if l.text}<span class="placed label {l.kind}" style:translate={toTranslate(l.label)}>{l.text}</span>{/if}
+    {/each}
+    {#each nodes as n (n.Tag)}
+      {@const nodeState = getNodeState(n)}
+      <div
+        class="placed node {nodeState.name}"
+        class:lead={n.Tag === status.Leader}
+        data-node={n.Tag}
+        data-state={nodeState.name}
+        style:width="{cardWidth}px"
+        style:height="{CARD_HEIGHT}px"
+        style:translate={toTranslate(positions.get(n.Tag)!)}
+      >
+        {#key `${nodeState.name} ${n.Role} ${n.Role === "Leader" && status.Term}`}<i class="ripple"></i>{/key}
+        <b>{n.Tag}</b>
+        <div><strong>{nodeState.name === "up" ? n.Role : nodeState.label}</strong><span class="soft small">{detail(n)}</span></div>
+      </div>
+    {/each}
+    {#each chips as c (keyOf(c.task))}
+      <span
+        class="placed chip {(status.Leader && TONES[c.task.State]) || 'soft'}"
+        data-task={keyOf(c.task)}
+        data-owner={c.task.Owner}
+        title="{c.task.Name} of {c.task.Database}: {c.task.State}"
+        style:translate={toTranslate(c)}
+      >
+        {[...c.task.Name][0]}
+      </span>
+    {/each}
+    <span class="placed crown" class:vacant={!leader} data-leader={status.Leader ?? ""} style:translate={toTranslate(leaderBadge)}>
+      <Crown size={12} />{leader ? `Term ${formatCount(status.Term)}` : "No leader"}
+    </span>
+  {/if}
+</div>
+{#if chips.length || lines.some((l) => l.kind === "feeding")}
+  <p class="soft small" aria-hidden="true">
+    {#if chips.length}Each circle is a task, shown at its owner.{/if}
+    {#if lines.some((l) => l.kind === "feeding")}Moving dashes are data on its way from a mentor.{/if}
+  </p>
+{:else}<p class="small" aria-hidden="true">&nbsp;</p>{/if}
+
+<style>
+  .drawing {
+    position: relative;
+    overflow: hidden;
+  }
+  p {
+    text-align: center;
+  }
+  svg {
+    position: absolute;
+    width: 100%;
+    height: 100%;
+  }
+  .line {
+    fill: none;
+    stroke: color-mix(in srgb, var(--soft) 45%, transparent);
+    stroke-width: 2;
+    transition: d 0.8s ease-in-out;
+  }
+  .line.cut,
+  .line.down {
+    stroke: var(--bad);
+    stroke-dasharray: 2 6;
+  }
+  .line.down {
+    opacity: 0.5;
+  }
+  .line.feeding {
+    stroke: var(--accent);
+    stroke-dasharray: 7 5;
+    animation: flow 0.6s linear infinite;
+  }
+  marker.up {
+    fill: var(--soft);
+  }
+  marker.cut {
+    fill: var(--bad);
+  }
+  marker.feeding {
+    fill: var(--accent);
+  }
+  .placed {
+    position: absolute;
+    top: 0;
+    left: 0;
+    transform: translate(-50%, -50%);
+    white-space: nowrap;
+    transition: translate 0.8s ease-in-out;
+  }
+  .label {
+    padding: 1px 7px;
+    border-radius: 10px;
+    background: var(--surface);
+    color: var(--soft);
+    font-size: var(--small);
+    font-variant-numeric: tabular-nums;
+  }
+  .label.cut,
+  .label.one-way {
+    background: var(--bad-back);
+    color: var(--bad);
+  }
+  .label.feeding {
+    background: var(--chosen);
+    color: var(--text);
+  }
+  .node {
+    --tone: var(--accent);
+    display: flex;
+    align-items: center;
+    gap: 9px;
+    padding: 0 9px;
+    border: 1px solid var(--line);
+    border-radius: 8px;
+    background: var(--raised);
+  }
+  .node > div {
+    display: grid;
+    line-height: 1.25;
+  }
+  .narrow .node > div {
+    display: none;
+  }
+  .node b {
+    display: grid;
+    place-items: center;
+    min-width: 32px;
+    height: 32px;
+    padding: 0 5px;
+    border-radius: 6px;
+    background: var(--chosen);
+  }
+  .node.lead b {
+    background: var(--accent);
+    color: var(--accent-text);
+  }
+  .node:is(.suspect, .sick, .differs) {
+    --tone: var(--warn);
+    --back: var(--warn-back);
+  }
+  .node.away {
+    --tone: var(--bad);
+    --back: var(--bad-back);
+  }
+  .node.draining {
+    --tone: var(--soft);
+    --back: var(--hover);
+  }
+  .node:is(.lead, :not(.up)) {
+    border-color: var(--tone);
+  }
+  .node:not(.up) b {
+    background: var(--back);
+    color: var(--tone);
+  }
+  .node:is(.suspect, .away, .draining) {
+    border-style: dashed;
+  }
+  .ripple {
+    position: absolute;
+    inset: -1px;
+    border-radius: 8px;
+    animation: ripple 1.2s ease-out;
+  }
+  :is(.suspect, .sick) > .ripple {
+    animation-iteration-count: infinite;
+  }
+  .chip {
+    width: 16px;
+    height: 16px;
+    border: 1px solid;
+    border-radius: 50%;
+    background: var(--raised);
+    font-size: 9px;
+    font-weight: 700;
+    line-height: 14px;
+    text-align: center;
+  }
+  .crown {
+    display: flex;
+    align-items: center;
+    gap: 4px;
+    padding: 0 8px;
+    border-radius: 10px;
+    background: var(--accent);
+    color: var(--accent-text);
+    font-size: var(--small);
+  }
+  .crown.vacant {
+    --tone: var(--bad);
+    background: var(--bad-back);
+    color: var(--bad);
+    animation: ripple 1.2s ease-out infinite;
+  }
+  @keyframes flow {
+    to {
+      stroke-dashoffset: -12;
+    }
+  }
+  @keyframes ripple {
+    from {
+      box-shadow: 0 0 0 0 color-mix(in srgb, var(--tone) 55%, transparent);
+    }
+    to {
+      box-shadow: 0 0 0 14px transparent;
+    }
+  }
+</style>

@@ -1,0 +1,39 @@
+<!-- Shows the progress of draining a node. -->
+<script lang="ts">
+  import { del, errorMessage } from "../../lib/api";
+  import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
+  import { Polled } from "../../lib/polled.svelte";
+  import { may } from "../../lib/session.svelte";
+  import { toSentence } from "./cluster";
+  import NoticeCard from "./NoticeCard.svelte";
+
+  let { tag }: { tag: string } = $props();
+
+  const drain = new Polled<{ SafeToStop: boolean; Waiting: string[]; Warnings: string[] }>(
+    "admin/cluster/drain",
+    () => ({ nodeTag: tag }),
+    1000,
+  );
+
+  async function resumeNode() {
+    const nodeTag = tag; // the component may be destroyed before the response arrives
+    try {
+      await del("admin/cluster/drain", { query: { nodeTag } });
+      notifySuccess(`Node ${nodeTag} resumed.`);
+    } catch (e) {
+      notifyError(e, `Couldn't resume node ${nodeTag}`);
+    }
+  }
+</script>
+
+<NoticeCard title={drain.value?.SafeToStop && !drain.failure ? `Node ${tag} is safe to stop` : `Don't stop node ${tag} yet`}>
+  {#if drain.failure}<p class="bad">{errorMessage(drain.failure)}</p>
+  {:else if drain.value}
+    {#each drain.value.Waiting as text, i (i)}<p class="soft">{toSentence(text)}</p>
+    {:else}<p class="soft">It stays out of service until you resume it, also after a restart.</p>{/each}
+    {#each drain.value.Warnings as text, i (i)}<p class="warn">{toSentence(text)}</p>{/each}
+  {/if}
+  {#snippet action()}
+    {#if may("cluster admin")}<button class="button" onclick={resumeNode}>Resume node {tag}</button>{/if}
+  {/snippet}
+</NoticeCard>

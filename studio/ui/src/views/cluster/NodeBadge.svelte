@@ -1,0 +1,37 @@
+<!-- A node's tag in a square, colored by the node's state. -->
+<script lang="ts">
+  import { getNodeState, type Node } from "./cluster";
+
+  let { tag, nodes = [] }: { tag: string; nodes?: Node[] } = $props();
+
+  const node = $derived(nodes.find((n) => n.Tag === tag));
+  const nodeState = $derived(node && getNodeState(node));
+</script>
+
+<b
+  class={nodeState?.tone === "good" ? "" : nodeState?.tone}
+  title={nodeState && nodeState.name !== "up" ? `Node ${tag}: ${nodeState.label}` : `Node ${tag}`}
+>
+  {tag}
+</b>
+
+<style>
+  b {
+    display: inline-grid;
+    flex: none;
+    place-items: center;
+    min-width: 22px;
+    height: 22px;
+    margin: 2px 5px 2px 0;
+    padding: 0 5px;
+    border-radius: 5px;
+    background: var(--chosen);
+    font-size: var(--small);
+  }
+  .warn {
+    background: var(--warn-back);
+  }
+  .bad {
+    background: var(--bad-back);
+  }
+</style>

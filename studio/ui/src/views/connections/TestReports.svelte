@@ -1,0 +1,45 @@
+<!-- The result of a connection test: whether the target responds, and what is missing there. -->
+<script lang="ts">
+  import { errorMessage } from "../../lib/api";
+  import { GUARANTEES } from "../tasks/tasks";
+  import type { TestRun } from "../tasks/test-run.svelte";
+  import type { TestReport } from "./connections";
+
+  let { testRun }: { testRun: TestRun<TestReport[]> } = $props();
+
+  // The transforms of a task usually report the same things, so remove duplicates.
+  const distinct = (pick: (r: TestReport) => string | string[] | null | undefined) => [
+    ...new Set(testRun.result?.flatMap((r) => pick(r) || [])),
+  ];
+
+  const missing = $derived(distinct((r) => r.Missing));
+  const guarantees = $derived(distinct((r) => GUARANTEES[r.Guarantee]?.title.toLowerCase()));
+</script>
+
+<div role="status">
+  {#if testRun.busy}<p class="soft">Testing…</p>
+  {:else if testRun.failure}<p class="bad">{errorMessage(testRun.failure)}</p>
+  {:else if testRun.result?.some((r) => !r.Reachable)}
+    {#each distinct((r) => r.Error) as error (error)}<p class="bad">Can't connect: {error}</p>{/each}
+  {:else if testRun.result}
+    <p class={missing.length ? "warn" : "good"}>
+      Connected to {distinct((r) => r.Server).join(", ") || "the target"}{missing.length ? ", but something is missing:" : "."}
+      {#if guarantees.length && !missing.length}<span class="soft">Delivery is {guarantees.join(" or ")}.</span>{/if}
+    </p>
+    {#if missing.length}<ul>
+        {#each missing as text (text)}<li>{text}</li>{/each}
+      </ul>{/if}
+    {#each distinct((r) => r.Note) as note (note)}<p class="soft small">{note}</p>{/each}
+  {/if}
+</div>
+
+<style>
+  div {
+    flex: 1 1 240px;
+    overflow-wrap: anywhere;
+  }
+  ul {
+    margin: 2px 0;
+    padding-left: 18px;
+  }
+</style>

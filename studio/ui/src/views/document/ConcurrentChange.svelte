@@ -1,0 +1,49 @@
+<!--
+  Shown when the open document was changed or deleted elsewhere. It compares the server's version
+  with the user's.
+-->
+<script lang="ts">
+  import DiffView from "../../components/DiffView.svelte";
+  import type { Draft } from "./draft.svelte";
+
+  let { draft }: { draft: Draft } = $props();
+
+  // Format the text so that the diff shows only real differences. Unedited text is left alone, so
+  // that it does not become dirty.
+  //
+  // svelte-ignore state_referenced_locally
+  if (draft.dirty) draft.formatText();
+</script>
+
+<div class="newer">
+  <div class="strip" role="alert">
+    <p>
+      {draft.newer ? "This document was changed elsewhere." : "This document was deleted elsewhere."}
+      {draft.saveRejected ? "Your changes were not saved." : ""}
+    </p>
+    <button class="button" onclick={() => draft.reset(draft.newer ?? null)}>
+      {draft.dirty ? "Discard my changes" : "Reload"}
+    </button>
+    {#if draft.dirty}<button class="button" disabled={draft.busy} onclick={() => draft.overwrite()}>Overwrite with mine</button>{/if}
+  </div>
+  <DiffView before={draft.newer?.text ?? ""} bind:value={draft.text} labels={["Server version", "Your version"]} readonly={!draft.dirty} />
+</div>
+
+<style>
+  .newer {
+    display: flex;
+    flex-direction: column;
+    height: 100%;
+  }
+  .strip {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: center;
+    gap: 8px;
+    padding: 7px 12px;
+    background: var(--warn-back);
+  }
+  .strip p {
+    flex: 1;
+  }
+</style>

@@ -1,0 +1,65 @@
+<!--
+  A dialog that adds a time series entry or edits an existing one. A new name creates a new time
+  series.
+-->
+<script lang="ts" module>
+  export interface Entry {
+    Timestamp: string;
+    Tag: string | null;
+    Values: (number | string)[];
+  }
+</script>
+
+<script lang="ts">
+  import Dialog from "../../components/Dialog.svelte";
+  import { errorMessage, databasePath, post } from "../../lib/api";
+  import { formatTime } from "../../lib/format";
+  import { setQuery } from "../../lib/router.svelte";
+  import type { Draft } from "./draft.svelte";
+
+  let { draft, series, entry, close }: { draft: Draft; series: string; entry?: Entry; close: () => void } = $props();
+
+  // The props supply only the initial values.
+  /* svelte-ignore state_referenced_locally */
+  let name = $state(series);
+  /* svelte-ignore state_referenced_locally */
+  let [at, values, tag] = $state([entry?.Timestamp ?? new Date().toISOString(), entry?.Values.join(", ") ?? "", entry?.Tag ?? ""]);
+  let failure = $state("");
+
+  const numbers = $derived(values.split(/[\s,;]+/).filter(Boolean));
+  const isComplete = $derived(name.trim() !== "" && numbers.length > 0);
+
+  async function submit() {
+    if (!isComplete) return;
+    try {
+      const invalid = numbers.find((n) => !isFinite(Number(n)));
+      if (invalid) throw new Error(`“${invalid}” is not a number.`);
+      if (isNaN(Date.parse(at))) throw new Error("Enter the time as 2026-01-31 13:05, or 2026-01-31T13:05Z for UTC.");
+      const entry = { Timestamp: new Date(at).toISOString(), Values: numbers.map(Number), Tag: tag.trim() || null };
+      // An incremental time series adds up values that have the same timestamp.
+      const operations = /^INC:/i.test(name) ? { Increments: [{ ...entry, Tag: undefined }] } : { Appends: [entry] };
+      await post(databasePath(draft.db, "timeseries"), { query: { docId: draft.id }, body: { Name: name.trim(), ...operations } });
+      setQuery({ series: name.trim() });
+      draft.scheduleReload();
+      close();
+    } catch (e) {
+      failure = errorMessage(e);
+    }
+  }
+</script>
+
+<Dialog title={entry ? `Edit entry in ${series}` : "Add entry"} {close} {submit}>
+  {#if entry}
+    <p>Entry at {formatTime(entry.Timestamp)}</p>
+  {:else}
+    <label class="field"><span>Time series</span><input class="input" bind:value={name} autocomplete="off" /></label>
+    <label class="field"><span>Time</span><input class="input mono" bind:value={at} autocomplete="off" /></label>
+  {/if}
+  <label class="field"><span>Values</span><input class="input mono" bind:value={values} placeholder="59.5, 61" autocomplete="off" /></label>
+  <label class="field"><span>Tag</span><input class="input" bind:value={tag} placeholder="watches/1-A" autocomplete="off" /></label>
+  {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
+  {#snippet actions()}
+    <button type="button" class="button" onclick={close}>Cancel</button>
+    <button type="submit" class="button main" disabled={!isComplete}>{entry ? "Save" : "Add"}</button>
+  {/snippet}
+</Dialog>

@@ -1,0 +1,109 @@
+<!--
+  Shows the active filters and sort order of the document table, and the index that serves them.
+-->
+<script lang="ts">
+  import X from "@lucide/svelte/icons/x";
+
+  import { pluralize } from "../../lib/format";
+  import { link, setQuery } from "../../lib/router.svelte";
+  import Hints from "../query/Hints.svelte";
+  import { isIndex, shortName } from "../query/run.svelte";
+  import { parsePath } from "../../editor/rql-names";
+  import { describe, METADATA, serializeFilter, type Condition, type Order } from "./filter";
+  import type { Search } from "./search.svelte";
+
+  let {
+    search,
+    conditions,
+    order,
+    total,
+    onIndexConfirmed,
+    onRemove,
+  }: {
+    search: Search;
+    conditions: Condition[];
+    order?: Order;
+    total: number;
+    onIndexConfirmed: () => void; // the user has agreed to create the index
+    onRemove: () => void; // a condition or the sort order was removed, along with its focused button
+  } = $props();
+
+  function remove(change: Record<string, string | null>) {
+    setQuery(change);
+    onRemove();
+  }
+
+  const names = (path: string) => JSON.stringify(parsePath(path).filter(Boolean));
+
+  function correct(wrong: string, right: string) {
+    const corrected = (path: string) => (names(path) === names(wrong) ? right : path);
+    setQuery({ filter: serializeFilter(conditions.map((c) => ({ ...c, path: corrected(c.path) }))), sort: order && corrected(order.key) });
+  }
+</script>
+
+{#snippet chip(text: string, change: Record<string, string | null>)}
+  <span class="chip">
+    <span>{text}</span>
+    <button aria-label="Remove: {text}" onclick={() => remove(change)}><X size={13} /></button>
+  </span>
+{/snippet}
+
+<div class="bar">
+  {#each conditions as condition, i (i)}
+    {@render chip(describe(condition), { filter: serializeFilter(conditions.filter((other) => other !== condition)) })}
+  {/each}
+  {#if order}
+    {@render chip(`Sorted by ${METADATA.get(order.key) ?? order.key}${order.descending ? ", descending" : ""}`, { sort: null, desc: null })}
+  {/if}
+  <p class="push small" role="status">
+    {#if search.index}
+      {pluralize(total, "document")}{#if isIndex(search.index)}, from {search.createsIndex ? "the new auto-index" : ""}
+        <a href={link("index", { name: search.index })} title={search.index}>{shortName(search.index)}</a>
+      {/if}
+      {#if search.isStale}<b class="tag warn">Stale: some changes are not indexed yet</b>{/if}
+    {:else if search.createsIndex}
+      Creating an auto-index for these fields…
+    {/if}
+  </p>
+  <a class="button" href={link("query", search.query)}>Open as query</a>
+</div>
+{#if search.toIndex}
+  <div class="bar" role="alert">
+    No index has these fields yet. Creating one reads {pluralize(search.toIndex, "document")}, and adds work to later writes.
+    <button class="button main" onclick={() => (search.confirmIndexing(), onIndexConfirmed())}>Create auto-index</button>
+  </div>
+{/if}
+<Hints
+  hints={search.hints}
+  fix={({ Kind, Name, Suggestion }) =>
+    Kind === "UnknownField" ? () => correct(Name, Suggestion!) : () => setQuery({ collection: Suggestion })}
+/>
+
+<style>
+  .bar {
+    padding-block: 6px;
+  }
+  p,
+  .chip {
+    overflow-wrap: anywhere;
+  }
+  .chip {
+    display: inline-flex;
+    align-items: center;
+    padding-left: 10px;
+    border-radius: 13px;
+    background: var(--chosen);
+  }
+  .chip button {
+    display: grid;
+    flex: none;
+    place-items: center;
+    width: 26px;
+    height: 26px;
+    padding: 0;
+    border: 0;
+    border-radius: 13px;
+    background: none;
+    cursor: pointer;
+  }
+</style>

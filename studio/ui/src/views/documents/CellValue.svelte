@@ -1,0 +1,39 @@
+<!-- A value in a table cell. The ID of another document becomes a link, also inside an array. -->
+<script lang="ts">
+  import { abbreviate, rawElements, displayValue } from "../../lib/json";
+  import { link } from "../../lib/router.svelte";
+  import type { References } from "./references.svelte";
+
+  let {
+    value,
+    rowId,
+    references,
+    active,
+  }: {
+    value: string | undefined; // raw JSON
+    rowId: string; // the document ID of the row
+    references: References;
+    active: boolean; // links are reachable by Tab only in the active row
+  } = $props();
+
+  const ITEMS_MAX = 8; // more array items don't fit in a cell
+
+  const isArray = $derived(value?.startsWith('["') ?? false);
+  const items = $derived(isArray ? rawElements(value!) : value?.[0] === '"' ? [value] : []);
+  const shown = $derived(items.slice(0, ITEMS_MAX).map((json) => ({ json, id: json[0] === '"' ? displayValue(json) : "" })));
+  const isLink = (id: string) => id.toLowerCase() !== rowId.toLowerCase() && references.has(id);
+
+  $effect(() => shown.forEach(({ id }) => references.lookUp(id)));
+</script>
+
+{#snippet item(json: string, id: string)}
+  {#if isLink(id)}<a href={link("document", { id })} tabindex={active ? 0 : -1}>{id}</a>{:else}{json}{/if}
+{/snippet}
+
+{#if !shown.some(({ id }) => isLink(id))}
+  <span class:soft={value === "null"}>{abbreviate(value)}</span>
+{:else if isArray}
+  [{#each shown as { json, id }, i (i)}{i > 0 ? ", " : ""}{@render item(json, id)}{/each}{items.length > ITEMS_MAX ? ", …" : ""}]
+{:else}
+  {@render item(value!, shown[0]!.id)}
+{/if}

@@ -1,0 +1,162 @@
+<!--
+  The editor for an ETL task: its scripts with a dry run, its settings, its status and its dead
+  letters.
+-->
+<script lang="ts">
+  import { tick, untrack } from "svelte";
+
+  import FieldsForm from "../../components/FieldsForm.svelte";
+  import ListInput from "../../components/ListInput.svelte";
+  import { post } from "../../lib/api";
+  import { setQuery } from "../../lib/router.svelte";
+  import { currentDatabase } from "../../lib/state.svelte";
+  import CronInput from "../backups/CronInput.svelte";
+  import type { Connection } from "../connections/connections";
+  import { exampleCollection } from "../subscriptions/draft";
+  import DeadLetters, { type DeadLetter } from "../tasks/DeadLetters.svelte";
+  import { apiPath, type Definition, type Draft } from "../tasks/draft.svelte";
+  import TaskLayout from "../tasks/TaskLayout.svelte";
+  import Scripts from "../tasks/Scripts.svelte";
+  import CardStack from "../tasks/CardStack.svelte";
+  import { ScriptMarkers } from "../tasks/test-run.svelte";
+  import DryRun from "./DryRun.svelte";
+  import { updateStarterScript, newTransform, TYPES } from "./etl";
+  import TransformStatus from "./TransformStatus.svelte";
+  import TargetList from "./TargetList.svelte";
+
+  let props: { draft: Draft } = $props();
+
+  const draft = untrack(() => props.draft);
+  const type = TYPES[draft.kind]!;
+  const markers = new ScriptMarkers();
+  const id = $props.id();
+
+  let selected = $state(0);
+  let dryRun = $state<DryRun>();
+
+  const transforms = $derived<Definition[]>(draft.current.Transforms);
+  const collections = $derived(Object.keys(currentDatabase.collections).filter((name) => name[0] !== "@"));
+
+  // The server requires a name, which an unsaved task may not have yet.
+  const configuration = () => ({ ...draft.current, Name: draft.current.Name.trim() || "new", TaskId: draft.id });
+  const check = async () => (await post(apiPath("admin/etl/check"), { body: configuration() })).Results;
+
+  function onConnectionSelected(c: Connection) {
+    if (c.Type === "Queue") draft.current.BrokerType = c.BrokerType;
+  }
+
+  function createNew() {
+    const unused = Object.entries(currentDatabase.collections).filter(([name]) => !transforms.some((t) => t.Collections?.includes(name)));
+    return newTransform(draft.kind, exampleCollection(Object.fromEntries(unused)));
+  }
+
+  function onSaveError(e: unknown) {
+    const at = markers.markError(e, transforms);
+    if (at >= 0) show(at);
+  }
+
+  function show(transform: number) {
+    selected = transform;
+    setQuery({ tab: null });
+  }
+
+  async function test(deadLetter: DeadLetter) {
+    show(
+      Math.max(
+        0,
+        transforms.findIndex((t) => t.Name === deadLetter.Transform),
+      ),
+    );
+    await tick();
+    dryRun?.runOn(deadLetter.Id, deadLetter.Deleted);
+  }
+
+  // The server rejects a list of collections together with ApplyToAllDocuments.
+  function applyToAll(t: Definition, all: boolean) {
+    t.ApplyToAllDocuments = all;
+    t.Collections = [];
+  }
+</script>
+
+<TaskLayout
+  {draft}
+  tabs={{ script: "Script", settings: "Settings" }}
+  savedTabs={{ status: "Status", "dead-letters": "Dead letters" }}
+  {check}
+  {onConnectionSelected}
+  {onSaveError}
+>
+  {#snippet panel(tab)}
+    <Scripts
+      bind:scripts={draft.current.Transforms}
+      bind:selected
+      hidden={tab !== "script"}
+      noun="transform"
+      help="etl-scripts.md"
+      hint="Without a script, documents go as they are"
+      markers={markers.forScript(transforms[selected])}
+      {createNew}
+      run={() => dryRun?.run()}
+    >
+      {#snippet source(t)}
+        {#if !t.ApplyToAllDocuments}
+          <label class="check collections">
+            <span class="soft">Collections</span>
+            <ListInput
+              placeholder="Orders, Companies"
+              list={id}
+              onchange={() => draft.id || updateStarterScript(draft.kind, draft.current)}
+              bind:value={t.Collections}
+            />
+          </label>
+          <datalist {id}>
+            {#each collections as name (name)}<option value={name}></option>{/each}
+          </datalist>
+        {/if}
+        <label class="check">
+          <input type="checkbox" checked={t.ApplyToAllDocuments} onchange={(e) => applyToAll(t, e.currentTarget.checked)} /> All documents
+        </label>
+        <label class="check" title="Run the script on each revision, not only on the newest state of a document">
+          <input type="checkbox" checked={t.Revisions} onchange={(e) => (t.Revisions = e.currentTarget.checked)} /> Revisions
+        </label>
+      {/snippet}
+      {#snippet below()}
+        {#if type.targets}<TargetList
+            spec={type.targets}
+            hasRouting={draft.current.BrokerType === "RabbitMq"}
+            {transforms}
+            bind:list={draft.current[type.targets.property]}
+          />{/if}
+      {/snippet}
+      {#snippet dryRunPanel()}
+        <DryRun {configuration} transform={transforms[selected]} unit={type.unit} {markers} bind:this={dryRun} />
+      {/snippet}
+    </Scripts>
+    {#if tab === "settings"}
+      <CardStack form>
+        {#if draft.kind === "OlapEtl"}
+          <section class="card">
+            <CronInput
+              label="Schedule"
+              bind:value={() => draft.current.RunFrequency ?? "", (cron) => (draft.current.RunFrequency = cron)}
+              nextRuns={undefined}
+            />
+            <p class="soft small">Times are in UTC. Without a schedule, the task runs every hour.</p>
+          </section>
+        {/if}
+        <section class="card"><FieldsForm fields={type.options} bind:settings={draft.current} /></section>
+      </CardStack>
+    {:else if tab === "status"}<TransformStatus name={draft.name} unit={type.unit} />
+    {:else if tab === "dead-letters"}<DeadLetters {draft} {test} />{/if}
+  {/snippet}
+</TaskLayout>
+
+<style>
+  .collections {
+    flex: 1 1 220px;
+  }
+  .collections :global(input) {
+    flex: 1;
+    width: 0;
+  }
+</style>

@@ -1,0 +1,103 @@
+<!-- The status of each transform of an ETL task, with its recent batches. -->
+<script lang="ts">
+  import Confirm from "../../components/Confirm.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import HorizontalScroll from "../../components/HorizontalScroll.svelte";
+  import { send } from "../../lib/api";
+  import { formatBytes, formatCount, formatDuration, pluralize, formatTime } from "../../lib/format";
+  import { notifySuccess } from "../../lib/notifications.svelte";
+  import { Polled } from "../../lib/polled.svelte";
+  import { may } from "../../lib/session.svelte";
+  import Card from "../subscriptions/Card.svelte";
+  import { apiPath } from "../tasks/draft.svelte";
+  import TaskDetails from "../tasks/TaskDetails.svelte";
+  import CardStack from "../tasks/CardStack.svelte";
+  import { TONES, type Details, type Task } from "../tasks/tasks";
+
+  let { name, unit }: { name: string; unit: string } = $props();
+
+  interface Transform extends Details, Pick<Task, "Lag" | "Processed" | "LastError"> {
+    Name: string;
+    BatchSize: number | null;
+    Batches:
+      { Start: string; Documents: number; Rows: number; Bytes: number; Failed: number; TransformMs: number; LoadMs: number }[] | null;
+  }
+
+  const BATCHES_MAX = 10;
+
+  const stats = new Polled<{ Results: { Owner: string | null; Transforms: Transform[] }[] }>(apiPath("etl/stats"), () => ({ name }), 1000);
+
+  let resetting = $state<string | null>(null);
+
+  const task = $derived(stats.value?.Results[0]);
+  const recent = (t: Transform) => (t.Batches ?? []).toSorted((a, b) => Date.parse(b.Start) - Date.parse(a.Start)).slice(0, BATCHES_MAX);
+
+  async function reset(transformationName: string) {
+    await send("RESET", apiPath("admin/etl"), { query: { configurationName: name, transformationName }, body: {} });
+    notifySuccess(`${transformationName} starts from the beginning.`);
+    await stats.refresh();
+  }
+</script>
+
+{#if stats.failure}<ErrorMessage error={stats.failure} />{/if}
+<CardStack>
+  {#each task?.Transforms ?? [] as t (t.Name)}
+    <Card title={t.Name}>
+      {#snippet tools()}
+        <span class="tag {TONES[t.Status ?? '']}">{t.Status}</span>
+        {#if may("admin")}<button class="button" aria-label="Reset {t.Name}" onclick={() => (resetting = t.Name)}>Reset</button>{/if}
+      {/snippet}
+      <TaskDetails status={t} now={stats.seenAt} />
+      <h3>
+        Recent batches {#if t.BatchSize}<span class="soft small">up to {pluralize(t.BatchSize, "document")} in the next one</span>{/if}
+      </h3>
+      {#if t.Batches?.length}
+        <HorizontalScroll>
+          <table class="plain">
+            <thead>
+              <tr>
+                <th>Start</th>
+                {#each ["Read", `${unit}s made`, "Failed", "Size", "Script", "Load"] as title (title)}<th class="number">{title}</th>{/each}
+              </tr>
+            </thead>
+            <tbody>
+              {#each recent(t) as b, i (i)}
+                <tr>
+                  <td class="start">{formatTime(b.Start)}</td>
+                  <td class="number">{formatCount(b.Documents)}</td>
+                  <td class="number">{formatCount(b.Rows)}</td>
+                  <td class="number" class:bad={b.Failed}>{formatCount(b.Failed)}</td>
+                  <td class="number">{formatBytes(b.Bytes)}</td>
+                  <td class="number">{formatDuration(b.TransformMs)}</td>
+                  <td class="number">{formatDuration(b.LoadMs)}</td>
+                </tr>
+              {/each}
+            </tbody>
+          </table>
+        </HorizontalScroll>
+      {:else if !t.BatchSize && task?.Owner}<p class="soft">Only the owner, node {task.Owner}, knows them while the transform runs.</p>
+      {:else}<p class="soft">None since the transform started.</p>{/if}
+    </Card>
+  {/each}
+</CardStack>
+
+{#if resetting !== null}
+  <Confirm title="Reset {resetting}?" confirmLabel="Reset transform" onConfirm={() => reset(resetting!)} close={() => (resetting = null)}>
+    <p>The transform forgets its position, and sends all its documents again. Nothing is removed from the target first.</p>
+  </Confirm>
+{/if}
+
+<style>
+  h3 {
+    margin-top: 12px;
+  }
+  h3 span {
+    font-weight: 400;
+  }
+  th::first-letter {
+    text-transform: uppercase;
+  }
+  .start {
+    white-space: nowrap;
+  }
+</style>

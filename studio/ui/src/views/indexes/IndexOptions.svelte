@@ -1,0 +1,111 @@
+<!--
+  Edits the rest of an index definition: the output collection, settings, and additional sources
+  with functions that the maps and the reduce call.
+-->
+<script lang="ts">
+  import Trash from "@lucide/svelte/icons/trash-2";
+
+  import Editor from "../../components/Editor.svelte";
+  import type { Definition } from "./indexes";
+
+  let { definition = $bindable() }: { definition: Definition } = $props();
+
+  let setting = $state("");
+  let script = $state("");
+
+  const SETTINGS = [
+    "Indexing.MaxStepsForScript",
+    "Indexing.IndexMissingFieldsAsNull",
+    "Indexing.IndexEmptyEntries",
+    "Indexing.Analyzers.NGram.MinGram",
+    "Indexing.Analyzers.NGram.MaxGram",
+  ];
+
+  function add(property: "Configuration" | "AdditionalSources", key: string) {
+    if (key) definition[property] = { [key]: "", ...definition[property] };
+  }
+
+  function remove(property: "Configuration" | "AdditionalSources", key: string) {
+    definition[property] = Object.fromEntries(Object.entries(definition[property] ?? {}).filter(([k]) => k !== key));
+  }
+</script>
+
+{#if definition.Reduce?.trim()}
+  <label class="field collection">
+    <span>Output reduce results to collection</span>
+    <input class="input" placeholder="none" bind:value={definition.OutputReduceToCollection} />
+  </label>
+{/if}
+
+<div class="list">
+  {#each Object.keys(definition.Configuration ?? {}) as key (key)}
+    <label class="setting">
+      <code>{key}</code><input class="input" aria-label={key} bind:value={definition.Configuration![key]} />
+    </label>
+    <button class="button bare icon" aria-label="Remove {key}" onclick={() => remove("Configuration", key)}><Trash size={14} /></button>
+  {/each}
+</div>
+<form onsubmit={(e) => (e.preventDefault(), add("Configuration", setting), (setting = ""))}>
+  <input class="input" list="index-settings" placeholder="Setting, e.g. {SETTINGS[0]}" aria-label="New setting" bind:value={setting} />
+  <datalist id="index-settings">
+    {#each SETTINGS as s (s)}<option value={s}></option>{/each}
+  </datalist>
+  <button class="button" disabled={!setting}>Add setting</button>
+</form>
+
+{#each Object.keys(definition.AdditionalSources ?? {}) as key (key)}
+  <div class="head">
+    <code>{key}</code>
+    <button class="button bare icon" aria-label="Remove {key}" onclick={() => remove("AdditionalSources", key)}><Trash size={14} /></button>
+  </div>
+  <div class="code">
+    <Editor
+      label="Script {key}"
+      language="javascript"
+      bind:value={definition.AdditionalSources![key]}
+      hint={"function total(lines) { return lines.length; }"}
+    />
+  </div>
+{/each}
+<form onsubmit={(e) => (e.preventDefault(), add("AdditionalSources", script), (script = ""))}>
+  <input class="input" placeholder="Name of an additional source" aria-label="New additional source" bind:value={script} />
+  <button class="button" disabled={!script}>Add source</button>
+</form>
+
+<style>
+  .collection {
+    max-width: 420px;
+    margin-bottom: 10px;
+  }
+  .list {
+    display: grid;
+    grid-template-columns: minmax(0, 560px) auto;
+    gap: 6px;
+    justify-content: start;
+  }
+  .setting {
+    display: flex;
+    align-items: center;
+    gap: 10px;
+  }
+  .setting input {
+    flex: 1;
+  }
+  .head,
+  form {
+    display: flex;
+    gap: 6px;
+    align-items: center;
+    margin: 6px 0;
+  }
+  form .input {
+    width: 340px;
+  }
+  .code {
+    height: 110px;
+    overflow: hidden;
+    border: 1px solid var(--line);
+    border-radius: var(--radius);
+    resize: vertical;
+  }
+</style>

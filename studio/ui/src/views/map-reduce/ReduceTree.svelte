@@ -1,0 +1,133 @@
+<!--
+  The tree of partial results below one reduce result, drawn from left to right. An expanded item
+  fans out into the map results or partial results that it combines.
+-->
+<script lang="ts">
+  import { formatCount, pluralize } from "../../lib/format";
+  import { abbreviate, isNumber } from "../../lib/json";
+  import { link } from "../../lib/router.svelte";
+  import type { Node, TreePath } from "./tree-paths";
+
+  let { tree, document, open }: { tree: TreePath; document: string; open: (number: number) => void } = $props();
+
+  const ROW_HEIGHT = 28; // in pixels
+  const CAPTION_HEIGHT = 24;
+  const HEADER_HEIGHT = CAPTION_HEIGHT + ROW_HEIGHT;
+  const COLUMN_GAP = 56;
+
+  // The fields of the reduce key have the result's value in every row, so they are hidden.
+  const shared = $derived(
+    new Set(
+      [...(tree.result ?? new Map())]
+        .filter(([name, value]) => tree.nodes.every((n) => n.items.every((i) => i.values.get(name) === value)))
+        .map(([name]) => name),
+    ),
+  );
+  const fieldsOf = (node: Node) => [...new Set(node.items.flatMap((i) => [...i.values.keys()]))].filter((name) => !shared.has(name));
+
+  const heightOf = (node: Node) => HEADER_HEIGHT + node.items.length * ROW_HEIGHT;
+
+  // tops places each node next to the item that it produces, as far as the space above allows.
+  const tops = $derived.by(() => {
+    const list = [0];
+    for (const node of tree.nodes.slice(0, -1)) {
+      const next = tree.nodes[list.length]!;
+      list.push(Math.max(0, list.at(-1)! + HEADER_HEIGHT + (node.expanded + 0.5) * ROW_HEIGHT - heightOf(next) / 2));
+    }
+    return list;
+  });
+
+  function connectorPoints(i: number): string {
+    const from = tops[i]! + HEADER_HEIGHT + tree.nodes[i]!.expanded * ROW_HEIGHT;
+    const next = tops[i + 1]!;
+    return `0,${from} ${COLUMN_GAP},${next + CAPTION_HEIGHT} ${COLUMN_GAP},${next + heightOf(tree.nodes[i + 1]!)} 0,${from + ROW_HEIGHT}`;
+  }
+
+  const titleOf = (node: Node) =>
+    node.level === 0 ? pluralize(node.items.length, "map result") : pluralize(node.items.length, "partial result");
+  const isOwn = (name: string) => name !== "" && name.toLowerCase() === document.toLowerCase();
+</script>
+
+<div class="tree">
+  {#each tree.nodes as node, i (i)}
+    <table style:margin-top="{tops[i]}px">
+      <caption>{titleOf(node)}</caption>
+      <thead>
+        <tr>
+          <th>{node.level === 0 ? "Document" : "Combines"}</th>
+          {#each fieldsOf(node) as field (field)}<th class="number">{field}</th>{/each}
+        </tr>
+      </thead>
+      <tbody>
+        {#each node.items as item, k (item.number)}
+          <tr class:chosen={k === node.expanded || isOwn(item.document)}>
+            <td>
+              {#if node.level > 0}
+                <button class="link" aria-expanded={k === node.expanded} onclick={() => open(item.number)}>
+                  {item.rows ? pluralize(item.rows, "map result") : "many map results"}
+                </button>
+              {:else if item.document}
+                <a href={link("document", { id: item.document })}>{item.document}</a>
+              {:else}
+                <span class="soft">#{formatCount(item.number)}</span>
+              {/if}
+            </td>
+            {#each fieldsOf(node) as field (field)}
+              {@const value = item.values.get(field)}
+              <td class:number={isNumber(value)}>{abbreviate(value, 40)}</td>
+            {/each}
+          </tr>
+        {/each}
+      </tbody>
+    </table>
+    {#if i + 1 < tree.nodes.length}
+      <svg width={COLUMN_GAP} height={Math.max(...tree.nodes.map((n, j) => tops[j]! + heightOf(n)))} aria-hidden="true">
+        <polygon points={connectorPoints(i)} />
+      </svg>
+    {/if}
+  {/each}
+</div>
+
+<style>
+  .tree {
+    display: flex;
+    align-items: flex-start;
+    width: max-content;
+    padding: 16px;
+  }
+  table {
+    border-collapse: collapse;
+    background: var(--surface);
+    box-shadow: 0 0 0 1px var(--line);
+  }
+  caption {
+    height: 24px;
+    color: var(--soft);
+    font-size: var(--small);
+    text-align: left;
+    white-space: nowrap;
+  }
+  tr {
+    height: 28px;
+  }
+  th,
+  td {
+    padding: 0 10px;
+    white-space: nowrap;
+  }
+  th {
+    color: var(--soft);
+    font-size: var(--small);
+    font-weight: 550;
+    text-align: left;
+  }
+  th.number {
+    text-align: right;
+  }
+  .chosen {
+    background: var(--chosen);
+  }
+  polygon {
+    fill: var(--chosen);
+  }
+</style>

@@ -1,0 +1,46 @@
+<!-- Asks for confirmation, then starts the patch on all documents that match its query. -->
+<script lang="ts">
+  import Confirm from "../../components/Confirm.svelte";
+  import { databasePath, patch } from "../../lib/api";
+  import { pluralize } from "../../lib/format";
+  import { rawObject } from "../../lib/json";
+  import { notifySuccess, waitForOperation, notifyError } from "../../lib/notifications.svelte";
+  import { currentRoute } from "../../lib/router.svelte";
+  import { queryRequestBody } from "../../lib/rql";
+  import type { PatchTest } from "./patch";
+
+  let {
+    testResult,
+    text,
+    parameters,
+    onStart,
+    close,
+  }: { testResult: PatchTest; text: string; parameters: string; onStart: (operation: number) => void; close: () => void } = $props();
+
+  let rateLimit = $state<number | null>(null); // in documents per second
+
+  async function run() {
+    const { database } = currentRoute;
+    const { OperationId } = await patch(databasePath(database, "queries"), {
+      query: { maxOpsPerSec: rateLimit },
+      body: rawObject([["Query", queryRequestBody(text, parameters)]]),
+    });
+    onStart(OperationId);
+    waitForOperation(database, OperationId).then(
+      ({ Total }) => notifySuccess(`Patched ${pluralize(Total, "document")}.`),
+      (e) => notifyError(e, "Patch"),
+    );
+  }
+</script>
+
+<Confirm title="Apply the patch?" confirmLabel="Patch {pluralize(testResult.total, 'document')}" onConfirm={run} {close}>
+  <p>
+    The query matches <b>{pluralize(testResult.total, "document")}</b>. Documents are patched in batches. If you cancel the operation, those
+    that are already patched stay patched.
+  </p>
+  {#if testResult.isStale}<p class="warn">The index is stale, so more than {pluralize(testResult.total, "document")} may match.</p>{/if}
+  <label class="field">
+    <span>Max documents per second</span>
+    <input class="input" type="number" min="1" placeholder="no limit" bind:value={rateLimit} />
+  </label>
+</Confirm>

@@ -1,0 +1,59 @@
+<!-- A dialog that shows the query as code to paste into a program. -->
+<script lang="ts">
+  import Copy from "@lucide/svelte/icons/copy";
+
+  import Dialog from "../../components/Dialog.svelte";
+  import { errorMessage } from "../../lib/api";
+  import { copy } from "../../lib/clipboard";
+  import { defaultTarget } from "../../lib/code";
+  import { loadPreference, savePreference } from "../../lib/preferences.svelte";
+  import { snippets } from "./code";
+
+  let { text, parameters, close }: { text: string; parameters: string; close: () => void } = $props();
+
+  let language = $state(loadPreference("code.language", "node"));
+
+  const { all, failure } = $derived.by(() => {
+    try {
+      return { all: snippets(defaultTarget(), text.trim(), parameters), failure: "" };
+    } catch (e) {
+      return { all: [], failure: errorMessage(e) };
+    }
+  });
+  const shown = $derived(all.find((s) => s.key === language) ?? all[0]);
+</script>
+
+<Dialog title="Query as code" width={780} {close}>
+  {#if shown}
+    <div role="tablist" aria-label="Languages">
+      {#each all as { key, title } (key)}
+        <button
+          type="button"
+          role="tab"
+          aria-selected={key === shown.key}
+          onclick={() => savePreference("code.language", (language = key))}
+        >
+          {title}
+        </button>
+      {/each}
+    </div>
+    <div role="tabpanel" tabindex="0" aria-label={shown.title}><pre>{shown.text}</pre></div>
+    <p class="soft small">Requires: {shown.needs}</p>
+  {:else}
+    <p class="bad" role="alert">{failure}</p>
+  {/if}
+  {#snippet actions()}
+    <button type="button" class="button main" disabled={!shown} onclick={() => copy(shown!.text)}><Copy size={14} /> Copy code</button>
+  {/snippet}
+</Dialog>
+
+<style>
+  [role="tabpanel"] {
+    height: min(400px, 52vh);
+    padding: 8px 10px;
+    overflow: auto;
+    border-radius: var(--radius);
+    background: var(--page);
+    tab-size: 4;
+  }
+</style>

@@ -1,0 +1,91 @@
+<!--
+  Plots the locations in the first results on a world map. The map is bundled with the Studio, so it
+  needs no network.
+-->
+<script lang="ts">
+  import { feature } from "topojson-client";
+  import world from "world-atlas/land-110m.json";
+
+  import { pluralize } from "../../lib/format";
+  import { link } from "../../lib/router.svelte";
+  import type { GeoPoint } from "./locations";
+
+  let { locations, rows }: { locations: GeoPoint[]; rows: number } = $props();
+
+  // outline returns the SVG path of a polygon ring. A ring that crosses the edge of the map
+  // continues beyond it, and is also drawn on the opposite side.
+  function outline(ring: [number, number][]): string {
+    let wrapOffset = 0;
+    const line = ring.map(([x, y], i) => {
+      const step = x - ring[Math.max(0, i - 1)]![0];
+      if (Math.abs(step) > 180) wrapOffset -= Math.sign(step) * 360;
+      return [x + wrapOffset, -y] as const;
+    });
+    // the ring circles the pole, so it has to enclose it
+    if (wrapOffset) line.push([line.at(-1)![0], 90], [line[0]![0], 90]);
+    const [west, east] = [Math.min(...line.map(([x]) => x)), Math.max(...line.map(([x]) => x))];
+    return [-360, 0, 360]
+      .filter((by) => west + by < 180 && east + by > -180)
+      .map((by) => "M" + line.map(([x, y]) => `${(x + by).toFixed(2)} ${y.toFixed(2)}`).join("L") + "Z")
+      .join("");
+  }
+
+  // An equirectangular projection in degrees: longitude to the right, latitude up.
+  const { features } = feature(world as any, (world as any).objects.land) as any;
+  const land: string = features
+    .flatMap((f: any) => (f.geometry.type === "Polygon" ? [f.geometry.coordinates] : f.geometry.coordinates))
+    .flat()
+    .map(outline)
+    .join("");
+
+  let zoomed = $state(0); // zoom steps; positive values zoom out
+
+  const box = $derived.by(() => {
+    const xs = locations.map((p) => p.longitude);
+    const ys = locations.map((p) => -p.latitude);
+    const [left, right, top, bottom] = [Math.min(...xs), Math.max(...xs), Math.min(...ys), Math.max(...ys)];
+    const width = Math.min(360, Math.max(4, (right - left) * 1.2, (bottom - top) * 2.4) * 1.25 ** zoomed);
+    return { x: (left + right) / 2 - width / 2, y: (top + bottom) / 2 - width / 4, width, height: width / 2 };
+  });
+</script>
+
+<div class="places">
+  <p class="soft small">
+    {pluralize(locations.length, "location")} in the first {pluralize(rows, "result")}
+    <button class="button bare" onclick={() => zoomed--}>Zoom in</button>
+    <button class="button bare" onclick={() => zoomed++}>Zoom out</button>
+  </p>
+  <svg viewBox="{box.x} {box.y} {box.width} {box.height}" role="group" aria-label="Map">
+    <path d={land} stroke-width={box.width / 1200} />
+    {#each locations as p, i (i)}
+      <a href={link("document", { id: p.id })} tabindex="-1">
+        <title>{p.id}</title>
+        <circle cx={p.longitude} cy={-p.latitude} r={box.width / 160} stroke-width={box.width / 900} />
+      </a>
+    {/each}
+  </svg>
+</div>
+
+<style>
+  .places {
+    display: flex;
+    flex-direction: column;
+    height: 100%;
+    padding: 6px 12px 12px;
+  }
+  svg {
+    flex: 1;
+    min-height: 0;
+    border: 1px solid var(--line);
+    border-radius: var(--radius);
+    background: var(--page);
+  }
+  path {
+    fill: var(--hover);
+    stroke: var(--soft);
+  }
+  circle {
+    fill: var(--accent);
+    stroke: var(--surface);
+  }
+</style>

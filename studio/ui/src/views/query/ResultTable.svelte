@@ -1,0 +1,89 @@
+<!--
+  A table of the results of a query or an index test. The columns are the fields of the first rows.
+  A double click opens the whole row.
+-->
+<script lang="ts">
+  import Dialog from "../../components/Dialog.svelte";
+  import Editor from "../../components/Editor.svelte";
+  import Grid, { type Column } from "../../components/Grid.svelte";
+  import { abbreviate, formatJson, isNumber } from "../../lib/json";
+  import { navigate, link, currentRoute } from "../../lib/router.svelte";
+  import { References } from "../documents/references.svelte";
+  import CellValue from "../documents/CellValue.svelte";
+  import type { Row } from "./run.svelte";
+
+  let {
+    sampleRows,
+    count,
+    row,
+    onVisibleRange,
+    columnFilter = "",
+  }: {
+    sampleRows: Row[]; // some rows, from which the columns are derived
+    count: number;
+    row: (i: number) => Row | undefined;
+    onVisibleRange?: (from: number, to: number) => void; // see Grid
+    columnFilter?: string; // comma-separated substrings of the column names to show
+  } = $props();
+
+  const SAMPLE_ROWS = 100; // how many rows determine the columns
+  const CHAR_WIDTH = 8.2; // in pixels
+
+  let widths = $state<Record<string, number>>({});
+  let shown = $state.raw<Row | null>(null);
+
+  const references = new References(currentRoute.database);
+  $effect(() => references.close);
+
+  const columns = $derived.by((): Column[] => {
+    const rows = sampleRows.slice(0, SAMPLE_ROWS);
+    const longest = new Map<string, number>();
+    for (const row of rows) {
+      for (const [key, value] of row.values) {
+        if (key !== "@metadata") longest.set(key, Math.max(longest.get(key) ?? key.length, abbreviate(value, 40).length));
+      }
+    }
+    const parts = columnFilter
+      .toLowerCase()
+      .split(",")
+      .map((part) => part.trim())
+      .filter(Boolean);
+    const requested = [...longest].filter(([key]) => parts.length === 0 || parts.some((part) => key.toLowerCase().includes(part)));
+    const list = requested.map(([key, length]) => ({
+      key,
+      title: key,
+      width: widths[key] ?? Math.round(Math.min(300, Math.max(70, length * CHAR_WIDTH + 24))),
+      number: rows.every(({ values }) => (values.get(key) ?? "null") === "null" || isNumber(values.get(key))),
+    }));
+    if (!rows.some((row) => row.id)) return list;
+    return [{ key: "@id", title: "ID", width: widths["@id"] ?? 150 }, ...list];
+  });
+
+  function open(i: number) {
+    const opened = row(i);
+    if (opened?.isDocument) navigate(link("document", { id: opened.id }));
+    else if (opened) shown = opened;
+  }
+</script>
+
+<Grid label="Results" {columns} {count} {row} {onVisibleRange} {open} resize={(column, width) => (widths[column.key] = width)}>
+  {#snippet cell(row: Row, column, _, active)}
+    {#if column.key === "@id"}
+      <a href={link("document", { id: row.id })} tabindex="-1">{row.id}</a>
+    {:else}
+      <CellValue value={row.values.get(column.key)} rowId={row.id} {references} {active} />
+    {/if}
+  {/snippet}
+</Grid>
+
+{#if shown}
+  <Dialog title="Row" width={760} close={() => (shown = null)}>
+    <div class="row"><Editor label="Row as JSON" language="json" readonly value={formatJson(shown.text)} /></div>
+  </Dialog>
+{/if}
+
+<style>
+  .row {
+    height: 60vh;
+  }
+</style>

@@ -1,0 +1,194 @@
+<!-- Tests an unsaved subscription query, and shows what workers would receive. -->
+<script lang="ts">
+  import FlaskConical from "@lucide/svelte/icons/flask-conical";
+
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { isAborted, errorMessage, send } from "../../lib/api";
+  import { formatCount, pluralize } from "../../lib/format";
+  import { rawElements, formatJson, rawProperties } from "../../lib/json";
+  import { formatShortcut } from "../../lib/shortcuts";
+  import { link } from "../../lib/router.svelte";
+  import Card from "./Card.svelte";
+  import { startPoint, type Draft } from "./draft";
+  import { subscriptionsPath } from "./subscriptions";
+
+  let {
+    draft,
+    position,
+    onResult,
+  }: {
+    draft: Draft;
+    position?: string | null; // the position of the saved subscription
+    onResult: (query: string, errors: string[]) => void;
+  } = $props();
+
+  interface Result {
+    id: string;
+    json: string; // raw JSON, because JSON.parse would round long integers
+    error?: string;
+    deleted: boolean;
+  }
+
+  interface TestResult {
+    query: string;
+    results: Result[];
+    skipped: string[]; // the requested IDs that produced no result
+    includes: string[]; // document IDs
+    scanned: number;
+    complete: boolean;
+  }
+
+  const SAMPLE_SIZE = 10;
+
+  let scope = $state<"first" | "start" | "ids">("first");
+  let ids = $state(""); // one per line, because an ID may contain spaces and commas
+  let result = $state.raw<TestResult | null>(null);
+  let failure = $state.raw<unknown>(null);
+  let running = $state.raw<AbortController | null>(null);
+
+  $effect(() => () => running?.abort());
+
+  function resultOf(json: string): Result {
+    const { "@metadata": metadata, Id, Exception } = JSON.parse(json);
+    if (!metadata) return { id: Id, json, error: Exception, deleted: false };
+    return { id: metadata["@id"], json, deleted: metadata["@deleted"] === true };
+  }
+
+  async function runTest(query: string, signal: AbortSignal): Promise<TestResult> {
+    const selected = scope === "ids" ? [...new Set(ids.split("\n").map((id) => id.trim()))].filter(Boolean) : undefined;
+    if (selected?.length === 0) throw new Error("Enter the IDs of the documents to test, one per line.");
+    const ChangeVector = scope === "start" ? (startPoint(draft) ?? position) : undefined;
+    const body = { Query: query, Deletes: draft.Deletes, OrderBy: draft.OrderBy.trim(), Ids: selected, ChangeVector };
+    const response = await send("POST", subscriptionsPath("try"), {
+      query: { pageSize: Math.max(SAMPLE_SIZE, selected?.length ?? 0) },
+      body,
+      signal,
+    });
+    const raw = rawProperties(await response.text());
+    const results = rawElements(raw.get("Results")!).map(resultOf);
+    const found = new Set(results.map((r) => r.id.toLowerCase()));
+    return {
+      query,
+      results,
+      skipped: selected?.filter((id) => !found.has(id.toLowerCase())) ?? [],
+      includes: Object.keys(JSON.parse(raw.get("Includes") ?? "null") ?? {}),
+      scanned: Number(raw.get("Scanned")),
+      complete: raw.get("Complete") === "true",
+    };
+  }
+
+  export async function run() {
+    const query = draft.Query;
+    running?.abort();
+    running = new AbortController();
+    try {
+      if (!query.trim()) throw new Error("Write a query first, such as: from Orders");
+      result = await runTest(query, running.signal);
+      failure = null;
+      onResult(
+        query,
+        result.results.flatMap((r) => r.error ?? []),
+      );
+    } catch (e) {
+      if (isAborted(e)) return;
+      [result, failure] = [null, e];
+      onResult(query, [errorMessage(e)]);
+    }
+    running = null;
+  }
+
+  function summary({ results, scanned }: TestResult): string {
+    const failed = results.filter((r) => r.error !== undefined).length;
+    return `${formatCount(results.length - failed)} of ${pluralize(scanned, "document")} would be sent${failed ? `, ${formatCount(failed)} failed` : ""}.`;
+  }
+</script>
+
+<Card title="Test">
+  {#snippet tools()}
+    <select class="input" aria-label="Documents to test" bind:value={scope}>
+      <option value="first">First {SAMPLE_SIZE} matches</option>
+      <option value="start">{SAMPLE_SIZE} matches after the start point</option>
+      <option value="ids">Chosen IDs</option>
+    </select>
+    <button class="button" title={formatShortcut("mod+Enter")} aria-busy={running !== null} onclick={run}>
+      <FlaskConical size={14} /> Test
+    </button>
+  {/snippet}
+  {#if scope === "ids"}
+    <textarea class="input mono" rows="3" aria-label="Document IDs" placeholder="Document IDs, one per line" bind:value={ids}></textarea>
+  {/if}
+  <p role="status">
+    {#if running}<span class="soft">Testing…</span>
+    {:else if result}
+      <b>{summary(result)}</b>
+      <span class="soft">
+        {result.complete ? "" : "There are more."}
+        {result.query === draft.Query ? "Nothing was saved." : "The query has changed since."}
+      </span>
+    {:else if !failure}
+      <span class="soft">
+        See what workers would get, without saving or sending anything. Press {formatShortcut("mod+Enter")} in the query.
+      </span>
+    {/if}
+  </p>
+  {#if failure}<div class="failure"><ErrorMessage error={failure} /></div>{/if}
+  {#if result}
+    {@const first = result.results.findIndex((r) => r.error === undefined)}
+    <ul>
+      {#each result.results as r, i (r)}
+        <li>
+          {#if r.error !== undefined}
+            <a href={link("document", { id: r.id })}>{r.id}</a> <span class="tag bad">Failed</span>
+            <pre class="bad">{r.error}</pre>
+          {:else}
+            <details open={i === first}>
+              <summary>
+                {r.id}
+                {#if r.deleted}<span class="tag">Deleted</span>{/if}
+              </summary>
+              <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
+              <pre class="json" tabindex="0">{formatJson(r.json)}</pre>
+            </details>
+          {/if}
+        </li>
+      {/each}
+      {#each result.skipped as id (id)}<li>
+          {id} <span class="soft small">doesn't match, or {result.complete ? "doesn't exist" : "wasn't tested"}</span>
+        </li>{/each}
+      {#if result.includes.length}<li><span class="soft">Included:</span> {result.includes.join(", ")}</li>{/if}
+    </ul>
+  {/if}
+</Card>
+
+<style>
+  textarea {
+    display: block;
+    width: 100%;
+    margin: 6px 0;
+    resize: vertical;
+  }
+  .failure :global(.problem) {
+    margin: 6px 0 0;
+  }
+  ul {
+    margin: 6px 0 0;
+    padding: 0;
+    list-style: none;
+    overflow-wrap: anywhere;
+  }
+  li {
+    padding: 5px 0;
+    border-top: 1px solid var(--line);
+  }
+  summary {
+    cursor: pointer;
+  }
+  .json {
+    max-height: 260px;
+    margin-top: 4px;
+    padding: 8px 10px;
+    overflow: auto;
+    border-radius: var(--radius);
+    background: var(--page);
+  }
+</style>

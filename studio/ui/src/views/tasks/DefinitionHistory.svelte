@@ -1,0 +1,60 @@
+<!-- Compares an earlier definition of a task with the saved one. -->
+<script lang="ts">
+  import DiffView from "../../components/DiffView.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { get } from "../../lib/api";
+  import { formatTime } from "../../lib/format";
+  import { showToast } from "../../lib/notifications.svelte";
+  import { setQuery } from "../../lib/router.svelte";
+  import { apiPath, toEditable, type Definition, type Draft } from "./draft.svelte";
+
+  let { draft }: { draft: Draft } = $props();
+
+  interface Version {
+    Etag: number;
+    At: string;
+    Definition: Definition;
+  }
+
+  let selected = $state(0);
+
+  const versions = $derived(get<{ Results: Version[] }>(apiPath("admin/tasks/history"), { query: { name: draft.saved.Name } }));
+
+  // Scripts are split into lines, so that the diff marks only the lines that differ.
+  const toDiffText = (d: Definition) =>
+    JSON.stringify(toEditable(d), (name, value) => (name === "Script" && typeof value === "string" ? value.split(/\r?\n/) : value), 2);
+
+  function restore({ Definition }: Version) {
+    draft.current = toEditable({ ...structuredClone(Definition), Name: draft.name });
+    setQuery({ tab: null });
+    showToast("The earlier definition is in the editor. Save to use it.");
+  }
+</script>
+
+{#await versions then { Results: [latest, ...earlier] }}
+  {@const version = earlier[selected]}
+  {#if latest && version}
+    <div class="view">
+      <div class="bar">
+        <label class="check">
+          <span class="soft">Saved at</span>
+          <select class="input" bind:value={selected}>
+            {#each earlier as { Etag, At }, i (Etag)}<option value={i}>{formatTime(At)}</option>{/each}
+          </select>
+        </label>
+        <button class="button" onclick={() => restore(version)}>Load into the editor</button>
+      </div>
+      <DiffView
+        before={toDiffText(version.Definition)}
+        value={toDiffText(latest.Definition)}
+        labels={["Earlier definition", "Saved definition"]}
+      />
+    </div>
+  {:else}<p class="soft">No earlier definitions. The last few are kept when you change the task.</p>{/if}
+{:catch e}<ErrorMessage error={e} />{/await}
+
+<style>
+  p {
+    padding: 16px;
+  }
+</style>

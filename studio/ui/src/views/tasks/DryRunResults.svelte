@@ -1,0 +1,42 @@
+<!--
+  The result area of a dry run. It shows a placeholder before the first run, and a note if the
+  script has changed since the run.
+-->
+<script lang="ts" generics="T">
+  import type { Snippet } from "svelte";
+
+  import { errorMessage } from "../../lib/api";
+  import type { TestRun } from "./test-run.svelte";
+
+  let {
+    testRun,
+    inputKey,
+    placeholder,
+    summary,
+    details,
+  }: { testRun: TestRun<T>; inputKey: string; placeholder: string; summary: Snippet<[T]>; details: Snippet<[T]> } = $props();
+</script>
+
+<!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
+<div class="body" tabindex="0" role="group" aria-label="Results" aria-busy={testRun.busy}>
+  <p role="status">
+    {#if testRun.busy}<span class="soft">Running…</span>
+    {:else if testRun.result}
+      {@render summary(testRun.result)}
+      {#if testRun.inputKey !== inputKey}<span class="tag warn">Changed since this run</span>{/if}
+    {:else if !testRun.failure}<span class="soft">{placeholder}</span>{/if}
+  </p>
+  {#if testRun.failure}<pre class="bad" role="alert">{errorMessage(testRun.failure)}</pre>{/if}
+  {#if testRun.result}{@render details(testRun.result)}{/if}
+</div>
+
+<style>
+  .body {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr);
+    align-content: start;
+    gap: 8px;
+    padding-top: 12px;
+    outline-offset: -2px;
+  }
+</style>

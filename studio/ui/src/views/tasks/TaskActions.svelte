@@ -1,0 +1,121 @@
+<!--
+  The admin actions for any task: pause and resume, and a "…" menu to restart, reassign or delete
+  it.
+-->
+<script lang="ts">
+  import Pause from "@lucide/svelte/icons/pause";
+  import Play from "@lucide/svelte/icons/play";
+
+  import Confirm from "../../components/Confirm.svelte";
+  import FormDialog from "../../components/FormDialog.svelte";
+  import MoreMenu from "../../components/MoreMenu.svelte";
+  import { del, get, databasePath, post, type Query } from "../../lib/api";
+  import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
+  import { kindOf } from "./kinds";
+  import { isBackup, isOngoing, isSubscription, qualifiedName, type Task } from "./tasks";
+
+  let {
+    task,
+    label = task.Name,
+    compact = false,
+    onChange,
+    onDeleted = onChange,
+  }: { task: Task; label?: string; compact?: boolean; onChange: () => unknown; onDeleted?: () => unknown } = $props();
+
+  let restarting = $state<{ from: string } | null>(null);
+  let assigning = $state<{ tags: string[]; node: string; pin: boolean } | null>(null);
+  let deleting = $state(false);
+
+  const verb = $derived(task.Paused ? "Resume" : "Pause");
+  const group = $derived(kindOf(task).group);
+  // Replication and queue sinks resume from the state of the other side, whatever position the task
+  // has stored.
+  const canRestart = $derived(!["Backups", "Replication", "Queue sinks"].includes(group));
+  const items = $derived([
+    ...(canRestart ? [{ title: "Restart…", run: () => (restarting = { from: "" }) }] : []),
+    { title: "Choose owner…", run: chooseOwner },
+    ...(group === "Maintenance" ? [] : [{ title: "Delete…", danger: true, run: () => (deleting = true) }]),
+  ]);
+
+  async function change(action: string, result: string, query: Query = {}) {
+    await post(databasePath(task.Database, `admin/tasks/${action}`), { query: { name: qualifiedName(task), ...query } });
+    notifySuccess(`${task.Name} ${result}.`);
+    restarting = assigning = null;
+    await onChange();
+  }
+
+  function togglePause() {
+    const action = verb.toLowerCase();
+    change(action, `${action}d`).catch((e) => notifyError(e, `Couldn't ${action} ${task.Name}`));
+  }
+
+  async function chooseOwner() {
+    try {
+      const { Nodes } = await get<{ Nodes: { ClusterTag: string }[] }>("topology", { query: { name: task.Database } });
+      const tags = [...new Set([...Nodes.map((n) => n.ClusterTag), task.PreferredNode ?? []].flat())].sort();
+      assigning = { tags, node: task.PreferredNode ?? "", pin: task.Pinned };
+    } catch (e) {
+      notifyError(e, `Couldn't list the nodes of ${task.Database}`);
+    }
+  }
+
+  const restart = () => change("restart", "restarted", { from: restarting!.from.trim() || "beginning" });
+  const assign = () => change("assign", "saved", { node: assigning!.node, pin: assigning!.node !== "" && assigning!.pin });
+
+  async function remove() {
+    const { Database, Kind, Name } = task;
+    await del(databasePath(Database, "admin/tasks"), { query: { type: Kind, taskName: Name } });
+    notifySuccess(`${Name} deleted.`);
+    await onDeleted();
+  }
+</script>
+
+<button type="button" class={["button", compact && "bare icon"]} aria-label="{verb} {label}" title={verb} onclick={togglePause}>
+  {#if task.Paused}<Play size={15} />{:else}<Pause size={15} />{/if}{compact ? "" : verb}
+</button><MoreMenu label="More actions for {label}" {items} />
+
+{#if restarting}
+  <FormDialog title="Restart {task.Name}" submitLabel="Restart task" onSubmit={restart} close={() => (restarting = null)}>
+    <p>
+      The task forgets its position and starts again {task.Seekable ? "from the one you enter" : "from the beginning"}.
+      {#if isOngoing(task)}It sends all that follows once more.{/if}
+    </p>
+    {#if task.Seekable}
+      <label class="field">
+        <span>Position</span>
+        <input class="input" bind:value={restarting.from} placeholder="beginning" autocomplete="off" />
+      </label>
+      {#if isSubscription(task) || group === "ETL"}<p class="soft">Enter <code>now</code>, a time in ISO 8601, or a change vector.</p>{/if}
+      {#if task.Position}<p class="soft">It is now at <code>{task.Position}</code>.</p>{/if}
+    {/if}
+  </FormDialog>
+{/if}
+{#if assigning}
+  <FormDialog title="Owner of {task.Name}" submitLabel="Save" onSubmit={assign} close={() => (assigning = null)}>
+    <label class="field">
+      <span>Preferred node</span>
+      <select class="input" bind:value={assigning.node}>
+        <option value="">Chosen by the cluster</option>
+        {#each assigning.tags as tag (tag)}<option>{tag}</option>{/each}
+      </select>
+    </label>
+    <label class="check">
+      <input type="checkbox" bind:checked={assigning.pin} disabled={!assigning.node} /> Pin the task: it stops while this node is away
+    </label>
+  </FormDialog>
+{/if}
+{#if deleting}
+  <Confirm title="Delete task?" confirmLabel="Delete task" onConfirm={remove} close={() => (deleting = false)}>
+    <p>
+      <b>{task.Name}</b>
+      {#if isBackup(task)}makes no more backups. Its files stay.
+      {:else}is deleted with its position and any dead letters. Your documents stay, and so does what it has sent.{/if}
+    </p>
+  </Confirm>
+{/if}
+
+<style>
+  p {
+    overflow-wrap: anywhere;
+  }
+</style>

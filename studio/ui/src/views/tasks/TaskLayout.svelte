@@ -1,0 +1,191 @@
+<!--
+  The layout shared by the ETL, queue sink and replication views: name, connection string, state,
+  saving and tabs.
+-->
+<script lang="ts">
+  import { untrack, type Snippet } from "svelte";
+
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import { formatCount } from "../../lib/format";
+  import { registerShortcuts } from "../../lib/shortcuts";
+  import { notifySuccess } from "../../lib/notifications.svelte";
+  import { Polled } from "../../lib/polled.svelte";
+  import { navigate, guardUnsaved, link, currentRoute, setQuery } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
+  import NodeBadge from "../cluster/NodeBadge.svelte";
+  import LiveIndicator from "../cluster/LiveIndicator.svelte";
+  import ConnectionPicker from "../connections/ConnectionPicker.svelte";
+  import type { Connection, TestReport } from "../connections/connections";
+  import TaskActions from "./TaskActions.svelte";
+  import { recount } from "./attention.svelte";
+  import { apiPath, type Draft } from "./draft.svelte";
+  import DefinitionHistory from "./DefinitionHistory.svelte";
+  import { KINDS } from "./kinds";
+  import Lag from "./Lag.svelte";
+  import Remarks from "./Remarks.svelte";
+  import { withHealth, type Row, type TaskList } from "./tasks";
+
+  let {
+    draft,
+    tabs,
+    savedTabs = {},
+    check,
+    onConnectionSelected,
+    onSaveError,
+    panel,
+  }: {
+    draft: Draft;
+    tabs: Record<string, string>; // tab titles, by key
+    savedTabs?: Record<string, string>; // the tabs that appear only once the task is saved
+    check?: () => Promise<TestReport[]>; // replaces the connection string test with a more thorough one
+    onConnectionSelected?: (connection: Connection) => void;
+    onSaveError?: (e: unknown) => void; // called when the server rejects a save
+    panel: Snippet<[tab: string, row: Row | undefined]>;
+  } = $props();
+
+  const kind = untrack(() => KINDS[draft.kind]!);
+  const list = new Polled<TaskList>(apiPath("tasks/status"), undefined, 1000);
+
+  let failure = $state.raw<unknown>(null);
+  let busy = $state(false);
+  let form: HTMLFormElement;
+
+  const row = $derived(withHealth(list.value?.Tasks.filter((t) => t.Kind === draft.kind && t.Name === draft.name) ?? [])[0]);
+  const titles = $derived<Record<string, string>>(draft.id ? { ...tabs, ...savedTabs, ...(may("admin") && { history: "History" }) } : tabs);
+  const tab = $derived(Object.keys(titles).find((key) => key === currentRoute.query.tab) ?? Object.keys(titles)[0]!);
+  const ready = $derived(!busy && (draft.id ? draft.isChanged && list.value !== null : true));
+
+  const urgency = $derived(row?.urgency);
+  $effect(() => {
+    if (urgency !== undefined) untrack(recount);
+  });
+
+  guardUnsaved(() => may("admin") && draft.isChanged);
+  $effect(() =>
+    may("admin") ? registerShortcuts({ keys: "mod+s", description: "Save the task", run: () => form.requestSubmit() }) : undefined,
+  );
+
+  async function save() {
+    if (!ready) return;
+    busy = true;
+    failure = null;
+    try {
+      await draft.save(row?.task);
+      notifySuccess(`${draft.name} saved.`);
+      if (currentRoute.view === kind.view) setQuery({ type: draft.kind, name: draft.name });
+      await list.refresh();
+    } catch (e) {
+      failure = e;
+      onSaveError?.(e);
+    }
+    busy = false;
+  }
+
+  function leave() {
+    guardUnsaved(undefined);
+    navigate(link("tasks"));
+  }
+</script>
+
+<div class="view">
+  <div class="bar">
+    <span class="path">
+      <a href={link("tasks")}>Tasks</a> <span class="soft">/</span>
+      <b>{draft.name || "New task"}</b> <span class="soft">{kind.title}</span>
+    </span>
+    {#if row}<span class="tag {row.tone}" role="status">{row.state}</span>{/if}
+    <span class="push"></span>
+    {#if row}
+      {#if row.task.Owner}<span class="soft" title={row.task.Why}>Owner <NodeBadge tag={row.task.Owner} /></span>{/if}
+      {#if row.task.Lag}<div class="lag"><Lag lag={row.task.Lag} now={list.seenAt} /></div>{/if}
+      <LiveIndicator polled={list} />
+    {/if}
+    {#if may("admin")}
+      {#if row}<TaskActions task={row.task} onChange={list.refresh} onDeleted={leave} />{/if}
+      <button class="button main" form="task" disabled={!ready}>Save</button>
+    {:else}<span class="tag">Read-only</span>{/if}
+  </div>
+  <div class="bar">
+    <form id="task" aria-busy={busy} bind:this={form} onsubmit={(e) => (e.preventDefault(), save())}>
+      <label class="check">
+        <span class="soft">Name</span>
+        <input class="input" required pattern=".*\S.*" autocomplete="off" readonly={!may("admin")} bind:value={draft.current.Name} />
+      </label>
+    </form>
+    {#if kind.connection && may("admin")}
+      <ConnectionPicker
+        type={kind.connection}
+        taskType={draft.kind}
+        form="task"
+        bind:name={draft.current.ConnectionStringName}
+        {check}
+        onSelect={onConnectionSelected}
+      />
+    {:else if row?.task.Target}
+      <span class="path"><span class="soft">Connection string</span> {row.task.ConnectionString} ({row.task.Target.Driver})</span>
+    {/if}
+  </div>
+  {#if failure}<ErrorMessage error={failure} />{/if}
+  {#if list.value && !list.value.HasLeader}
+    <p class="trouble" role="alert">This node has no contact with a leader. It runs no tasks, and can't save changes until it has.</p>
+  {:else if row?.urgency === 2}<div class="trouble"><Remarks {row} now={list.seenAt} /></div>{/if}
+  {#if Object.keys(titles).length > 1}
+    <div role="tablist" aria-label="Parts of the task">
+      {#each Object.entries(titles) as [key, title] (key)}
+        <button role="tab" aria-selected={key === tab} onclick={() => setQuery({ tab: key })}>
+          {title}{#if key === "dead-letters" && row?.deadLetters}{" "}<span class="tag warn">{formatCount(row.deadLetters)}</span>{/if}
+        </button>
+      {/each}
+    </div>
+  {/if}
+  <div class="body tight" role="tabpanel" aria-label={titles[tab]}>
+    {#if tab === "history"}<DefinitionHistory {draft} />{/if}
+    {@render panel(tab, row)}
+  </div>
+</div>
+
+<style>
+  .path {
+    min-width: 0;
+    overflow-wrap: anywhere;
+  }
+  .path a {
+    text-decoration: underline;
+  }
+  .lag {
+    display: flex;
+    align-items: baseline;
+    gap: 6px;
+    margin-right: 6px;
+    font-variant-numeric: tabular-nums;
+  }
+  form {
+    margin-right: 8px;
+  }
+  .trouble {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: baseline;
+    gap: 0 14px;
+    padding: 8px 16px;
+    background: var(--bad-back);
+    color: var(--bad);
+  }
+  [role="tablist"] {
+    display: flex;
+    flex: none;
+    flex-wrap: wrap;
+    padding: 0 6px;
+    border-bottom: 1px solid var(--line);
+    background: var(--surface);
+  }
+  /* On a phone, the toolbars scroll away with the content. */
+  @media (max-width: 760px) {
+    .view {
+      overflow-y: auto;
+    }
+    .body {
+      flex: none;
+    }
+  }
+</style>

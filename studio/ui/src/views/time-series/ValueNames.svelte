@@ -1,0 +1,57 @@
+<!-- Edits the names of the values of one time series. -->
+<script lang="ts">
+  import { may } from "../../lib/session.svelte";
+  import { currentDatabase } from "../../lib/state.svelte";
+  import { NAMES_MAX, type NamedValues } from "./policies";
+
+  let { named = $bindable(), error, remove }: { named: NamedValues; error: string; remove: () => void } = $props();
+
+  const id = $props.id();
+  const NON_BLANK = ".*\\S.*";
+</script>
+
+<section class="card" aria-label="Names of {named.series || 'a new time series'}">
+  <div>
+    <label class="field">
+      <span>Collection</span><input class="input" list={id} required pattern={NON_BLANK} bind:value={named.collection} />
+    </label>
+    <datalist {id}>
+      {#each Object.keys(currentDatabase.collections).filter((name) => name[0] !== "@") as name (name)}<option value={name}></option>{/each}
+    </datalist>
+    <label class="field"><span>Time series</span><input class="input" required pattern={NON_BLANK} bind:value={named.series} /></label>
+    {#each named.values as _, i (i)}
+      <label class="field">
+        <span>Value {i + 1}</span><input class="input" required pattern={NON_BLANK} bind:value={named.values[i]} />
+      </label>
+    {/each}
+  </div>
+  {#if error}<p class="bad" role="alert">{error}</p>{/if}
+  {#if may("admin")}
+    <div>
+      <button type="button" class="button" disabled={named.values.length >= NAMES_MAX} onclick={() => named.values.push("")}>
+        Add value
+      </button>
+      {#if named.values.length > 1}<button type="button" class="button" onclick={() => named.values.pop()}>Remove last value</button>{/if}
+      <button type="button" class="button bare danger" onclick={remove}>Remove names</button>
+    </div>
+  {/if}
+</section>
+
+<style>
+  section {
+    display: grid;
+    gap: 10px;
+    padding: 12px;
+  }
+  div {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 8px;
+  }
+  input {
+    width: 150px;
+  }
+  .danger {
+    margin-left: auto;
+  }
+</style>

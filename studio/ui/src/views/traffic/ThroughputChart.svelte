@@ -1,0 +1,134 @@
+<!-- Shows the request throughput as numbers and as a bar chart over time. -->
+<script lang="ts">
+  import { formatBytes, formatCount, formatDuration, pluralize } from "../../lib/format";
+  import type { Throughput } from "./requests";
+
+  let { getThroughput }: { getThroughput: (now: number) => Throughput } = $props(); // called periodically
+
+  const HEIGHT = 34; // in pixels
+  const STEP = 4; // pixels per bucket
+
+  let renderTick = $state(0);
+
+  $effect(() => {
+    const timer = setInterval(() => renderTick++, 500);
+    return () => clearInterval(timer);
+  });
+
+  const { buckets, length, sum, sumSeconds } = $derived((void renderTick, getThroughput(Date.now())));
+  const max = $derived(Math.max(...buckets.map((p) => p.count)));
+  const all = $derived(buckets.reduce((n, p) => n + p.count, 0));
+  const time = $derived(length === 60 ? "1 min" : formatDuration(length * 1000));
+
+  function rate(n: number) {
+    const r = n / sumSeconds;
+    return r >= 10 || r === 0 ? formatCount(Math.round(r)) : r < 0.1 ? "< 0.1" : r.toFixed(1);
+  }
+  const barHeight = (n: number) => (n > 0 ? Math.max(1, (n / max) * HEIGHT) : 0);
+</script>
+
+<div class="pace">
+  <dl>
+    <div>
+      <dt>Requests per second</dt>
+      <dd>{rate(sum.count)}</dd>
+    </div>
+    <div>
+      <dt>Failed per second</dt>
+      <dd class:bad={sum.failed}>{rate(sum.failed)}</dd>
+    </div>
+    <div>
+      <dt>Received</dt>
+      <dd>{formatBytes(sum.received / sumSeconds)}/s</dd>
+    </div>
+    <div>
+      <dt>Sent</dt>
+      <dd>{formatBytes(sum.sent / sumSeconds)}/s</dd>
+    </div>
+    <div>
+      <dt>Average duration</dt>
+      <dd>{sum.count ? formatDuration(sum.time / sum.count) : "–"}</dd>
+    </div>
+  </dl>
+  <figure>
+    <svg
+      viewBox="0 0 {buckets.length * STEP} {HEIGHT}"
+      width={buckets.length * STEP}
+      height={HEIGHT}
+      role="img"
+      aria-label="{pluralize(all, 'request')} in {time}, peak {formatCount(max)} per {formatDuration((length / buckets.length) * 1000)}"
+    >
+      {#each buckets as p, i (i)}
+        <rect x={i * STEP} width={STEP - 1} y={HEIGHT - barHeight(p.count)} height={barHeight(p.count)} />
+        <rect class="failed" x={i * STEP} width={STEP - 1} y={HEIGHT - barHeight(p.failed)} height={barHeight(p.failed)} />
+      {/each}
+    </svg>
+    <figcaption class="soft small">{formatCount(all)} in {time}</figcaption>
+  </figure>
+</div>
+
+<style>
+  .pace {
+    display: flex;
+    flex: none;
+    flex-wrap: wrap; /* the chart is hidden where it does not fit */
+    align-items: center;
+    justify-content: space-between;
+    gap: 24px;
+    height: 54px;
+    padding: 6px 16px;
+    overflow: hidden;
+    border-bottom: 1px solid var(--line);
+    background: var(--surface);
+  }
+  dl {
+    display: flex;
+    gap: 4px 28px;
+    margin: 0;
+  }
+  dl div {
+    min-width: 72px;
+    white-space: nowrap;
+  }
+  dt {
+    color: var(--soft);
+    font-size: var(--small);
+  }
+  dd {
+    margin: 0;
+    font-size: 16px;
+    font-variant-numeric: tabular-nums;
+  }
+  figure {
+    display: flex;
+    align-items: center;
+    gap: 10px;
+    margin: 0;
+  }
+  figcaption {
+    min-width: 110px;
+    font-variant-numeric: tabular-nums;
+  }
+  svg {
+    border-bottom: 1px solid var(--line);
+  }
+  rect {
+    fill: var(--accent);
+  }
+  .failed {
+    fill: var(--bad);
+  }
+  @media (max-width: 760px) {
+    .pace {
+      gap: 6px;
+      height: auto;
+    }
+    dl {
+      flex-wrap: wrap;
+      gap: 4px 20px;
+    }
+    figure {
+      flex-wrap: wrap;
+    }
+  }
+</style>

@@ -1,0 +1,133 @@
+<!--
+  Options for a JSON or CSV import: where the documents go, and how the file is parsed. An unset
+  option shows the value that the server detected.
+-->
+<script lang="ts">
+  import type { ImportOptions, DryRun } from "./import";
+
+  let { choices = $bindable(), report, table }: { choices: ImportOptions; report?: DryRun; table: boolean } = $props();
+
+  const ORIGINS = {
+    json: "Plain JSON",
+    mongodb: "MongoDB",
+    couchdb: "CouchDB",
+    dynamodb: "DynamoDB",
+    elasticsearch: "Elasticsearch",
+    postgresql: "PostgreSQL",
+    "postgresql-copy": "PostgreSQL COPY",
+  };
+  const TABLE_ORIGINS = { postgresql: "PostgreSQL" };
+  const ENCODINGS = {
+    "utf-8": "UTF-8",
+    "utf-16": "UTF-16",
+    "windows-1252": "Windows-1252",
+    "windows-1250": "Windows-1250",
+    "windows-1251": "Windows-1251",
+    "iso-8859-2": "ISO 8859-2",
+    macintosh: "Mac Roman",
+    shift_jis: "Shift JIS",
+    gbk: "GBK",
+    big5: "Big5",
+    "euc-kr": "EUC-KR",
+  };
+  const DELIMITERS = { ",": "Comma", ";": "Semicolon", "\t": "Tab", "|": "Vertical bar", " ": "Space" };
+  const DECIMALS = { ",": "Comma", ".": "Point" };
+  const DATE_ORDERS = { dmy: "Day first", mdy: "Month first" };
+
+  const detected = $derived(report?.Table);
+  const fields = $derived(Object.keys(report?.Preview?.[0] ?? {}).filter((name) => name !== "@metadata"));
+  const header = $derived(detected ? `${detected.HeaderLine > 0 ? detected.HeaderLine : "none"} (auto)` : "Automatic");
+</script>
+
+{#snippet choice(
+  label: string,
+  name: "from" | "encoding" | "delimiter" | "decimal" | "dateOrder",
+  titles: Record<string, string>,
+  detectedValue = "",
+)}
+  <label class="field">
+    <span>{label}</span>
+    <select class="input" bind:value={choices[name]}>
+      <option value="">{detectedValue && !choices[name] ? `${titles[detectedValue] ?? detectedValue} (auto)` : "Automatic"}</option>
+      {#each Object.entries(titles) as [value, title] (value)}<option {value}>{title}</option>{/each}
+    </select>
+  </label>
+{/snippet}
+
+<div class="fields">
+  <label class="field">
+    <span>Collection</span>
+    <input class="input" bind:value={choices.collection} placeholder="Products" />
+    <small class="soft">for documents without a collection</small>
+  </label>
+  <div class="field">
+    <label class="field">
+      <span>ID field</span>
+      <input class="input" bind:value={choices.id} list="import-fields" placeholder="none" />
+    </label>
+    <datalist id="import-fields">
+      {#each fields as name (name)}<option value={name}></option>{/each}
+    </datalist>
+    <small class="soft">
+      {#if report?.SuggestedID && !choices.id}
+        <button class="link" onclick={() => ([choices.id, choices.idPrefix] = [report.SuggestedID!, report.SuggestedIDPrefix ?? ""])}>
+          Use {report.SuggestedID} as the ID
+        </button>
+      {:else}
+        for documents without an ID
+      {/if}
+    </small>
+  </div>
+  <label class="field">
+    <span>ID prefix</span>
+    <input class="input" bind:value={choices.idPrefix} placeholder="automatic" />
+    <small class="soft">such as products/</small>
+  </label>
+</div>
+<div class="fields narrow">
+  {#if table}
+    {@render choice("Delimiter", "delimiter", DELIMITERS, detected?.Delimiter)}
+    {@render choice("Decimal separator", "decimal", DECIMALS, detected?.Decimal)}
+    {@render choice("Date order", "dateOrder", DATE_ORDERS, detected?.DateOrder)}
+    <label class="field">
+      <span>Header line</span>
+      <input class="input" bind:value={choices.header} placeholder={header} title="A line number, or none" />
+    </label>
+    <label class="field">
+      <span>Null marker</span>
+      <input class="input" bind:value={choices.null} placeholder="such as NULL" />
+    </label>
+  {:else}
+    <label class="field">
+      <span>Path to the documents</span>
+      <input class="input" bind:value={choices.path} placeholder="such as hits.hits" />
+    </label>
+    {#if report?.Origin === "dynamodb" || report?.Origin === "postgresql" || choices.key}
+      <label class="field">
+        <span>Key</span>
+        <input class="input" bind:value={choices.key} placeholder="such as pk, sk" />
+      </label>
+    {/if}
+  {/if}
+  {@render choice("Source format", "from", table ? TABLE_ORIGINS : ORIGINS, report?.Origin)}
+  {@render choice("Encoding", "encoding", ENCODINGS, detected?.Encoding)}
+</div>
+
+<style>
+  .fields {
+    display: grid;
+    grid-template-columns: repeat(auto-fit, minmax(min(200px, 100%), 1fr));
+    gap: 12px 16px;
+    align-items: start;
+  }
+  .narrow {
+    grid-template-columns: repeat(auto-fill, minmax(160px, 1fr));
+  }
+  .input {
+    width: 100%;
+    min-width: 0;
+  }
+  .link {
+    min-height: 24px;
+  }
+</style>

@@ -1,0 +1,107 @@
+<!--
+  The report of an import or its dry run: warnings, counts per item type, and errors with their line
+  numbers.
+-->
+<script lang="ts">
+  import { formatCount, pluralize } from "../../lib/format";
+  import { titleOfKind, type TransferReport } from "./transfer";
+
+  let { report }: { report: TransferReport } = $props();
+
+  const items = $derived(Object.entries(report.Items).filter(([, c]) => c.ReadCount + c.ErroredCount > 0));
+  // a dry run lists only ten, because the preview follows below
+  const problems = $derived((report.Problems ?? []).slice(0, report.DryRun ? 10 : undefined));
+  const more = $derived((report.ProblemCount ?? 0) - problems.length);
+  const existing = $derived(
+    Object.entries({
+      "already there, unchanged": report.UnchangedCount ?? 0,
+      "in place of an existing document": report.ReplacedCount ?? 0,
+      "with an ID that is earlier in the file": report.DuplicateCount ?? 0,
+    }).filter(([, n]) => n > 0),
+  );
+  const newCount = $derived(existing.reduce((rest, [, n]) => rest - n, report.Items.Documents?.WrittenCount ?? 0));
+  const sentence = (text: string) => text.replace(/^\p{Ll}/u, (c) => c.toUpperCase());
+</script>
+
+{#if report.Warnings?.length}
+  <ul class="warnings" aria-label="Warnings">
+    {#each report.Warnings as warning, i (i)}<li>{sentence(warning)}</li>{/each}
+  </ul>
+{/if}
+{#if items.length}
+  <table class="plain" aria-label={report.DryRun ? "Contents" : "Items"}>
+    <thead>
+      <tr>
+        <th>Type</th><th class="number">Read</th><th class="number">{report.DryRun ? "To write" : "Written"}</th><th class="number">
+          Skipped
+        </th><th class="number"> Failed </th>
+      </tr>
+    </thead>
+    <tbody>
+      {#each items as [kind, c] (kind)}
+        <tr>
+          <td>{titleOfKind(kind)}</td>
+          <td class="number">{formatCount(c.ReadCount)}</td>
+          <td class="number">{formatCount(c.WrittenCount)}</td>
+          <td class="number">{formatCount(c.SkippedCount)}</td>
+          <td class="number" class:bad={c.ErroredCount}>{formatCount(c.ErroredCount)}</td>
+        </tr>
+      {/each}
+    </tbody>
+  </table>
+{/if}
+{#if existing.length}
+  <p class="small">Documents: {formatCount(newCount)} new; {existing.map(([what, n]) => `${formatCount(n)} ${what}`).join("; ")}.</p>
+{/if}
+{#if problems.length}
+  <table class="plain" aria-label={report.DryRun ? "Errors found" : "Problems"}>
+    <thead><tr><th class="number">Line</th><th class="number">Column</th><th>Item</th><th>Error</th></tr></thead>
+    <tbody>
+      {#each problems as p (p.Item)}
+        <tr>
+          <td class="number">{formatCount(p.Line)}</td>
+          <td class="number">{formatCount(p.Column)}</td>
+          <td>{p.ID || titleOfKind(p.Kind)}</td>
+          <td class="message">{p.Message}</td>
+        </tr>
+      {/each}
+    </tbody>
+  </table>
+  {#if more > 0}<p class="soft small">And {pluralize(more, "more problem")}.</p>{/if}
+{/if}
+{#if report.Notes?.length}
+  <ul class="small">
+    {#each report.Notes as note, i (i)}<li>{sentence(note)}</li>{/each}
+  </ul>
+{/if}
+
+<style>
+  td {
+    vertical-align: top;
+  }
+  li,
+  .message {
+    white-space: pre-wrap;
+    overflow-wrap: anywhere;
+  }
+  ul {
+    margin: 0;
+    padding-left: 18px;
+  }
+  .warnings {
+    padding: 8px 12px 8px 28px;
+    border-radius: var(--radius);
+    background: var(--warn-back);
+    color: var(--warn);
+  }
+  @media (max-width: 480px) {
+    table.plain :is(th, td) {
+      padding-inline: 4px;
+      font-size: var(--small);
+      white-space: normal;
+    }
+    table.plain td:not(.number) {
+      overflow-wrap: anywhere;
+    }
+  }
+</style>

@@ -1,0 +1,144 @@
+// The options of an import, and the dry runs that preview their effect.
+
+import { ApiError, databasePath, type Query, send as request } from "../../lib/api";
+import type { TransferReport } from "./transfer";
+
+// For a larger file only the beginning is previewed, because every change of an option uploads it
+// again.
+const WHOLE_BYTES_MAX = 4 << 20;
+const PREVIEW_ITEMS = 1000;
+
+export interface Column {
+  Header: string;
+  Name: string;
+  Type: string;
+  Reason: string;
+  Samples: string[] | null;
+  Empty: number;
+  Suggested: string;
+}
+
+export interface DryRun extends TransferReport {
+  Format: string;
+  Origin?: string;
+  Table?: { Delimiter: string; Decimal: string; Encoding: string; HeaderLine: number; DateOrder: string };
+  Columns?: Column[];
+  Preview?: Record<string, any>[];
+  SuggestedID?: string;
+  SuggestedIDPrefix?: string;
+}
+
+// The options are named like the query parameters of an import. The server chooses a value for an
+// empty option.
+export const defaultOptions = () => ({
+  collection: "",
+  id: "",
+  idPrefix: "",
+  newIDs: false,
+  from: "",
+  path: "",
+  key: "",
+  encoding: "",
+  delimiter: "",
+  header: "",
+  decimal: "",
+  dateOrder: "",
+  null: "",
+  columns: [] as { header: string; type: string; name: string }[],
+});
+export type ImportOptions = ReturnType<typeof defaultOptions>;
+
+// Upload holds everything that determines what an import does.
+export interface Upload {
+  database: string;
+  file: File;
+  query: Query;
+  script: string;
+}
+
+export function queryOf(file: File, { newIDs, columns, key, ...texts }: ImportOptions): Query {
+  return {
+    ...texts,
+    collection: texts.collection.trim(),
+    id: texts.id.trim(),
+    source: newIDs ? "" : file.name,
+    key: key.split(",").map((name) => name.trim()),
+    column: columns.filter((c) => c.type).map((c) => `${c.header}=${c.type}`),
+    rename: columns.filter((c) => c.name).map((c) => `${c.header}=${c.name}`),
+  };
+}
+
+// collectionFromFileName derives a collection name: order_lines-2024.csv becomes OrderLines.
+export const collectionFromFileName = (name: string) =>
+  (name.replace(/\..*/s, "").match(/(?<![\p{L}\p{N}])\p{L}[\p{L}\p{N}]*/gu) ?? [])
+    .map((w) => w.replace(/^./u, (c) => c.toUpperCase()))
+    .join("");
+
+export async function send<T>(upload: Upload, more: Query, { content = upload.file as Blob, tolerant = false, signal }: SendOptions = {}) {
+  const body = new FormData();
+  body.append("importOptions", JSON.stringify({ SkipCorruptedData: tolerant, TransformScript: upload.script }));
+  body.append("file", content);
+  const response = await request("POST", databasePath(upload.database, "smuggler/import"), {
+    query: { ...upload.query, ...more },
+    body,
+    signal,
+  });
+  return JSON.parse(await response.text(), keepDigits) as T;
+}
+
+// keepDigits is a JSON.parse reviver that keeps numbers exactly as they will be stored, if the
+// browser supports it. JavaScript would round long numbers.
+function keepDigits(_: string, value: unknown, context?: { source?: string }) {
+  const changed = typeof value === "number" && context?.source && context.source !== String(value);
+  return changed ? (JSON as any).rawJSON(context.source) : value;
+}
+type SendOptions = { content?: Blob; tolerant?: boolean; signal?: AbortSignal };
+
+// PreviewResult is the outcome of a dry run. If the file cannot be read to its end, error is set,
+// and report may cover the part before the error.
+export interface PreviewResult {
+  report?: DryRun;
+  error?: unknown;
+  whole: boolean; // false if only the beginning of the file was read
+}
+
+async function dryRun(upload: Upload, more: Query, options: SendOptions): Promise<Omit<PreviewResult, "whole">> {
+  try {
+    return { report: await send<DryRun>(upload, { ...more, dryRun: true }, options) };
+  } catch (error) {
+    return { error, report: error instanceof ApiError ? (error.body?.Import ?? undefined) : undefined };
+  }
+}
+
+// withTypes sets each column to the type that fits all rows of a report. On its own, the server
+// would infer types from the first rows only.
+function withTypes(upload: Upload, report?: DryRun): Upload {
+  const types = (report?.Columns ?? []).flatMap((c, i) =>
+    c.Suggested === c.Type || c.Suggested === "auto" ? [] : `#${i + 1}=${c.Suggested}`,
+  );
+  return types.length ? { ...upload, query: { ...upload.query, column: [...(upload.query.column as string[]), ...types] } } : upload;
+}
+
+// previewImport performs a dry run. If it reads the whole file, it also returns the upload with the
+// inferred column types.
+export async function previewImport(upload: Upload, whole: boolean, signal: AbortSignal): Promise<PreviewResult & { typed?: Upload }> {
+  if (whole || upload.file.size <= WHOLE_BYTES_MAX) {
+    const first = await dryRun(upload, {}, { signal });
+    const typed = withTypes(upload, first.report);
+    return { ...(typed === upload ? first : await dryRun(typed, {}, { signal })), whole: true, typed };
+  }
+  const limit = { limit: PREVIEW_ITEMS };
+  const { report } = await dryRun(upload, limit, { signal, content: upload.file.slice(0, WHOLE_BYTES_MAX) });
+  if (!report?.Preview?.length) return { ...(await dryRun(upload, limit, { signal })), whole: false };
+  const items = parseInt(report.Mark!);
+  if (items < PREVIEW_ITEMS && report.Problems?.at(-1)?.Item === items - 1) {
+    report.Problems.pop(); // the last item is not invalid, only truncated
+    report.ProblemCount!--;
+  }
+  return { report, whole: false };
+}
+
+// inferColumnTypes reads a large CSV file once before importing it, to determine the column types.
+export async function inferColumnTypes(upload: Upload): Promise<Upload> {
+  return withTypes(upload, (await dryRun(upload, {}, {})).report);
+}

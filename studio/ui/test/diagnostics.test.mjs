@@ -1,0 +1,126 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { suite, test } from "node:test";
+
+import { assertAccessible, Studio, tempDir } from "./browser.mjs";
+
+suite("running queries", () => {
+  test("are listed while they run, and can be killed", async (t) => {
+    const studio = await Studio.open(t, { sample: true });
+    const page = await studio.page("#/db/Northwind/running-queries");
+    await page.getByText("No running queries").waitFor();
+    // so that a query has to wait
+    await studio.call("POST", "/databases/Northwind/admin/indexes/stop");
+    const answer = fetch(`${studio.url}/databases/Northwind/queries`, {
+      method: "POST",
+      body: `{"Query":"from Orders where Freight > $least","QueryParameters":{"least":1.50},"WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:10:00"}`,
+    });
+    const row = page.getByRole("row", { name: /from Orders where Freight > \$least/ });
+    await row.getByText('{"least":1.50}').waitFor();
+    await assertAccessible(page);
+    const all = await studio.page("#/running-queries", { theme: "dark" });
+    await all.getByRole("link", { name: "Northwind" }).waitFor();
+    await assertAccessible(all);
+    await row.getByRole("button", { name: "Kill" }).click();
+    assert.match(await (await answer).text(), /killed by an operator/);
+    await row.getByText("Killed").waitFor();
+  });
+});
+
+suite("the storage report", () => {
+  test("adds up to the files on disk, and drills down to trees", async (t) => {
+    const studio = await Studio.open(t, { sample: true, args: [`--DataDir=${tempDir(t)}`] });
+    const page = await studio.page("#/db/Northwind/storage");
+    await page.getByRole("row", { name: /Orders\/ByCompanyName/ }).waitFor();
+    await assertAccessible(page);
+    await page.getByRole("cell", { name: "Documents", exact: true }).getByRole("link").click();
+    await page.getByRole("row", { name: /^Journals/ }).waitFor();
+
+    // The areas of the treemap are proportional to the sizes.
+    const boxes = await page
+      .locator(".map .box:not(.inner)")
+      .evaluateAll((list) => list.map((box) => ({ area: (box.offsetWidth + 1) * (box.offsetHeight + 1), name: box.title.split(":")[0] })));
+    const { Results } = await studio.call("GET", "/databases/Northwind/debug/storage/report?name=documents");
+    const { DataFile, Journals, HeaderBytes } = Results[0].Report;
+    const journals = Journals.reduce((sum, f) => sum + f.AllocatedSpaceInBytes, 0);
+    const total = DataFile.AllocatedSpaceInBytes + DataFile.BeyondFileInBytes + journals + HeaderBytes;
+    const share = boxes.find((b) => b.name === "Journals").area / boxes.reduce((sum, b) => sum + b.area, 0);
+    assert.ok(Math.abs(share - journals / total) < 0.02, `journals have ${journals} of ${total} bytes, and ${share} of the map`);
+
+    await page.getByRole("cell", { name: "documents", exact: true }).getByRole("link").click();
+    await page.getByLabel("Measure page usage").check();
+    await page.getByRole("row", { name: /documents\.etag Tree [\d,]+ \d+ \d+%/ }).waitFor();
+    await page.waitForURL(/measured/);
+    const again = await studio.page(page.url().split("/studio/")[1], { theme: "dark" });
+    await again.getByRole("row", { name: /documents\.etag Tree [\d,]+ \d+ \d+%/ }).waitFor();
+    await assertAccessible(again);
+    await again.getByRole("link", { name: "Northwind" }).first().click();
+    await again.getByRole("row", { name: /Products\/Search/ }).waitFor();
+    await again.goto(`${studio.url}/studio/#/storage`);
+    await again.getByRole("row", { name: /^Northwind/ }).waitFor();
+
+    // The view lists the clients that keep journals on the disk.
+    await studio.call("POST", "/databases/Northwind/snapshots?seconds=30");
+    await studio.call("PUT", "/databases/Northwind/docs?id=newer", { Text: "x" });
+    await again.goto(`${studio.url}/studio/#/db/Northwind/storage`);
+    await again.getByRole("heading", { name: "Clients that hold back disk space" }).waitFor();
+    await again.getByRole("row", { name: /^snapshot of a client .* [\d.]+ .?i?B$/ }).waitFor();
+    await assertAccessible(again);
+  });
+});
+
+suite("memory", () => {
+  test("is broken down by use, with history from before the view was opened", async (t) => {
+    const studio = await Studio.open(t, { sample: true, args: [`--DataDir=${tempDir(t)}`] });
+    const page = await studio.page("#/memory?minutes=15");
+    await page.getByRole("row", { name: /Heap in use/ }).waitFor();
+    const { Results } = await studio.call("GET", "/admin/stats/history");
+    assert.ok(Results.length > 0 && Results[0].Resident > 0, "the server remembers nothing");
+    const memory = page.locator("dl div", { hasText: "Server memory" });
+    await memory.getByText(/^of [\d.]+ .iB$/).waitFor();
+    await page.getByRole("img", { name: "Goroutines over time" }).locator("canvas").waitFor();
+    await assertAccessible(page);
+    await page.getByRole("button", { name: "Dark theme" }).click();
+    await assertAccessible(page);
+    await page.getByLabel("Time", { exact: true }).selectOption("Last minute");
+    await page.waitForURL(/minutes=1$/);
+  });
+});
+
+suite("the debug package", () => {
+  test("contains the files that it lists", async (t) => {
+    const studio = await Studio.open(t, { sample: true });
+    await studio.call("PUT", "/admin/databases?name=Shop", { DatabaseName: "Shop" });
+    const page = await studio.page("#/debug-package", { theme: "dark" });
+    const file = (name) => page.getByRole("cell", { name, exact: true });
+    await file("databases/Shop/stats.json").waitFor();
+    await page.getByLabel("Shop").check();
+    await file("databases/Northwind/stats.json").waitFor({ state: "detached" });
+    await file("databases/Shop/stats.json").waitFor();
+    await assertAccessible(page);
+    const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("link", { name: "Download" }).click()]);
+    // file names are not compressed
+    const archive = readFileSync(await download.path()).toString("latin1");
+    for (const name of await page.locator("td.mono").allInnerTexts()) assert.ok(archive.includes(name), `${name} is missing`);
+    assert.ok(!archive.includes("databases/Northwind/"), "what was left out is there");
+    await page.goto(`${studio.url}/studio/#/db/Shop/debug-package`);
+    await file("io.ndjson").waitFor();
+    await page.getByRole("button", { name: "Light theme" }).click();
+    await assertAccessible(page);
+  });
+});
+
+suite("the overview", () => {
+  test("counts live activity", async (t) => {
+    const studio = await Studio.open(t, { sample: true });
+    const page = await studio.page("#/db/Northwind/overview");
+    const figure = (name) => page.locator("dl div", { hasText: name }).locator("dd");
+    await figure("Documents").getByText("1,059").waitFor();
+    await studio.call("PUT", "/databases/Northwind/docs?id=notes/1", { Text: "x" });
+    await figure("Documents").getByText("1,060").waitFor();
+    await page.getByRole("img", { name: "Writes per second" }).locator("canvas").waitFor();
+    await assertAccessible(page);
+    await page.getByRole("button", { name: "Dark theme" }).click();
+    await assertAccessible(page);
+  });
+});
