@@ -310,3 +310,12 @@ func (r *retainer) promisedSince(from *link) time.Time {
 	}
 	return r.now.Add(-r.rule.PointInTimeFor)
 }
+
+// Files returns all names of Remove in order.
+func (r Retention) Files() []string {
+	var all []string
+	for _, removal := range r.Remove {
+		all = append(all, removal.Files...)
+	}
+	return all
+}
