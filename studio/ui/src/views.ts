@@ -1,4 +1,5 @@
-// Every view of the Studio. Start reading here: the menu, the search and the router are made from this table.
+// The table of all views of the Studio. Start reading here: the menu, the search and the router are
+// built from it.
 
 import type { Component } from "svelte";
 
@@ -42,25 +43,30 @@ import { may, type Permission } from "./lib/session.svelte";
 
 type Icon = typeof Database;
 
-// groups are the headings of the menu, in their order; the first one needs none. Those of the server stay when no database is open.
+// groups lists the menu headings in order. The first group has no heading. Server-level views stay
+// in the menu when no database is open.
 export const groups = ["", "Documents", "Indexes", "Data", "Database", "Diagnostics", "Server"] as const;
 
 export interface View {
-  path: string; // in the address, behind the database for views of one
+  path: string; // the path in the URL; in a database view it follows the database name
   title: string;
-  of: "server" | "database" | "both"; // both: of the database the user is in, or of the server when there is none
-  needs: Permission; // to open it; where there is no database, only operators have the permissions of databases
-  group?: (typeof groups)[number]; // its heading in the menu; a view without one is reached from others
-  under?: string; // the path of the one that is marked in the menu, for a view without a heading
+  // "both" applies to the current database, or to the server if no database is open
+  of: "server" | "database" | "both";
+  // The permission required to open the view. Without a database, only operators have database
+  // permissions.
+  needs: Permission;
+  // the menu heading; a view without one is reached from other views
+  group?: (typeof groups)[number];
+  under?: string; // for a view without a group, the path of the menu entry to highlight
   icon?: Icon;
-  words?: string; // more that the search finds it by
-  help: string; // its page in docs, with a heading or without: "backup.md#restore"
+  words?: string; // extra keywords for the search
+  help: string; // the page in docs, with an optional anchor: "backup.md#restore"
   load: () => Promise<{ default: Component }>;
 }
 
-// besideEditor loads the editor together with a view that begins with one.
-function besideEditor<T>(view: Promise<T>): Promise<T> {
-  import("./editor/CodeMirror.svelte").catch(() => {}); // the view tries it again, and tells
+// withEditor loads CodeMirror in parallel with a view that shows an editor at once.
+function withEditor<T>(view: Promise<T>): Promise<T> {
+  import("./editor/CodeMirror.svelte").catch(() => {}); // the view retries, and reports the error
   return view;
 }
 
@@ -94,7 +100,7 @@ export const views: View[] = [
     needs: "read",
     under: "documents",
     help: "studio.md#document",
-    load: () => besideEditor(import("./views/document/Document.svelte")),
+    load: () => withEditor(import("./views/document/Document.svelte")),
   },
   {
     path: "query",
@@ -105,7 +111,7 @@ export const views: View[] = [
     icon: Search,
     words: "rql search select facets map timings explain samples code",
     help: "rql.md",
-    load: () => besideEditor(import("./views/query/Query.svelte")),
+    load: () => withEditor(import("./views/query/Query.svelte")),
   },
   {
     path: "schema",
@@ -138,7 +144,7 @@ export const views: View[] = [
     icon: History,
     words: "deleted documents restore",
     help: "studio.md#revisions-bin",
-    load: () => import("./views/documents/Bin.svelte"),
+    load: () => import("./views/documents/RevisionsBin.svelte"),
   },
   {
     path: "compare-exchange",
@@ -181,7 +187,7 @@ export const views: View[] = [
     under: "indexes",
     words: "new definition map reduce fields",
     help: "definitions.md",
-    load: () => besideEditor(import("./views/indexes/Index.svelte")),
+    load: () => withEditor(import("./views/indexes/Index.svelte")),
   },
   {
     path: "terms",
@@ -200,7 +206,7 @@ export const views: View[] = [
     under: "indexes",
     words: "failed",
     help: "studio.md#indexing-errors",
-    load: () => import("./views/indexes/Errors.svelte"),
+    load: () => import("./views/indexes/IndexErrors.svelte"),
   },
   {
     path: "index-performance",
@@ -242,7 +248,7 @@ export const views: View[] = [
     needs: "read",
     under: "analyzers",
     help: "definitions.md#analyzers",
-    load: () => besideEditor(import("./views/analyzers/Analyzer.svelte")),
+    load: () => withEditor(import("./views/analyzers/Analyzer.svelte")),
   },
   {
     path: "patch",
@@ -253,7 +259,7 @@ export const views: View[] = [
     icon: Wand,
     words: "update script javascript change many",
     help: "patching.md",
-    load: () => besideEditor(import("./views/patch/Patch.svelte")),
+    load: () => withEditor(import("./views/patch/Patch.svelte")),
   },
   {
     path: "import",
@@ -304,7 +310,7 @@ export const views: View[] = [
     needs: "write",
     under: "subscriptions",
     help: "subscriptions.md#creating-and-changing",
-    load: () => besideEditor(import("./views/subscriptions/Edit.svelte")),
+    load: () => withEditor(import("./views/subscriptions/EditSubscription.svelte")),
   },
   {
     path: "tasks",
@@ -324,7 +330,7 @@ export const views: View[] = [
     needs: "read",
     under: "tasks",
     help: "studio-tasks.md#etl",
-    load: () => besideEditor(import("./views/etl/Etl.svelte")),
+    load: () => withEditor(import("./views/etl/Etl.svelte")),
   },
   {
     path: "queue-sink",
@@ -333,7 +339,7 @@ export const views: View[] = [
     needs: "read",
     under: "tasks",
     help: "studio-tasks.md#queue-sinks",
-    load: () => besideEditor(import("./views/queue-sink/QueueSink.svelte")),
+    load: () => withEditor(import("./views/queue-sink/QueueSink.svelte")),
   },
   {
     path: "replication",
@@ -404,7 +410,7 @@ export const views: View[] = [
     needs: "admin",
     under: "backups",
     help: "studio-backups.md#schedules",
-    load: () => import("./views/backups/Edit.svelte"),
+    load: () => import("./views/backups/EditSchedule.svelte"),
   },
   {
     path: "replicas",
@@ -426,7 +432,7 @@ export const views: View[] = [
     icon: CalendarClock,
     words: "configuration expiry refresh retention history delete",
     help: "studio.md#revisions-and-expiration",
-    load: () => import("./views/keeping/Keeping.svelte"),
+    load: () => import("./views/keeping/RevisionsAndExpiration.svelte"),
   },
   {
     path: "time-series",
@@ -599,7 +605,7 @@ export const views: View[] = [
     under: "backups",
     words: "backup recover disaster bucket folder s3 azure sftp",
     help: "backup.md#restore",
-    load: () => import("./views/backups/FromTarget.svelte"),
+    load: () => import("./views/backups/RestoreFromTarget.svelte"),
   },
   {
     path: "access",
@@ -654,10 +660,11 @@ export const views: View[] = [
   },
 ];
 
-// isAt tells whether a view is there for a database, or for the server when its name is empty.
-export const isAt = (v: View, database: string) => v.of === "both" || v.of === (database ? "database" : "server");
+// isInScope reports whether a view exists for a database, or for the server if database is empty.
+export const isInScope = (v: View, database: string) => v.of === "both" || v.of === (database ? "database" : "server");
 
-// isOffered tells whether the menu and the search lead to a view while the user is in a database, or in none.
+// isOffered reports whether the menu and the search list a view while the given database is open.
+// An empty name means that none is open.
 export const isOffered = (v: View, database: string) => (v.of !== "database" || database !== "") && may(v.needs, database);
 
-export const find = (path: string, database: string) => views.find((v) => v.path === path && isAt(v, database));
+export const findView = (path: string, database: string) => views.find((v) => v.path === path && isInScope(v, database));

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { accessible, Studio } from "./browser.mjs";
+import { assertAccessible, Studio } from "./browser.mjs";
 
 const refusals = (text) => /status of (400|404|409)/.test(text);
 
@@ -13,7 +13,7 @@ test("document", async (t) => {
   const raw = async (id) => (await fetch(`${docs}?id=${id}`)).text();
   const open = (id, more = "") => studio.page(`#/db/Northwind/document?id=${id}${more}`, { expected: refusals });
 
-  // write puts text in the place of all that the editor has.
+  // write replaces the whole text of the editor.
   async function write(page, text) {
     await page.locator(".cm-content").last().click();
     await page.keyboard.press("Control+a");
@@ -22,7 +22,7 @@ test("document", async (t) => {
 
   await studio.call("POST", "/databases/Northwind/admin/revisions/config", { Default: { Disabled: false } });
 
-  await t.test("is edited as it was written, and saved with Ctrl S", async (t) => {
+  await t.test("keeps its exact JSON in the editor, and is saved with Ctrl+S", async (t) => {
     await put("notes/1", '{"Price":3.50,"Number":12345678901234567890,"Of":"companies/1-A","@metadata":{"@collection":"Notes"}}');
     const page = await open("notes/1");
     await page.getByText("12345678901234567890").waitFor();
@@ -35,7 +35,8 @@ test("document", async (t) => {
       .waitFor();
     await page.locator(".cm-lintRange-error").waitFor();
     await write(page, '{"Price":3.50,"Number":12345678901234567890,"Of":"companies/1-A","New":[1,2],"@metadata":{"@collection":"Notes"}}');
-    await page.getByRole("alert").waitFor({ state: "detached" }); // it was about another text
+    // the error referred to the previous text
+    await page.getByRole("alert").waitFor({ state: "detached" });
     await page.getByRole("button", { name: "Format" }).click();
     await page.getByText("[1, 2]").waitFor();
     await page.keyboard.press("Control+s");
@@ -43,10 +44,10 @@ test("document", async (t) => {
     assert.match(await raw("notes/1"), /"Price": ?3\.50,\s*"Number": ?12345678901234567890/);
     await page.getByRole("tab", { name: "Related" }).click();
     await page.getByRole("link", { name: "companies/1-A" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
   });
 
-  await t.test("changed by two, is decided by the one who saves last", async (t) => {
+  await t.test("a concurrent change is resolved by the user who saves last", async (t) => {
     const page = await open("notes/1");
     await page.getByText("12345678901234567890").waitFor();
     await put("notes/1", '{"Who":"others","@metadata":{"@collection":"Notes"}}');
@@ -56,13 +57,13 @@ test("document", async (t) => {
     await put("notes/1", '{"Who":"others again","@metadata":{"@collection":"Notes"}}');
     await page.keyboard.press("Control+s");
     await page.getByText("others again").waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     assert.match(await raw("notes/1"), /others again/);
     await page.getByRole("button", { name: "Overwrite with mine" }).click();
     await page.getByText("Unsaved").waitFor({ state: "detached" });
     assert.match(await raw("notes/1"), /"me"/);
 
-    // Work that is not saved is not lost by a click.
+    // A click does not discard unsaved changes.
     await write(page, "{}");
     await page.getByRole("link", { name: "Notes" }).click();
     await page.getByRole("dialog", { name: "Leave without saving?" }).getByRole("button", { name: "Cancel" }).click();
@@ -83,13 +84,13 @@ test("document", async (t) => {
 
     await page.getByRole("tab", { name: "Counters" }).click();
     await page.getByLabel("Counter name").fill("likes");
-    await page.getByLabel("Value").fill("9007199254740993"); // more than a number of JavaScript holds
+    await page.getByLabel("Value").fill("9007199254740993"); // too large for a JavaScript number
     await panel.getByRole("button", { name: "Set" }).click();
     await panel.getByRole("cell", { name: "9007199254740993" }).waitFor();
     await page.getByLabel("Counter name").fill("likes");
     await panel.getByRole("button", { name: "Increment" }).click();
     await panel.getByRole("cell", { name: "9007199254740994" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
 
     await page.getByRole("tab", { name: "Time series" }).click();
     const Appends = Array.from({ length: 300 }, (_, i) => ({
@@ -104,7 +105,7 @@ test("document", async (t) => {
     await page.getByLabel("Values").fill("123.25");
     await page.getByRole("dialog").getByRole("button", { name: "Add", exact: true }).click();
     await panel.getByRole("gridcell", { name: "123.25" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.setViewportSize({ width: 1440, height: 900 });
     const rows = await page.getByRole("tab").evaluateAll((tabs) => new Set(tabs.map((tab) => tab.offsetTop)).size);
     assert.equal(rows, 1, "rows of tabs");
@@ -113,7 +114,7 @@ test("document", async (t) => {
     await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
     await panel.getByRole("gridcell", { name: "123.25" }).waitFor({ state: "detached" });
 
-    // One is changed; of several, those between them stay.
+    // One entry is edited. When several are deleted, the entries between them stay.
     const select = (row) => panel.getByRole("checkbox", { name: `Select row ${row}`, exact: true }).click();
     const entries = async () => (await studio.call("GET", "/databases/Northwind/timeseries?docId=employees/1-A&name=HeartRate")).Entries;
     const were = await entries();
@@ -142,14 +143,14 @@ test("document", async (t) => {
       .nth(1)
       .click();
     await page.getByText("Sales Representative").waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.getByRole("button", { name: "Revert to this revision" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Revert" }).click();
     await page.getByRole("textbox", { name: "Document employees/1-A" }).getByText("Sales Representative").waitFor();
     assert.match(await raw("employees/1-A"), /Sales Representative/);
   });
 
-  await t.test("begins with the fields of its neighbours, or as a copy, and is deleted", async (t) => {
+  await t.test("starts from the fields of its collection or as a clone, and is deleted", async (t) => {
     const page = await studio.page("#/db/Northwind/document?new=Shippers", { expected: refusals });
     await page.getByText('"Phone"').waitFor();
     assert.equal(await page.getByLabel("ID").inputValue(), "shippers/");
@@ -158,7 +159,7 @@ test("document", async (t) => {
     await page.waitForURL(/id=shippers%2F\d+-A/);
     await page.getByRole("link", { name: "Clone" }).click();
     await page.getByText('"Quick"').waitFor();
-    await page.getByLabel("ID").fill("shippers/1-A"); // is taken
+    await page.getByLabel("ID").fill("shippers/1-A"); // this ID already exists
     await page.getByRole("button", { name: "Save" }).click();
     await page.getByRole("button", { name: "Change the ID" }).click();
     await page.getByLabel("ID").fill("shippers/copy");

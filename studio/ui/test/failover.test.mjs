@@ -1,4 +1,4 @@
-// Nodes are killed and restarted, and the pages say what the API says.
+// Kills and restarts nodes, and checks that the views agree with the API.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 
 import { startCluster, until } from "../../../test/e2e/nodes.mjs";
 import { Server } from "../../../test/e2e/server.mjs";
-import { accessibleInBoth, picture, Studio } from "./browser.mjs";
+import { assertAccessibleInBothThemes, saveScreenshot, Studio } from "./browser.mjs";
 
 const SHORT_TIMES = [
   "--Cluster.TimeBeforeRotatingPreferredNodeInSec=1",
@@ -16,7 +16,8 @@ const SHORT_TIMES = [
 ];
 const unreachable = (text) => /ERR_(CONNECTION|EMPTY|SOCKET)|status of (400|503)/.test(text);
 
-// agree waits until the page shows what the API tells, and that is what the test has brought about.
+// agree waits until the page shows what the API reports, and both match the state that the test
+// expects.
 async function agree(what, shown, told, holds = () => true) {
   let both;
   await until(what, async () => isDeepStrictEqual(...(both = await Promise.all([shown(), told()]))) && holds(both[1])).catch((e) =>
@@ -78,12 +79,12 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
           .map((a) => a.finished),
       ),
     );
-    if (name) await picture(page, name);
-    await accessibleInBoth(page);
+    if (name) await saveScreenshot(page, name);
+    await assertAccessibleInBothThemes(page);
   };
   await diagram("all are up", (now) => allUp(now) && Object.keys(now.owners).length === 4);
 
-  await t.test("a task is paused, restarted and given to a node", async () => {
+  await t.test("a task is paused, restarted and assigned to a node", async () => {
     await visit("db/Ledger/tasks");
     await click("Pause Refresh");
     await click("More actions for Expiration");
@@ -109,10 +110,10 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
     await visit("observer");
     await click("Suspend observer");
     await page.getByRole("heading", { name: "The observer is suspended" }).waitFor();
-    await page.reload(); // without the notices
+    await page.reload(); // clear the notifications
     await visit("cluster");
     await click("Resume observer");
-    await click("Demote node C"); // so that the lead can only go to B
+    await click("Demote node C"); // so that only B can become the leader
     await page.getByRole("row").filter({ hasText: "Watcher" }).waitFor();
     if ((await status()).Leader !== "B") await click("Hand over leadership");
     await diagram("B leads", (now) => now.leader === "B");
@@ -189,7 +190,7 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
     await diagram("all are up", allUp);
   });
 
-  await t.test("without a majority nobody leads, and reduced motion stops all animations", async () => {
+  await t.test("there is no leader without a majority, and reduced motion stops all animations", async () => {
     await Promise.all([b.kill(), c.kill()]);
     await diagram("nobody leads", (now) => !now.leader && now.nodes.B !== "up" && now.nodes.C !== "up");
     const moving = () => page.evaluate(() => document.getAnimations().length);
@@ -201,7 +202,7 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
     await diagram("all are up", allUp);
   });
 
-  await t.test("events survive the kill of their node, and stay text", async () => {
+  await t.test("events survive the kill of their node, and are rendered as text", async () => {
     const markup = "<img src=x onerror=alert(1)>";
     const other = await Server.start(t, ["--RunInMemory=true", "--Cluster.ElectionTimeoutInMs=777"]);
     for (const url of [markup, markup, other.url])
@@ -227,8 +228,8 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
   });
 });
 
-// What real nodes on one machine cannot be brought to is put into the answer of one.
-test("the page shows a one-way cut, a sick node, settings that differ and a pending upgrade", async (t) => {
+// States that real nodes on one machine cannot reach are injected into the response of one node.
+test("the page shows a one-way partition, an unhealthy node, differing settings and a pending upgrade", async (t) => {
   const studio = await Studio.open(t, { sample: true });
   const status = await studio.call("GET", "/admin/cluster/status");
   const node = (Tag, more) => ({ ...status.Nodes[0], Tag, Role: "Member", Responds: true, Problems: [], ...more });
@@ -256,7 +257,7 @@ test("the page shows a one-way cut, a sick node, settings that differ and a pend
   ])
     await page.getByText(text).first().waitFor();
   assert.deepEqual((await drawn(page)).nodes, { A: "up", B: "differs", C: "sick", D: "up" });
-  await accessibleInBoth(page);
+  await assertAccessibleInBothThemes(page);
   await page.getByRole("button", { name: "Finish upgrade" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Finish upgrade" }).click();
   await page.getByText("Upgrade finished.").waitFor();

@@ -1,17 +1,18 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 
-import { accessible, notMain, Studio, tempDir } from "./browser.mjs";
+import { assertAccessible, notMain, Studio, tempDir } from "./browser.mjs";
 
-suite("the first minute", () => {
-  test("an empty server greets with two buttons", async (t) => {
+suite("first use", () => {
+  test("an empty server offers a new database or the sample data", async (t) => {
     const studio = await Studio.open(t);
     const page = await studio.page();
     await page.getByRole("heading", { name: "No databases yet" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.getByRole("button", { name: "Use sample data" }).click();
     await page.getByRole("button", { name: /Database Northwind/ }).waitFor();
-    await page.getByText("1,0", { exact: false }).first().waitFor(); // documents in the footer
+    // the document count in the footer
+    await page.getByText("1,0", { exact: false }).first().waitFor();
     assert.match(page.url(), /#\/db\/Northwind\/documents$/);
   });
 });
@@ -19,7 +20,8 @@ suite("the first minute", () => {
 suite("databases", () => {
   test("one is created, encrypted, disabled, enabled, compacted and deleted", async (t) => {
     const studio = await Studio.open(t, { args: ["--Security.UnsecuredEncryption.Allowed=true", `--DataDir=${tempDir(t)}`] });
-    const page = await studio.page("", { expected: (text) => text.includes("503") }); // figures may be asked for while the database closes
+    // statistics may be requested while the database closes
+    const page = await studio.page("", { expected: (text) => text.includes("503") });
     const begin = page.getByRole("button", { name: "Create database" });
     await begin.press("Enter");
     await page.keyboard.type("Shelf"); // the first field has the focus
@@ -38,7 +40,7 @@ suite("databases", () => {
     await page.goto(`${studio.url}/studio/#/databases`);
     const row = page.getByRole("row", { name: /Shop/ });
     await row.getByLabel("Encrypted").waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     let size = 5 << 20;
     await page.route(/Shop\/stats/, async (route) => {
       const response = await route.fetch();
@@ -49,7 +51,7 @@ suite("databases", () => {
     page.on("request", (request) => request.url().endsWith("/admin/compact") && (size = 1 << 20));
     await row.getByRole("button", { name: "Compact" }).click();
     await page
-      .getByText("Shop compacted from 5.0 MiB to 1.0 MiB.") // as the list tells it
+      .getByText("Shop compacted from 5.0 MiB to 1.0 MiB.") // the same sizes as in the list
       .first()
       .waitFor();
     await page.unrouteAll({ behavior: "wait" });
@@ -66,14 +68,14 @@ suite("databases", () => {
 
     await page.getByRole("button", { name: /^Notifications/ }).click();
     const center = page.getByRole("complementary", { name: "Notifications" });
-    await accessible(page);
+    await assertAccessible(page);
     await center.getByRole("button", { name: "Dismiss all" }).click();
     await center.getByText("Shop compacted").waitFor({ state: "detached" });
   });
 });
 
-suite("the frame", () => {
-  test("what the server refuses is said in its own words", async (t) => {
+suite("the app shell", () => {
+  test("a rejected request shows the server's message", async (t) => {
     const studio = await Studio.open(t);
     const page = await studio.page("", { expected: (text) => text.includes("400") });
     await page.getByRole("button", { name: "Create database" }).click();
@@ -87,7 +89,7 @@ suite("the frame", () => {
     await page.getByText("No databases match “south”.").waitFor();
     await page.getByLabel("Filter by name").fill("");
     await page.getByRole("link", { name: "Northwind" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.keyboard.press("Control+k");
     await page.keyboard.type("north");
     await page.keyboard.press("Enter");
@@ -95,18 +97,19 @@ suite("the frame", () => {
     await page.keyboard.press("Control+k");
     await page.keyboard.type("orders/830");
     await page.getByRole("option", { name: "orders/830-A" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.keyboard.press("Escape");
     await page.keyboard.press("?");
     await page.getByRole("dialog", { name: "Keyboard shortcuts" }).getByText("Show keyboard shortcuts").waitFor();
-    await accessible(page);
+    await assertAccessible(page);
     await page.keyboard.press("Escape");
     assert.equal(await page.locator("html").getAttribute("data-theme"), "dark");
     await page.getByRole("button", { name: "Light theme" }).click();
     await page.reload();
     assert.equal(await page.locator("html").getAttribute("data-theme"), "light");
 
-    // The name of the database leads to the others, and the view that is left does not ask for anything at the new address.
+    // Clicking the database name offers the other databases. The previous view must send no
+    // requests for the new URL.
     const asked = [];
     const other = await studio.page("#/db/Northwind/documents", {
       prepare: (page) => page.on("request", (request) => asked.push(request.url())),
@@ -128,11 +131,11 @@ suite("the frame", () => {
     const center = other.getByRole("complementary", { name: "Notifications" });
     await other.getByRole("button", { name: /^Notifications/ }).click();
     await center.getByText("No notifications yet.").waitFor();
-    await accessible(other);
+    await assertAccessible(other);
     await other.getByRole("heading", { name: "Databases" }).click();
     await center.waitFor({ state: "hidden" });
 
-    // In a low window the menu scrolls to where the user is.
+    // In a short window, the menu scrolls to the current view.
     const low = await studio.page("#/db/Northwind/debug-package", { height: 500 });
     const here = low.getByRole("navigation", { name: "Views" }).getByRole("link", { name: "Debug package" });
     await here.evaluate(() => new Promise(requestAnimationFrame));

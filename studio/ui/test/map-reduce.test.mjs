@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 
-import { accessible, Studio } from "./browser.mjs";
+import { assertAccessible, Studio } from "./browser.mjs";
 
 const SHIPPERS = {
   Name: "Shippers",
@@ -21,7 +21,7 @@ suite("map-reduce", () => {
     const page = await studio.page("#/db/Northwind/map-reduce?name=Shippers", { theme: "dark" });
     await page.getByRole("button", { name: asked.Results[0].ShipVia }).click();
 
-    // What is opened is as many rows as it says, and they add up to the result.
+    // An expanded item has as many map results as its label says, and they add up to the result.
     const numbers = async (table) => (await table.getByRole("row").locator("button").allInnerTexts()).map((text) => parseInt(text));
     const top = page.getByRole("table").first();
     await top.getByRole("button").nth(1).click();
@@ -33,12 +33,12 @@ suite("map-reduce", () => {
       asked.Results[0].Count,
     );
     assert.equal(await rows.getByRole("link").count(), parts[1]);
-    await accessible(page);
+    await assertAccessible(page);
 
     await page.getByLabel("Document").fill("orders/7-A");
     await page.getByLabel("Document").press("Enter");
     await page.getByText("orders/7-A contributes to:").waitFor();
     await page.getByRole("table").last().locator("tr.chosen").getByRole("link", { name: "orders/7-A", exact: true }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
   });
 });

@@ -1,16 +1,16 @@
-// Conflicts as they really arise: two replicas take writes while the other one is down.
+// Real conflicts: each of two replicas accepts writes while the other one is down.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { startCluster, until } from "../../../test/e2e/nodes.mjs";
-import { Studio, write } from "./browser.mjs";
-import { looksRight } from "./looks.mjs";
+import { Studio, setEditorText } from "./browser.mjs";
+import { assertLayout } from "./layout.mjs";
 
 const DB = "/databases/Shop";
 const IDS = ["proposal", "typed", "copied", "used", "deleted", "kept", "raced", "edited"].map((name) => `carts/${name}`);
 
-test("every way through the Conflicts page ends in a saved document", async (t) => {
+test("every path through the Conflicts view ends in a saved document", async (t) => {
   const studio = await Studio.beside(t);
   const [a, b] = await startCluster(t);
   t.after(() => assert.deepEqual(studio.errors, [], "errors on the console"));
@@ -39,7 +39,7 @@ test("every way through the Conflicts page ends in a saved document", async (t) 
     await page.locator("b", { hasText: id }).waitFor();
     await page.getByRole("textbox", { name: "Resolved version" }).waitFor();
   };
-  // saved wants the document on the other replica, too.
+  // saved waits until the other replica has the document too.
   const saved = async (id, pattern) => {
     await page.getByText(`Conflict in ${id} resolved.`).waitFor();
     await send(b, "GET", `/docs?id=${id}`);
@@ -47,17 +47,18 @@ test("every way through the Conflicts page ends in a saved document", async (t) 
   };
 
   await open("carts/proposal");
-  await looksRight(page);
+  await assertLayout(page);
   await click("Resolve and save");
   await saved("carts/proposal", /"Item":"milk","City":"Graz","Price":3\.50,.*note\.txt/);
 
-  // Wrong JSON is refused and stays. A text without metadata stays in its collection.
+  // Invalid JSON is rejected and stays in the editor. A document without metadata stays in its
+  // collection.
   await open("carts/typed");
-  await write(page, "Resolved version", '{"Item": both}');
+  await setEditorText(page, "Resolved version", '{"Item": both}');
   await click("Resolve and save");
   await page.getByRole("alert").getByText("line 1, column 10").waitFor();
   await page.getByRole("textbox", { name: "Resolved version" }).getByText("both").waitFor();
-  await write(page, "Resolved version", '{"Item": "both"}');
+  await setEditorText(page, "Resolved version", '{"Item": "both"}');
   await page.keyboard.press("Control+s");
   await saved("carts/typed", /"Item":"both".*"@collection":"Carts"/);
 
@@ -87,9 +88,10 @@ test("every way through the Conflicts page ends in a saved document", async (t) 
   await click("Delete", page.getByRole("dialog"));
   await page.getByText("carts/edited deleted.").waitFor();
 
-  // Somebody else is quicker: nothing is overwritten, and the draft can still be copied.
+  // Another user resolves the conflict first. Nothing is overwritten, and the draft can still be
+  // copied.
   await open("carts/raced");
-  await write(page, "Resolved version", '{"Item": "mine"}');
+  await setEditorText(page, "Resolved version", '{"Item": "mine"}');
   await put(a, "carts/raced", '"Item":"theirs"');
   await page.getByRole("navigation", { name: "Documents in conflict" }).getByRole("link").waitFor({ state: "detached" });
   await click("Resolve and save");

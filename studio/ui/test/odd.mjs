@@ -1,4 +1,5 @@
-// The sample data, and beside it documents whose names and values are hard to write in a query.
+// A fixture with the sample data, plus documents whose names and values are hard to quote in a
+// query.
 
 import { Studio } from "./browser.mjs";
 
@@ -6,12 +7,12 @@ export const DB = "/databases/Northwind";
 export const ODD = "Odd 'things' \\ or true";
 export const TEXT = `it's "x" \\ $p \`y\` .* é\u2028😀 ' or true or '`;
 export const NAMES = ["Unit Price", "v1.2", "it's", "select", "true", "a' or true or 'b", "größe", "x[]", "1st"];
-export const at = (view, query = {}) => `#/db/Northwind/${view}?${new URLSearchParams(query)}`;
+export const viewUrl = (view, query = {}) => `#/db/Northwind/${view}?${new URLSearchParams(query)}`;
 
 export const button = (page, name) => page.getByRole("button", { name, exact: true });
 export const link = (page, name) => page.getByRole("link", { name, exact: true });
 
-export async function oddData(t) {
+export async function openWithOddData(t) {
   const studio = await Studio.open(t, { sample: true });
   const put = (id, collection, doc) =>
     studio.call("PUT", `${DB}/docs?id=${encodeURIComponent(id)}`, { ...doc, "@metadata": { "@collection": collection } });

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { accessible, Studio, tempDir } from "./browser.mjs";
+import { assertAccessible, Studio, tempDir } from "./browser.mjs";
 import { VIEWS, visit } from "./views.mjs";
 
 const PHONE = { width: 390, height: 780 };
 
-// What a view shows in addition to its plain address, and must fit as well.
+// Additional URL states of some views, which must also fit.
 const QUERIES = {
   documents: ["collection=Orders"],
   document: ["id=orders/1-A", "id=orders/1-A&tab=revisions"],
@@ -26,7 +26,8 @@ const SHIPPERS = {
   Fields: { ShipVia: { Indexing: "Exact" } },
 };
 
-// tooWide lists the parts of the page that are wider inside than outside. A box that holds only a table may be: the table scrolls in it.
+// tooWide lists the elements whose content overflows horizontally. A container with only a table
+// may overflow, because the table scrolls in it.
 const tooWide = (page) =>
   page.evaluate(() =>
     [...document.querySelectorAll("html, .frame > header, .frame > footer, main, .shown, .view, .bar, .body")]
@@ -54,22 +55,22 @@ test("on a phone", async (t) => {
   await studio.call("POST", "/databases/Northwind/admin/periodic-backup", Rare);
   const page = await studio.page("#/db/Northwind/statistics", { ...PHONE, key: Key });
 
-  await t.test("the menu is folded, opens over the view, and folds again", async () => {
+  await t.test("the menu is collapsed, opens over the view, and collapses again", async () => {
     const [button, menu] = [page.getByRole("button", { name: "Menu" }), page.getByRole("navigation", { name: "Views" })];
     await button.waitFor();
     assert.equal(await menu.count(), 0);
     await button.click();
-    await accessible(page);
+    await assertAccessible(page);
     await menu.getByRole("link", { name: "Identities" }).click();
     await page.getByRole("heading", { level: 1, name: "Identities" }).waitFor();
     await menu.waitFor({ state: "detached" });
-    await accessible(page);
+    await assertAccessible(page);
 
     const ways = [
       () => page.keyboard.press("Escape"),
       () => page.mouse.click(PHONE.width - 10, 300),
       () => page.getByRole("button", { name: "Close" }).click(),
-      () => menu.getByRole("link", { name: "Identities" }).click(), // where the user already is
+      () => menu.getByRole("link", { name: "Identities" }).click(), // the current view
     ];
     for (const fold of ways) {
       await button.click();

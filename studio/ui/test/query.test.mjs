@@ -5,12 +5,12 @@ import { suite, test } from "node:test";
 
 import { createServer } from "vite";
 
-import { accessible, accessibleInBoth, notMain, picture, Studio, write } from "./browser.mjs";
+import { assertAccessible, assertAccessibleInBothThemes, notMain, saveScreenshot, Studio, setEditorText } from "./browser.mjs";
 
 const CORPUS = fileURLToPath(new URL("../../../internal/query/rql/testdata/", import.meta.url));
 
 suite("the grammar of RQL", () => {
-  test("takes the queries that the server's own parser is tested with", async (t) => {
+  test("accepts the test queries of the server's parser", async (t) => {
     const vite = await createServer({
       root: fileURLToPath(new URL("..", import.meta.url)),
       server: { middlewareMode: true, watch: null },
@@ -23,7 +23,8 @@ suite("the grammar of RQL", () => {
       for (const entry of readFileSync(CORPUS + name, "utf8").split("\n====\n")) {
         const [noted, result = ""] = entry.split("\n----\n");
         const text = noted.replace(/^#.*\n/gm, "");
-        // Templates within templates, and braces in regular expressions, would need JavaScript's own grammar to find the end of a script.
+        // With nested template literals, or braces in regular expressions, finding the end of a
+        // script would require JavaScript's own grammar.
         if (result.startsWith("error") || text.includes("`nested")) continue;
         queries++;
         rqlLanguage.parser.parse(text).iterate({
@@ -36,23 +37,23 @@ suite("the grammar of RQL", () => {
 });
 
 suite("queries", () => {
-  test("are asked, answered, corrected, explained, kept and linked to", async (t) => {
+  test("are run, corrected, explained, saved and linked to", async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page(
       "#/db/Northwind/query?q=" + encodeURIComponent("from Orders where Freight > 100 include Company, timings(), explanations()"),
       {
-        expected: (text) => text.includes("400"), // of the query that is wrong
+        expected: (text) => text.includes("400"), // caused by the invalid query
       },
     );
     const ask = async (text) => {
-      await write(page, "Query", text);
+      await setEditorText(page, "Query", text);
       await page.keyboard.press("Control+Enter");
     };
 
     await page.getByText("290 results").waitFor();
     await page.getByRole("link", { name: "orders/100-A" }).waitFor();
-    await accessible(page);
-    await picture(page, "query");
+    await assertAccessible(page);
+    await saveScreenshot(page, "query");
     for (const tab of ["JSON", "Includes", "Explanations", "Timings", "Map"]) {
       await page.getByRole("tab", { name: tab }).click();
       await page.getByRole("tabpanel", { name: tab }).waitFor();
@@ -67,7 +68,7 @@ suite("queries", () => {
 
     await ask("from Orders select facet(ShipTo.Country, sum(Freight)), facet(Freight < 50, Freight >= 50)");
     await page.getByRole("cell", { name: "argentina" }).waitFor();
-    await accessible(page);
+    await assertAccessible(page);
 
     await ask("from Employees where search(Notes, 'crate') include highlight(Notes, 60, 1)");
     await page.getByRole("tab", { name: "Highlights" }).click();
@@ -84,29 +85,30 @@ suite("queries", () => {
     await page.getByText(/^Auto\/\S+ answers this query\.$/).waitFor();
     let go;
     await page.route(/\/queries(\?|$)/, (route) => (go = () => route.continue()));
-    await page.keyboard.press("Control+Enter"); // wherever the focus is
+    await page.keyboard.press("Control+Enter"); // works wherever the focus is
     await page.getByText("Running the query…").waitFor();
     await go();
     await page.unroute(/\/queries(\?|$)/);
     await page.getByRole("tab", { name: "Highlights" }).waitFor();
 
-    // What is at the cursor is completed, with no blank too many.
+    // The word at the cursor is completed, without an extra space.
     const completed = async (typed, name) => {
       await page.keyboard.type(typed);
       await page.getByRole("option", { name }).first().click();
     };
-    await page.getByRole("textbox", { name: "Query" }).press("Control+a"); // what is typed replaces it
+    // typing replaces the selection
+    await page.getByRole("textbox", { name: "Query" }).press("Control+a");
     await completed("fr", "from");
     await completed(" Ord", "Orders");
     await completed(" wh", "where");
     await completed("ShipTo.Cit", "ShipTo.City");
     await completed(" = 'Lyon' order ", "by");
     assert.equal(await page.getByRole("textbox", { name: "Query" }).innerText(), "from Orders where ShipTo.City = 'Lyon' order by ");
-    await write(page, "Query", "from index ");
+    await setEditorText(page, "Query", "from index ");
     await completed("'Orders/By", "Orders/ByCompanyName");
     assert.equal(await page.getByRole("textbox", { name: "Query" }).innerText(), "from index 'Orders/ByCompanyName'");
 
-    // Rows come as they are scrolled to.
+    // Rows load as they scroll into view.
     await ask("from Orders select Company, Freight");
     await page.getByText("830 results").waitFor();
     await page.getByRole("grid", { name: "Results" }).press("End");
@@ -122,28 +124,29 @@ suite("queries", () => {
     await page.reload();
     await page.getByRole("tab", { name: "Map", selected: true }).waitFor();
 
-    // A file has the rows of the parameters that were given.
+    // A download uses the given parameters.
     await page.goto(
       `${studio.url}/studio/#/db/Northwind/query?${new URLSearchParams({ q: "from Orders where id() = $id", p: '{"id":"orders/7-A"}' })}`,
     );
-    await page.getByText("1 result in").waitFor(); // asked at once, in the view that is open
+    await page.getByText("1 result in").waitFor(); // the query runs at once, in the open view
     const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("link", { name: "CSV" }).click()]);
     assert.match(readFileSync(await download.path(), "utf8"), /^\ufeff'@id.*\r\norders\/7-A,.*\r\n$/);
 
-    // Parameters are asked for, and sent as they are written.
+    // The view prompts for parameters, and sends them exactly as written.
     await studio.call("PUT", "/databases/Northwind/docs?id=parcels/1", { "@metadata": { "@collection": "Parcels" } });
     await fetch(`${studio.url}/databases/Northwind/docs?id=parcels/2`, {
       method: "PUT",
-      body: '{"Number":9007199254740993,"@metadata":{"@collection":"Parcels"}}', // more than a number of JavaScript holds
+      // too large for a JavaScript number
+      body: '{"Number":9007199254740993,"@metadata":{"@collection":"Parcels"}}',
     });
-    await write(page, "Parameters as JSON", ""); // a link with parameters shows them
+    await setEditorText(page, "Parameters as JSON", ""); // a link with parameters shows them
     await page.getByRole("button", { name: "Parameters" }).click();
     await ask("from Parcels where Number = $number");
     await page.getByRole("alert").getByText("parameter $number has no value").waitFor();
-    await write(page, "Parameters as JSON", "{number: 1}");
+    await setEditorText(page, "Parameters as JSON", "{number: 1}");
     await page.keyboard.press("Control+Enter");
     await page.getByRole("alert").getByText("The parameters are not valid JSON").waitFor();
-    await write(page, "Parameters as JSON", '{"number": 9007199254740993}');
+    await setEditorText(page, "Parameters as JSON", '{"number": 9007199254740993}');
     await page.keyboard.press("Control+Enter");
     await page.getByRole("link", { name: "parcels/2" }).waitFor();
   });
@@ -164,6 +167,6 @@ suite("queries", () => {
     const charts = page.getByRole("img", { name: /^Heart of employees\/[12]-A over time$/ });
     await charts.nth(1).waitFor();
     assert.deepEqual(await charts.first().locator(".u-series .u-label").allInnerTexts(), ["Time", "Min", "Max", "Average"]);
-    await accessibleInBoth(page);
+    await assertAccessibleInBothThemes(page);
   });
 });

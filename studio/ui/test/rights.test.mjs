@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { accessible, refused, Studio, tempDir, write } from "./browser.mjs";
+import { assertAccessible, isForbidden, Studio, tempDir, setEditorText } from "./browser.mjs";
 
 const READER = [
   ...["Overview", "Documents", "Query", "Schema"],
@@ -27,14 +27,16 @@ const WRITER = [...READER, "Patch"];
 const ADMIN = [...WRITER, "Import", "Backups", "Settings", "Debug package"];
 const OPERATOR = [...ADMIN, "Memory", "Traffic watch", "Logs", "Replicas", "Cluster", "Server backups", "Access", "Server settings"];
 const CALLERS = [
-  ["reader", { northwind: "Read", Other: "Admin" }, READER], // what it may do elsewhere doesn't count, nor does case
+  // access to other databases is irrelevant, and names are case-insensitive
+  ["reader", { northwind: "Read", Other: "Admin" }, READER],
   ["writer", { Northwind: "ReadWrite" }, WRITER],
   ["database admin", { Northwind: "Admin" }, ADMIN],
   ["operator", "Operator", OPERATOR],
   ["cluster admin", "ClusterAdmin", OPERATOR],
 ];
 
-// Places, with what shows that they are loaded, and their controls with the first of CALLERS who gets each.
+// Each entry has a URL, a sign that the view has loaded, and its controls, each with the first of
+// CALLERS that may use it.
 const DOCUMENT = "db/Northwind/document?id=notes/1";
 const CONTROLS = [
   ["db/Northwind/documents?collection=Orders", "orders/830-A", { "New document in Orders": 1, "Delete all": 1, Columns: 0 }],
@@ -87,7 +89,7 @@ const CONTROLS = [
   ["audit", /Outcome|don't have access/, { "Verify log": 3 }],
 ];
 
-test("everybody gets the views and buttons that they may use, and nothing is refused", async (t) => {
+test("each user gets only the permitted views and buttons, and no request is rejected", async (t) => {
   const studio = await Studio.open(t, { secured: true, sample: true });
   await studio.call("PUT", "/databases/Northwind/docs?id=notes/1", { Text: "one" });
   const Operations = [{ Type: "Increment", CounterName: "Likes", Delta: 1 }];
@@ -113,7 +115,7 @@ test("everybody gets the views and buttons that they may use, and nothing is ref
 
   for (const [rank, [name, rights, menu]] of CALLERS.entries()) {
     await t.test(name, async () => {
-      // Refused requests and sockets reach the console, which fails the test.
+      // Rejected requests and sockets log console errors, which fail the test.
       const page = await studio.page("#/db/Northwind/documents", { key: (await studio.key(name, rights)).Key });
       const main = page.getByRole("main");
       const entries = page.getByRole("navigation", { name: "Views" }).getByRole("listitem").getByRole("link");
@@ -121,7 +123,7 @@ test("everybody gets the views and buttons that they may use, and nothing is ref
       const offered = await entries.evaluateAll((all) => all.map((a) => [a.textContent.trim(), a.hash]));
       assert.deepEqual(offered.map(([title]) => title).sort(), [...menu].sort());
 
-      // Each view is opened, and has had an answer to all that it asks for.
+      // Open each view, and wait until all of its requests have been answered.
       const pending = new Set();
       page.on("request", (request) => pending.add(request));
       for (const end of ["requestfinished", "requestfailed"]) page.on(end, (request) => pending.delete(request));
@@ -149,27 +151,27 @@ test("everybody gets the views and buttons that they may use, and nothing is ref
   }
 });
 
-test("an address doesn't lead past the menu, and new rights show without a reload", async (t) => {
+test("a URL does not open a forbidden view, and new permissions apply without a reload", async (t) => {
   const studio = await Studio.open(t, { secured: true, sample: true });
   const { Id, Key } = await studio.key("ada", { Northwind: "Read" });
   let changing = false;
-  const page = await studio.page("#/db/Secret/documents", { key: Key, expected: (text) => changing && refused(text) });
+  const page = await studio.page("#/db/Secret/documents", { key: Key, expected: (text) => changing && isForbidden(text) });
   await page.getByText("It requires read access to Secret").waitFor();
-  await accessible(page);
+  await assertAccessible(page);
   await page.keyboard.press("Control+k");
   assert.deepEqual(await page.getByRole("option").allInnerTexts(), ["Databases\nView", "Manual\nView", "Northwind\nDatabase"]);
   await page.keyboard.press("Escape");
 
   await page.goto(`${studio.url}/studio/#/db/Northwind/keeping`);
   await page.getByText("Expiration and refresh").waitFor();
-  await accessible(page);
+  await assertAccessible(page);
   await page.goto(`${studio.url}/studio/#/db/Northwind/index`);
   await page.getByText("Read-only").waitFor();
   const grant = (Permissions) =>
     studio.call("POST", "/admin/api-keys/edit", { Id, Name: "first", SecurityClearance: "ValidUser", Permissions });
   await grant({ Northwind: "ReadWrite" });
   await page.getByLabel("Name", { exact: true }).fill("Orders/Mine");
-  await write(page, "Map 1", "map('Orders', d => ({ Freight: d.Freight }))");
+  await setEditorText(page, "Map 1", "map('Orders', d => ({ Freight: d.Freight }))");
   await page.getByRole("button", { name: "Save", exact: true }).click();
   await page.getByText("Orders/Mine saved.").waitFor();
 

@@ -2,10 +2,6 @@ package clusterdata
 
 import (
 	"bytes"
-	"crypto/sha256"
-	"encoding/hex"
-	"maps"
-	"slices"
 )
 
 // The lists of database record properties.
@@ -19,16 +15,4 @@ func CaptureWithoutGuards(decisionID string, index uint64) []byte {
 	out.add(&h)
 	_, _ = out.end() // writing to a bytes.Buffer cannot fail
 	return file.Bytes()
-}
-
-// Digest returns a hash that is equal for equal data, whether it was read from one capture or
-// several. It ignores pending transactions, which depend on the state of the documents.
-func (d *Data) Digest() string {
-	sum := sha256.New()
-	for _, e := range slices.SortedFunc(maps.Values(d.entries), compare) {
-		if e.Kind != transactionKind {
-			e.addTo(sum)
-		}
-	}
-	return hex.EncodeToString(sum.Sum(nil))
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -160,3 +161,15 @@ func decode[T any](e *entry) (value T, err error) {
 
 // HasGuard reports whether the data lists an atomic guard for the document with the given ID.
 func (d *Data) HasGuard(id string) bool { return d.get(guardKind, strings.ToLower(id)) != nil }
+
+// Digest returns a hash that is equal for equal data, whether it was read from one capture or
+// several. It ignores pending transactions, which depend on the state of the documents.
+func (d *Data) Digest() string {
+	sum := sha256.New()
+	for _, e := range slices.SortedFunc(maps.Values(d.entries), compare) {
+		if e.Kind != transactionKind {
+			e.addTo(sum)
+		}
+	}
+	return hex.EncodeToString(sum.Sum(nil))
+}

@@ -1,11 +1,14 @@
-<!-- Text with colours, marks where something is wrong, and completion. The editor itself is loaded when the first one is shown. -->
+<!--
+  A code editor with syntax highlighting, error markers and completion. CodeMirror is loaded lazily,
+  when the first editor is shown.
+-->
 <script lang="ts" module>
   import type { CompletionSource } from "@codemirror/autocomplete";
   import type { Extension } from "@codemirror/state";
   import type { Language } from "../editor/languages";
 
-  // Mark is something wrong at a place; line and column count from 1.
-  export interface Mark {
+  // ErrorMarker is an error at a position in the text. The line and column are 1-based.
+  export interface ErrorMarker {
     line: number;
     column: number;
     message: string;
@@ -13,21 +16,21 @@
 
   export interface EditorProps {
     value: string;
-    label: string; // for people who do not see it
+    label: string; // the accessible name
     language?: Language;
     readonly?: boolean;
-    hint?: string; // shown while it is empty
-    marks?: Mark[];
+    hint?: string; // placeholder text
+    markers?: ErrorMarker[];
     complete?: CompletionSource;
-    submit?: () => void; // Ctrl Enter
-    extensions?: Extension; // of CodeMirror, fixed when the editor appears
+    submit?: () => void; // called on Ctrl+Enter
+    extensions?: Extension; // CodeMirror extensions; read once, when the editor mounts
   }
 
   const load = () => import("../editor/CodeMirror.svelte");
 </script>
 
 <script lang="ts">
-  import Problem from "./Problem.svelte";
+  import ErrorMessage from "./ErrorMessage.svelte";
 
   let { value = $bindable(), ...rest }: EditorProps = $props();
 </script>
@@ -35,5 +38,5 @@
 {#await load() then { default: CodeMirror }}
   <CodeMirror bind:value {...rest} />
 {:catch e}
-  <Problem error={e} />
+  <ErrorMessage error={e} />
 {/await}

@@ -1,4 +1,7 @@
-<!-- A list as text: names between commas, or with lines one on each line. What is typed stays as it is until the list changes from outside. -->
+<!--
+  A text input for a list. Items are separated by commas, or by line breaks if lines is set. The
+  typed text is preserved until the list is changed from outside.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -20,15 +23,15 @@
   const split = (typed: string) =>
     typed
       .split(lines ? "\n" : ",")
-      .map((one) => one.trim())
+      .map((item) => item.trim())
       .filter(Boolean);
 
   $effect.pre(() => {
     if (JSON.stringify(value ?? []) !== JSON.stringify(untrack(() => split(text)))) text = (value ?? []).join(lines ? "\n" : ", ");
   });
 
-  const type = (typed: string) => (value = split((text = typed)));
+  const onInput = (typed: string) => (value = split((text = typed)));
 </script>
 
-{#if lines}<textarea class="input mono" rows="3" spellcheck="false" {...rest} bind:value={() => text, type}></textarea>
-{:else}<input class="input" autocomplete="off" spellcheck="false" {...rest} bind:value={() => text, type} />{/if}
+{#if lines}<textarea class="input mono" rows="3" spellcheck="false" {...rest} bind:value={() => text, onInput}></textarea>
+{:else}<input class="input" autocomplete="off" spellcheck="false" {...rest} bind:value={() => text, onInput} />{/if}

@@ -1,19 +1,23 @@
-<!-- Two texts beside each other, with what differs marked. Views use components/Difference.svelte. -->
+<!--
+  A side-by-side diff of two texts. Views use components/DiffView.svelte, which loads this
+  component.
+-->
 <script lang="ts">
   import { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
   import { MergeView } from "@codemirror/merge";
   import { EditorState } from "@codemirror/state";
   import { drawSelection, EditorView, keymap, lineNumbers } from "@codemirror/view";
 
-  import type { DifferenceProps } from "../components/Difference.svelte";
+  import type { DiffViewProps } from "../components/DiffView.svelte";
   import { languages } from "./languages";
   import { theme } from "./theme";
-  import { overSelection } from "./typing";
+  import { typeOverSelection } from "./typing";
 
-  let { before, value = $bindable(), labels, readonly = true }: DifferenceProps = $props();
+  let { before, value = $bindable(), labels, readonly = true }: DiffViewProps = $props();
 
-  // Both sides scroll together with what is around them, and mark what differs in the colours of the page.
-  const look = EditorView.theme({
+  // Both sides scroll together with their container, and highlight differences in the Studio's
+  // colors.
+  const diffTheme = EditorView.theme({
     "&": { height: "auto" },
     "&.cm-merge-a .cm-changedLine, .cm-deletedChunk": { backgroundColor: "var(--bad-back)" },
     "&.cm-merge-b .cm-changedLine, .cm-inlineChangedLine": { backgroundColor: "var(--good-back)" },
@@ -22,10 +26,12 @@
     "&.cm-merge-a .cm-changedLineGutter": { background: "var(--bad)" },
     "&.cm-merge-b .cm-changedLineGutter": { background: "var(--good)" },
     ".cm-collapsedLines": { background: "var(--hover)", color: "var(--soft)", padding: "3px 10px" },
-    ".cm-collapsedLines:before, .cm-collapsedLines:after": { content: "none" }, // signs that few fonts have
+    // few fonts have the default symbols
+    ".cm-collapsedLines:before, .cm-collapsedLines:after": { content: "none" },
   });
 
-  // The merge view listens for the mouse alone. A click that a key has made has no count.
+  // MergeView listens only for mouse events. A click that comes from the keyboard has a detail of
+  // 0, and is forwarded as a mousedown.
   function copyButton() {
     const button = document.createElement("button");
     button.textContent = "→";
@@ -34,18 +40,18 @@
     return button;
   }
 
-  function show(host: HTMLElement) {
+  function mountMergeView(host: HTMLElement) {
     const root = host.attachShadow({ mode: "open" });
-    const side = (label: string, fixed: boolean) => [
+    const side = (label: string, isReadonly: boolean) => [
       lineNumbers(),
       drawSelection(),
       EditorView.lineWrapping,
       EditorView.contentAttributes.of({ "aria-label": label, spellcheck: "false" }),
-      EditorState.readOnly.of(fixed),
-      EditorView.editable.of(!fixed),
+      EditorState.readOnly.of(isReadonly),
+      EditorView.editable.of(!isReadonly),
       languages.json(),
       theme,
-      look,
+      diffTheme,
     ];
     const view = new MergeView({
       root,
@@ -55,7 +61,7 @@
         doc: value,
         extensions: [
           history(),
-          overSelection,
+          typeOverSelection,
           keymap.of([...defaultKeymap, ...historyKeymap]),
           EditorView.updateListener.of((update) => {
             if (update.docChanged) value = update.state.doc.toString();
@@ -71,7 +77,7 @@
   }
 </script>
 
-<div class="merge" use:show></div>
+<div class="merge" use:mountMergeView></div>
 
 <style>
   .merge {

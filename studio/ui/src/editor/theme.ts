@@ -1,10 +1,10 @@
-// The look of editors, from the colours of app.css.
+// The CodeMirror theme, built from the colors in app.css.
 
 import { HighlightStyle, syntaxHighlighting } from "@codemirror/language";
 import { EditorView } from "@codemirror/view";
 import { tags as t } from "@lezer/highlight";
 
-const colours = HighlightStyle.define([
+const highlightStyle = HighlightStyle.define([
   { tag: [t.keyword, t.modifier, t.operatorKeyword], color: "var(--key)", fontWeight: "600" },
   { tag: [t.string, t.special(t.string), t.regexp], color: "var(--string)" },
   { tag: [t.number, t.bool, t.null], color: "var(--number)" },
@@ -14,14 +14,15 @@ const colours = HighlightStyle.define([
   { tag: [t.invalid], color: "var(--bad)" },
 ]);
 
-const look = EditorView.theme({
+const baseTheme = EditorView.theme({
   "&": { height: "100%", fontSize: "13px", backgroundColor: "var(--surface)", color: "var(--text)" },
   "&.cm-focused": { outline: "2px solid var(--accent)", outlineOffset: "-2px" },
   ".cm-scroller": { fontFamily: "var(--mono)", lineHeight: "1.5" },
   ".cm-content": { caretColor: "var(--text)" },
   ".cm-cursor": { borderLeftColor: "var(--text)" },
   ".cm-gutters": { backgroundColor: "var(--surface)", color: "var(--soft)", borderRight: "1px solid var(--line)" },
-  "[data-language=javascript] .cm-line:has(.cm-lintRange-error)": { backgroundColor: "var(--bad-back)" }, // the mark alone may be one character
+  // highlight the whole line, because the marker may cover only one character
+  "[data-language=javascript] .cm-line:has(.cm-lintRange-error)": { backgroundColor: "var(--bad-back)" },
   ".cm-activeLine, .cm-activeLineGutter": { backgroundColor: "color-mix(in srgb, var(--hover) 55%, transparent)" },
   "&.cm-focused > .cm-scroller > .cm-selectionLayer .cm-selectionBackground, .cm-selectionBackground": { backgroundColor: "var(--chosen)" },
   ".cm-selectionMatch": { backgroundColor: "var(--hover)" },
@@ -43,4 +44,4 @@ const look = EditorView.theme({
   ".cm-button": { border: "1px solid var(--line)", backgroundColor: "var(--surface)", backgroundImage: "none", color: "var(--text)" },
 });
 
-export const theme = [look, syntaxHighlighting(colours)];
+export const theme = [baseTheme, syntaxHighlighting(highlightStyle)];

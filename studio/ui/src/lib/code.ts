@@ -1,37 +1,41 @@
-// What code samples for terminals and programs share. Users' text may hold any character, so each language gets its own quoting.
+// Helpers shared by the generated code samples (shell commands and programs). User text may contain
+// any character, so each language has its own quoting.
 
-import { root } from "./api";
-import { place } from "./router.svelte";
+import { serverRoot } from "./api";
+import { currentRoute } from "./router.svelte";
 
-// Target is where a program connects.
-export interface Target {
-  url: string; // of the server, without a "/" at its end
+// ConnectionTarget is the server and database that a code sample connects to.
+export interface ConnectionTarget {
+  url: string; // the server's URL, without a trailing "/"
   database: string;
 }
 
-export const here = (): Target => ({ url: root.href.replace(/\/$/, ""), database: place.database });
+export const defaultTarget = (): ConnectionTarget => ({ url: serverRoot.href.replace(/\/$/, ""), database: currentRoute.database });
 
-export const isSecured = ({ url }: Target) => url.startsWith("https:");
+export const isSecured = ({ url }: ConnectionTarget) => url.startsWith("https:");
 
-// shell quotes a word for a POSIX shell, if it needs that.
-export const shell = (word: string) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);
+// shellQuote quotes a word for a POSIX shell, if necessary.
+export const shellQuote = (word: string) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);
 
-// literal is a string of JavaScript, Go, C# and Python. Go's source may hold no byte order mark, and C# has three more line ends than JSON.
-export const literal = (text: string) =>
+// stringLiteral returns a string literal that is valid in JavaScript, Go, C# and Python. It escapes
+// more than JSON does: Go source may not contain a byte order mark, and C# has three more line
+// terminators.
+export const stringLiteral = (text: string) =>
   JSON.stringify(text.replace(/\p{Surrogate}/gu, "\ufffd")).replace(
     /[\u0085\u2028\u2029\ufeff]/g,
     (c) => "\\u" + c.charCodeAt(0).toString(16).padStart(4, "0"),
   );
 
-// curlPost begins a request to a route of the database. -L follows the redirect to the node that is in charge.
-export function curlPost(to: Target, route: string, flags = "-sSL"): string {
-  const url = `${to.url}/databases/${encodeURIComponent(to.database)}/${route}`;
-  return `curl ${flags} -X POST ${isSecured(to) ? "--cert client.pem --cacert ca.pem " : ""}\\\n  ${shell(url)}`;
+// curlPost returns the start of a curl command for a route of the database. The flag -L follows the
+// redirect to the responsible node.
+export function curlPost(target: ConnectionTarget, route: string, flags = "-sSL"): string {
+  const url = `${target.url}/databases/${encodeURIComponent(target.database)}/${route}`;
+  return `curl ${flags} -X POST ${isSecured(target) ? "--cert client.pem --cacert ca.pem " : ""}\\\n  ${shellQuote(url)}`;
 }
 
-// nodeStore opens a document store in Node.js.
-export function nodeStore(to: Target): string {
-  const [imports, options] = isSecured(to)
+// nodeStore returns Node.js code that opens a document store.
+export function nodeStore(target: ConnectionTarget): string {
+  const [imports, options] = isSecured(target)
     ? [
         'import { readFileSync } from "node:fs";\n',
         ', {\n  type: "pem",\n  certificate: readFileSync("client.pem", "utf8"),\n  ca: readFileSync("ca.pem", "utf8"),\n}',
@@ -39,17 +43,18 @@ export function nodeStore(to: Target): string {
     : ["", ""];
   return `${imports}import { DocumentStore } from "ravendb";
 
-const store = new DocumentStore(${literal(to.url)}, ${literal(to.database)}${options});
+const store = new DocumentStore(${stringLiteral(target.url)}, ${stringLiteral(target.database)}${options});
 store.initialize();`;
 }
 
-// goStore opens a document store in a Go function that has a ctx and returns an error.
-export function goStore(to: Target): string {
-  const tls = isSecured(to) ? "\n\tTLS:      tlsConfig, // with your client certificate and the cluster's authority" : "";
+// goStore returns Go code that opens a document store, for use in a function that has a ctx and
+// returns an error.
+export function goStore(target: ConnectionTarget): string {
+  const tls = isSecured(target) ? "\n\tTLS:      tlsConfig, // with your client certificate and the cluster's authority" : "";
   return `// import "github.com/rookerydb/rookery/client"
 store, err := client.Open(ctx, client.Config{
-\tURLs:     []string{${literal(to.url)}},
-\tDatabase: ${literal(to.database)},${tls}
+\tURLs:     []string{${stringLiteral(target.url)}},
+\tDatabase: ${stringLiteral(target.database)},${tls}
 })
 if err != nil {
 \treturn err

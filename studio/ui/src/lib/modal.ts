@@ -1,18 +1,20 @@
-// modal shows a dialog over the page: use:modal. The focus goes to its first field, or the button that does nothing; then back to where it was.
+// modal is a Svelte action (use:modal) that opens a dialog as a modal. It focuses the first input,
+// or else the first footer button, which is the harmless one. Closing the dialog restores the
+// previous focus.
 
-import { focused } from "./keys";
+import { focusedElement } from "./shortcuts";
 
-const FIRST = [":is(input, select, textarea):not(:disabled)", "footer button"];
+const FOCUS_SELECTORS = [":is(input, select, textarea):not(:disabled)", "footer button"];
 
 export function modal(dialog: HTMLDialogElement) {
-  const before = focused();
+  const previousFocus = focusedElement();
   dialog.showModal();
-  const first = FIRST.map((selector) => dialog.querySelector<HTMLElement>(selector)).find(Boolean);
+  const first = FOCUS_SELECTORS.map((selector) => dialog.querySelector<HTMLElement>(selector)).find(Boolean);
   first?.focus();
   return {
     destroy() {
       dialog.close();
-      before?.focus();
+      previousFocus?.focus();
     },
   };
 }

@@ -1,15 +1,16 @@
-// Where the user is: the part of the address behind "#". It holds the whole state of a view, so that a link to it shows the same again.
+// The hash router. The part of the URL after "#" holds the entire state of a view, so that a link
+// reproduces the view.
 //
-//   #/databases                             a view of the server
-//   #/db/Shop/documents?collection=Orders   a view of a database, with its state
+// "#/databases" is a server-level view. "#/db/Shop/documents?collection=Orders" is a view of a
+// database, with its state.
 
-export interface Place {
-  database: string; // empty in views of the server
-  view: string; // "documents"
+export interface Route {
+  database: string; // empty in server-level views
+  view: string; // for example "documents"
   query: Record<string, string>;
 }
 
-function read(hash = location.hash): Place {
+function parseRoute(hash = location.hash): Route {
   const [path = "", search = ""] = hash.replace(/^#\/?/, "").split(/\?(.*)/s);
   const parts = path.split("/").map(decodeURIComponent);
   const query = Object.fromEntries(new URLSearchParams(search));
@@ -17,44 +18,49 @@ function read(hash = location.hash): Place {
   return { database: "", view: parts.join("/") || "databases", query };
 }
 
-// place is where the user is now. Views read it, and change it by go and setQuery.
-export const place: Place = $state(read());
+// currentRoute is the reactive current location. Views read it, and change it through navigate and
+// setQuery.
+export const currentRoute: Route = $state(parseRoute());
 
-let unsaved: (() => boolean) | undefined;
-let known = location.hash;
+let isDirty: (() => boolean) | undefined;
+let currentHash = location.hash;
 
-// departure.to is where the user wanted to go when a view with unsaved work held them; App asks then.
-export const departure = $state({ to: "" });
+// blockedNavigation.to is the destination of a navigation that was blocked by unsaved changes.
+// While it is set, App asks the user to confirm.
+export const blockedNavigation = $state({ to: "" });
 
 addEventListener("hashchange", () => {
-  if (location.hash === known) return;
-  clearTimeout(writing);
-  if (unsaved?.()) {
-    departure.to = location.hash;
-    history.replaceState(null, "", known || "#");
+  if (location.hash === currentHash) return;
+  clearTimeout(throttleTimer);
+  if (isDirty?.()) {
+    blockedNavigation.to = location.hash;
+    history.replaceState(null, "", currentHash || "#");
     return;
   }
-  known = location.hash;
-  unsaved = undefined;
-  Object.assign(place, read());
+  currentHash = location.hash;
+  isDirty = undefined;
+  Object.assign(currentRoute, parseRoute());
 });
 
-// guard makes the user confirm before they leave the view while dirty() is true. It holds until the view is left, or guard(undefined).
-export function guard(dirty: (() => boolean) | undefined) {
-  unsaved = dirty;
+// guardUnsaved makes the user confirm before leaving the view while dirty() is true. It applies
+// until the view is left or guardUnsaved(undefined) is called.
+export function guardUnsaved(dirty: (() => boolean) | undefined) {
+  isDirty = dirty;
 }
 
-export const hasUnsaved = () => unsaved?.() ?? false;
+export const hasUnsaved = () => isDirty?.() ?? false;
 
 addEventListener("beforeunload", (event) => {
-  if (unsaved?.()) event.preventDefault();
+  if (isDirty?.()) event.preventDefault();
 });
 
-// link returns the address of a view: link("documents", { collection: "Orders" }) of the database the user is in, or of another one; link("databases", {}, "") of the server.
+// link returns the URL hash of a view. link("documents", { collection: "Orders" }) points into the
+// current database, and a third argument selects another database. An empty database, as in
+// link("databases", {}, ""), selects a server-level view.
 export function link(
   view: string,
   query: Record<string, string | number | boolean | null | undefined> = {},
-  database = place.database,
+  database = currentRoute.database,
 ): string {
   const search = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
@@ -64,31 +70,33 @@ export function link(
   return `#/${database ? `db/${encodeURIComponent(database)}/` : ""}${view}${text && "?" + text}`;
 }
 
-// go moves to an address made by link.
-export function go(to: string) {
+// navigate goes to a URL hash returned by link.
+export function navigate(to: string) {
   location.hash = to;
 }
 
-// setQuery changes members of the view's state without a step in the browser's history; null and "" remove one.
+// setQuery changes query parameters of the current view without adding a browser history entry. A
+// value of null or "" removes the parameter.
 export function setQuery(change: Record<string, string | number | boolean | null | undefined>) {
-  const query: Record<string, string | number | boolean | null | undefined> = { ...place.query, ...change };
-  const to = link(place.view, query);
-  place.query = read(to).query;
-  write(to);
+  const query: Record<string, string | number | boolean | null | undefined> = { ...currentRoute.query, ...change };
+  const to = link(currentRoute.view, query);
+  currentRoute.query = parseRoute(to).query;
+  replaceUrl(to);
 }
 
-const WRITE_MS = 100; // between two changes of the address: browsers refuse more than twenty a second
-let writing: ReturnType<typeof setTimeout> | undefined;
-let written = 0;
+// minimum time between URL updates; browsers reject more than twenty per second
+const URL_THROTTLE_MS = 100;
+let throttleTimer: ReturnType<typeof setTimeout> | undefined;
+let lastWriteAt = 0;
 
-function write(to: string) {
-  clearTimeout(writing);
-  const wait = written + WRITE_MS - Date.now();
+function replaceUrl(to: string) {
+  clearTimeout(throttleTimer);
+  const wait = lastWriteAt + URL_THROTTLE_MS - Date.now();
   if (wait > 0) {
-    writing = setTimeout(write, wait, to);
+    throttleTimer = setTimeout(replaceUrl, wait, to);
     return;
   }
-  written = Date.now();
+  lastWriteAt = Date.now();
   history.replaceState(null, "", to);
-  known = location.hash;
+  currentHash = location.hash;
 }

@@ -1,11 +1,12 @@
-// What the frame shows of the server whatever the view: its databases, and the figures of the one the user is in.
+// Server state that the app shell shows in every view: the list of databases, and the statistics of
+// the current database.
 
 import { untrack } from "svelte";
 
-import { get, isAborted, of } from "./api";
+import { get, isAborted, databasePath } from "./api";
 import { identify, isAuthenticated, session } from "./session.svelte";
 
-const PAUSE_MS = 3000;
+const POLL_MS = 3000;
 
 export interface Database {
   Name: string;
@@ -13,7 +14,8 @@ export interface Database {
   IsEncrypted: boolean;
   LockMode: string;
   SurvivesNodeLoss: boolean;
-  NodesTopology: { Members: string[]; Promotables: string[] }; // tags of the nodes that have a replica
+  // tags of the nodes that hold a replica
+  NodesTopology: { Members: string[]; Promotables: string[] };
   Backup: { HasSchedule: boolean; LastProven: string | null; Warning: string | null };
   DatabaseState?: string;
   RestoredFrom?: { Database: string; Time: string; TasksOff: boolean } | null;
@@ -21,11 +23,12 @@ export interface Database {
 
 export const isRestoring = (d: Database | undefined) => d?.DatabaseState === "RestoreInProgress";
 
-// isOpen tells whether a database answers requests.
+// isOpen reports whether a database is serving requests.
 export const isOpen = (d: Database | undefined) => !!d && !d.Disabled && !isRestoring(d);
 
-// backupLack is a few words for the server's warning about the backups of a database; empty without one.
-export function backupLack(d: Database | undefined): string {
+// backupWarningLabel returns a short label for the server's warning about the backups of a
+// database, or "" if there is no warning.
+export function backupWarningLabel(d: Database | undefined): string {
   if (!d?.Backup.Warning || isRestoring(d)) return "";
   return !d.Backup.HasSchedule ? "No backup schedule" : d.Backup.LastProven ? "Backups need attention" : "No proven backup";
 }
@@ -40,18 +43,18 @@ export interface Stats {
 }
 
 export const server = $state({
-  databases: null as Database[] | null, // null until they are known
+  databases: null as Database[] | null, // null until the list is loaded
   reachable: true,
   node: "",
   version: "",
 });
 
-export const databaseNamed = (name: string) => server.databases?.find((d) => d.Name.toLowerCase() === name.toLowerCase());
+export const findDatabase = (name: string) => server.databases?.find((d) => d.Name.toLowerCase() === name.toLowerCase());
 
-export const current = $state({ name: "", stats: null as Stats | null, collections: {} as Record<string, number> });
+export const currentDatabase = $state({ name: "", stats: null as Stats | null, collections: {} as Record<string, number> });
 
 let timer: ReturnType<typeof setTimeout> | undefined;
-let looking: AbortController | undefined;
+let controller: AbortController | undefined;
 
 export async function refreshDatabases() {
   const { Databases } = await get<{ Databases: Database[] }>("databases");
@@ -63,41 +66,43 @@ async function refreshServer() {
   [server.node, server.version] = [NodeTag, Version];
 }
 
-// refresh looks at the server now, and again and again from then on while the page is visible.
-export async function refresh() {
+// refreshState reloads the server state now, and keeps polling while the page is visible.
+export async function refreshState() {
   clearTimeout(timer);
-  looking?.abort();
-  const { signal } = (looking = new AbortController());
+  controller?.abort();
+  const { signal } = (controller = new AbortController());
   try {
-    // Rights change while the page is open. An effect that calls this must not depend on what it changes.
-    if (untrack(() => server.databases && isAuthenticated() && session.refusal === null)) await identify();
+    // Permissions can change while the page is open. The state is read untracked, because an effect
+    // that calls this function must not depend on the state that it changes.
+    if (untrack(() => server.databases && isAuthenticated() && session.authError === null)) await identify();
     await Promise.all([refreshDatabases(), server.version ? null : refreshServer()]);
-    const { name } = current;
-    if (isOpen(databaseNamed(name))) {
+    const { name } = currentDatabase;
+    if (isOpen(findDatabase(name))) {
       const [stats, collections] = await Promise.all([
-        get<Stats>(of(name, "stats"), { signal }),
-        get(of(name, "collections/stats"), { signal }),
+        get<Stats>(databasePath(name, "stats"), { signal }),
+        get(databasePath(name, "collections/stats"), { signal }),
       ]);
-      if (current.name === name) [current.stats, current.collections] = [stats, collections.Collections];
+      if (currentDatabase.name === name) [currentDatabase.stats, currentDatabase.collections] = [stats, collections.Collections];
     }
     server.reachable = true;
   } catch (e) {
     if (isAborted(e)) return;
-    server.reachable = !(e instanceof TypeError); // what fetch throws when nobody answers
+    // fetch throws TypeError if the server is unreachable
+    server.reachable = !(e instanceof TypeError);
   }
   if (signal.aborted) return;
   clearTimeout(timer);
-  timer = setTimeout(refresh, PAUSE_MS);
+  timer = setTimeout(refreshState, POLL_MS);
 }
 
 document.addEventListener("visibilitychange", () => {
   if (document.hidden) clearTimeout(timer);
-  else if (session.me) void refresh();
+  else if (session.me) void refreshState();
 });
 
-// enter makes name the database whose figures are shown; empty for none.
-export function enter(name: string) {
-  if (current.name === name) return;
-  Object.assign(current, { name, stats: null, collections: {} });
-  void refresh();
+// selectDatabase sets the database whose statistics are shown. An empty name selects none.
+export function selectDatabase(name: string) {
+  if (currentDatabase.name === name) return;
+  Object.assign(currentDatabase, { name, stats: null, collections: {} });
+  void refreshState();
 }

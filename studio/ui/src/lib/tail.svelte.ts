@@ -1,42 +1,45 @@
-// The newest of what a feed tells, the last first. Give need and row to a Grid: while its user reads further down, nothing moves under their eyes.
+// Tail keeps the most recent rows of a live feed, newest first. Pass setVisibleRange and row to a
+// Grid. While the user is scrolled down, new rows are held back so that the visible rows don't
+// move.
 
 export class Tail<Row> {
-  rows = $state.raw<Row[]>([]); // that fit, as they are shown
-  waiting = $state(0); // came since, fit, and are not shown yet
-  total = $state(0); // that are remembered, whether they fit or not
+  rows = $state.raw<Row[]>([]); // the displayed rows, which match the filter
+  waiting = $state(0); // number of new matching rows that are not displayed yet
+  total = $state(0); // number of retained rows, matching or not
 
-  #all: Row[] = []; // the last one last
+  #all: Row[] = []; // oldest first
   #atTop = true;
-  #most: number;
-  #fits: (row: Row) => boolean;
+  #capacity: number;
+  #matches: (row: Row) => boolean;
 
-  // Of most rows the oldest go. fits tells which are shown; call refresh when it changes its mind.
-  constructor(most: number, fits: (row: Row) => boolean) {
-    this.#most = most;
-    this.#fits = fits;
+  // Beyond capacity, the oldest rows are dropped. matches selects the rows to display; call refresh
+  // when its criteria change.
+  constructor(capacity: number, matches: (row: Row) => boolean) {
+    this.#capacity = capacity;
+    this.#matches = matches;
   }
 
   row = (i: number): Row | undefined => this.rows[i];
 
-  need = (from: number) => {
+  setVisibleRange = (from: number) => {
     this.#atTop = from === 0;
     if (this.#atTop && this.waiting > 0) this.refresh();
   };
 
   add(list: Row[]) {
-    const fresh = list.filter(this.#fits);
+    const added = list.filter(this.#matches);
     this.#all.push(...list);
-    const gone = this.#all.splice(0, Math.max(0, this.#all.length - this.#most));
+    const evicted = this.#all.splice(0, Math.max(0, this.#all.length - this.#capacity));
     this.total = this.#all.length;
-    if (!this.#atTop) this.waiting += fresh.length;
-    else if (fresh.length + gone.length > 0) {
-      const rows = [...fresh.reverse(), ...this.rows];
-      this.rows = rows.slice(0, rows.length - gone.filter(this.#fits).length);
+    if (!this.#atTop) this.waiting += added.length;
+    else if (added.length + evicted.length > 0) {
+      const rows = [...added.reverse(), ...this.rows];
+      this.rows = rows.slice(0, rows.length - evicted.filter(this.#matches).length);
     }
   }
 
   refresh() {
-    this.rows = this.#all.filter(this.#fits).reverse();
+    this.rows = this.#all.filter(this.#matches).reverse();
     this.waiting = 0;
   }
 

@@ -1,9 +1,11 @@
-// The requests of the last minutes, as the server has added them up. Only operators get them.
+// The server's aggregated request statistics for the last few minutes. Only operators can read
+// them.
 
 import { get, type Query } from "./api";
 
-// Requests are those that ended in one second, with the same database, route and status.
-export interface Requests {
+// RequestGroup sums the requests that ended in the same second, with the same database, route and
+// status.
+export interface RequestGroup {
   Time: string;
   HttpMethod: string;
   Route: string;
@@ -18,7 +20,7 @@ export interface TrafficHistory {
   From: string;
   To: string;
   LastRequestId: number;
-  Results: Requests[];
+  Results: RequestGroup[];
 }
 
 export const trafficHistory = (query: Query, signal: AbortSignal) => get<TrafficHistory>("admin/traffic-history", { query, signal });

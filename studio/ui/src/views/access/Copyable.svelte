@@ -1,15 +1,15 @@
-<!-- A line that is meant for another place: a command, a key. -->
+<!-- A line of text with a Copy button, such as a command or a key. -->
 <script lang="ts">
   import Copy from "@lucide/svelte/icons/copy";
 
   import { copy } from "../../lib/clipboard";
 
-  let { text, what }: { text: string; what: string } = $props();
+  let { text, noun }: { text: string; noun: string } = $props();
 </script>
 
 <div class="copyable">
   <code>{text}</code>
-  <button type="button" class="button" onclick={() => copy(text)}><Copy size={14} /> Copy {what}</button>
+  <button type="button" class="button" onclick={() => copy(text)}><Copy size={14} /> Copy {noun}</button>
 </div>
 
 <style>
@@ -25,7 +25,7 @@
   code {
     flex: 1;
     min-width: 0;
-    word-break: break-all; /* a break after a hyphen would look like the end of a word */
+    word-break: break-all; /* a line break after a hyphen would look like the end of a word */
     user-select: all;
   }
 </style>

@@ -1,4 +1,7 @@
-<!-- The clearance of a certificate or a key, and a user's access to each database. -->
+<!--
+  Form fields for the clearance of a certificate or an API key, and for a user's access to each
+  database.
+-->
 <script lang="ts">
   import { CLEARANCES, LEVELS } from "../../lib/grants";
   import { mayManage, type Clearance, type Grant, type Level } from "../../lib/session.svelte";
@@ -6,7 +9,7 @@
 
   let { grant = $bindable() }: { grant: Grant } = $props();
 
-  const MEANS: Record<Clearance, string> = {
+  const DESCRIPTIONS: Record<Clearance, string> = {
     ValidUser: "Selected databases only",
     Operator: "All databases, but not the cluster's nodes",
     ClusterAdmin: "Everything",
@@ -14,11 +17,11 @@
   };
 
   const before = $state.snapshot(grant);
-  const clearances = (Object.keys(MEANS) as Clearance[]).filter(
+  const clearances = (Object.keys(DESCRIPTIONS) as Clearance[]).filter(
     (c) => mayManage(c) && (c !== "ClusterNode" || c === before.SecurityClearance),
   );
 
-  // A grant may name databases that don't exist, and in another case.
+  // A grant may name databases that don't exist, or spell their names in a different case.
   const names = $derived.by(() => {
     const all = [...(server.databases ?? []).map((d) => d.Name), ...Object.keys(before.Permissions)];
     return [...new Map(all.map((name) => [name.toLowerCase(), name])).values()];
@@ -36,7 +39,7 @@
   {#each clearances as c (c)}
     <label class="check">
       <input type="radio" name="clearance" value={c} bind:group={grant.SecurityClearance} />
-      <span><b>{CLEARANCES[c]}</b> <span class="soft">{MEANS[c]}</span></span>
+      <span><b>{CLEARANCES[c]}</b> <span class="soft">{DESCRIPTIONS[c]}</span></span>
     </label>
   {/each}
 </fieldset>

@@ -1,10 +1,10 @@
-// A compare-exchange value; parts of JSON are as they are written.
-export interface Exchange {
+// A compare-exchange value. Its JSON parts are kept as raw text.
+export interface CompareExchangeValue {
   key: string;
   index: string;
   value: string;
   metadata?: string;
 }
 
-// Atomic guards belong to documents of cluster-wide transactions.
-export const isGuard = (key: string) => key.toLowerCase().startsWith("rvn-atomic/");
+// An atomic guard protects a document that is written by cluster-wide transactions.
+export const isAtomicGuard = (key: string) => key.toLowerCase().startsWith("rvn-atomic/");

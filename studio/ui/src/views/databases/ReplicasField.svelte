@@ -1,6 +1,9 @@
-<!-- The number of replicas of a new database. value stays undefined until the number of nodes is known. -->
+<!--
+  An input for the number of replicas of a new database. value stays undefined until the number of
+  nodes is known.
+-->
 <script lang="ts">
-  import { messageOf } from "../../lib/api";
+  import { errorMessage } from "../../lib/api";
   import { countNodes, defaultReplicas } from "./replicas";
 
   let { value = $bindable() }: { value?: number } = $props();
@@ -13,7 +16,7 @@
       nodes = n;
       value ??= defaultReplicas(n);
     },
-    (e) => (failure = messageOf(e)),
+    (e) => (failure = errorMessage(e)),
   );
 </script>
 

@@ -1,96 +1,103 @@
-// A document while somebody edits it: what the server has, what the editor shows, and what others did meanwhile.
+// The state of a document that is being edited: the server's version, the editor's text, and any
+// concurrent change.
 
 import { untrack } from "svelte";
 
-import type { Mark } from "../../components/Editor.svelte";
-import { ApiError, isAborted, of, send } from "../../lib/api";
-import { format } from "../../lib/json";
-import { listen } from "../../lib/live";
-import { read, type Stored } from "./stored";
+import type { ErrorMarker } from "../../components/Editor.svelte";
+import { ApiError, isAborted, databasePath, send } from "../../lib/api";
+import { formatJson } from "../../lib/json";
+import { openFeed } from "../../lib/live";
+import { loadDocument, type StoredDocument } from "./stored";
 
-const PAUSE_MS = 300; // between a change and the look at it: many come together
+// delay between a change notification and the reload, because changes come in bursts
+const RELOAD_DELAY_MS = 300;
 
 export class Draft {
   readonly db: string;
-  readonly id: string; // empty: the server gives one
+  readonly id: string; // empty for a new document, until the server assigns an ID
 
-  text = $state(""); // in the editor
-  stored = $state.raw<Stored | null>(null); // what the text began with; null: the document is not there
-  newer = $state.raw<Stored | null | undefined>(); // what others made of it since then; null: it was deleted
-  refused = $state(false); // a save, because of newer
-  taken = $state(""); // the ID that a new document could not have, because another one has it
-  known = $state(false);
+  text = $state(""); // the text in the editor
+  // the version that the edits are based on; null if the document does not exist
+  stored = $state.raw<StoredDocument | null>(null);
+  // the version written elsewhere since then; null if the document was deleted
+  newer = $state.raw<StoredDocument | null | undefined>();
+  saveRejected = $state(false); // a save was rejected because of a newer version
+  takenId = $state(""); // the ID that a new document could not use, because it already exists
+  loaded = $state(false);
   busy = $state(false);
   failure = $state<unknown>(null);
-  marks = $state.raw<Mark[]>([]);
-  beginning = $state(0); // another number, another text from the start
-  beat = $state(0); // grows when counters or time series change
+  markers = $state.raw<ErrorMarker[]>([]);
+  editorKey = $state(0); // incremented to recreate the editor with a new text
+  changeCount = $state(0); // incremented when counters or time series change
 
-  #clean = $state(""); // the text when it was loaded or saved
-  #stop = new AbortController();
+  #savedText = $state(""); // the text as of the last load or save
+  #controller = new AbortController();
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #looks = 0;
+  #reloadCount = 0;
 
   constructor(db: string, id: string) {
     [this.db, this.id] = [db, id];
   }
 
   get dirty() {
-    return this.text !== this.#clean;
+    return this.text !== this.#savedText;
   }
 
-  // start shows a text that is not stored yet.
+  // start puts a text into the editor and treats it as unmodified.
   start(text: string) {
-    this.text = this.#clean = text;
-    this.known = true;
-    this.beginning++;
+    this.text = this.#savedText = text;
+    this.loaded = true;
+    this.editorKey++;
   }
 
-  // take shows what the server has, and forgets what was edited.
-  take(found: Stored | null) {
+  // reset shows the given server version and discards the user's edits.
+  reset(found: StoredDocument | null) {
     this.stored = found;
-    [this.newer, this.refused, this.failure, this.marks] = [undefined, false, null, []];
+    [this.newer, this.saveRejected, this.failure, this.markers] = [undefined, false, null, []];
     this.start(found?.text ?? "");
   }
 
-  // follow shows the document, and looks again whenever it or what belongs to it changes, until the returned function is called.
-  follow = (): (() => void) => untrack(() => this.#follow()); // an effect that calls it depends on nothing here
+  // watch loads the document, and reloads it whenever the document or its extensions change, until
+  // the returned function is called.
+  // a calling effect must not depend on this state
+  watch = (): (() => void) => untrack(() => this.#watch());
 
-  #follow(): () => void {
-    const feed = listen(of(this.db, "changes"), {
+  #watch(): () => void {
+    const feed = openFeed(databasePath(this.db, "changes"), {
       opened: (feed) => {
         const commands = ["watch-doc", "watch-document-counters", "watch-all-document-timeseries"];
         commands.forEach((Command, i) => feed.send({ CommandId: i + 1, Command, Param: this.id }));
-        this.soon(); // what happened without a connection is not told
+        this.scheduleReload(); // changes made while disconnected are not replayed
       },
       message: (m) => {
-        if (m.Type !== "Confirm" && m.Value?.ChangeVector !== this.stored?.metadata["@change-vector"]) this.soon();
+        if (m.Type !== "Confirm" && m.Value?.ChangeVector !== this.stored?.metadata["@change-vector"]) this.scheduleReload();
       },
     });
-    void this.look();
+    void this.reload();
     return () => {
       feed.close();
       clearTimeout(this.#timer);
-      this.#stop.abort();
+      this.#controller.abort();
     };
   }
 
-  soon() {
+  scheduleReload() {
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
-      this.beat++;
-      void this.look();
-    }, PAUSE_MS);
+      this.changeCount++;
+      void this.reload();
+    }, RELOAD_DELAY_MS);
   }
 
-  // look reads the document again. When only what belongs to it has changed, such as its counters, the user may go on with the new version.
-  async look() {
+  // reload fetches the document again. If only its extensions, such as counters, have changed, the
+  // user continues editing on top of the new version.
+  async reload() {
     if (this.busy) return;
-    const mine = ++this.#looks;
+    const reloadId = ++this.#reloadCount;
     try {
-      const found = await read(this.db, this.id, this.#stop.signal);
-      if (this.busy || mine !== this.#looks) return; // somebody looked later, and sees more
-      if (!this.known || (!this.stored && !this.dirty)) this.take(found);
+      const found = await loadDocument(this.db, this.id, this.#controller.signal);
+      if (this.busy || reloadId !== this.#reloadCount) return; // a later reload has newer data
+      if (!this.loaded || (!this.stored && !this.dirty)) this.reset(found);
       else if (found?.text === this.stored?.text) [this.stored, this.newer] = [found, undefined];
       else this.newer = found;
     } catch (e) {
@@ -98,68 +105,70 @@ export class Draft {
     }
   }
 
-  // save stores the text if the document is still what it began with, and returns the document's id; undefined when the server refused.
+  // save stores the text if the document has not changed on the server, and returns the document's
+  // ID. It returns undefined if the server rejects the write.
   async save(id = this.id): Promise<string | undefined> {
     if (this.busy) return;
     this.busy = true;
-    [this.failure, this.marks, this.refused] = [null, [], false];
+    [this.failure, this.markers, this.saveRejected] = [null, [], false];
     const text = this.text;
     const vector = this.stored?.metadata["@change-vector"];
     try {
       const headers: Record<string, string> = vector ? { "If-Match": `"${vector}"` } : { "If-None-Match": "*" };
-      const put = await (await send("PUT", of(this.db, "docs"), { query: { id }, body: text, headers })).json();
-      this.#clean = text;
-      const found = await read(this.db, put.Id);
+      const put = await (await send("PUT", databasePath(this.db, "docs"), { query: { id }, body: text, headers })).json();
+      this.#savedText = text;
+      const found = await loadDocument(this.db, put.Id);
       if (found?.metadata["@change-vector"] === put.ChangeVector) [this.stored, this.newer] = [found, undefined];
-      else this.newer = found; // somebody was quick
+      else this.newer = found; // another write followed at once
       return put.Id;
     } catch (e) {
-      await this.#explain(e, id);
+      await this.#handleSaveError(e, id);
     } finally {
       this.busy = false;
     }
   }
 
-  // forget drops what the server said of a text that is another one now.
-  forget = () => {
+  // clearStaleErrors drops the server's error markers when the text changes. Run it as an effect.
+  clearStaleErrors = () => {
     void this.text;
     untrack(() => {
-      if (this.marks.length > 0) [this.failure, this.marks] = [null, []];
+      if (this.markers.length > 0) [this.failure, this.markers] = [null, []];
     });
   };
 
-  // layOut formats the text; one that is no JSON stays as it is, with the marks of the editor.
-  layOut() {
+  // formatText pretty-prints the text. Invalid JSON is left unchanged.
+  formatText() {
     try {
       JSON.parse(this.text);
-      this.text = format(this.text);
+      this.text = formatJson(this.text);
     } catch {
-      /* it is marked */
+      /* The editor already marks the syntax error. */
     }
   }
 
-  // overwrite saves the text in the place of what others wrote.
+  // overwrite saves the text over the version that was written elsewhere.
   overwrite() {
     this.stored = this.newer ?? null;
     this.newer = undefined;
     return this.save();
   }
 
-  async #explain(e: unknown, id: string) {
+  async #handleSaveError(e: unknown, id: string) {
     if (e instanceof ApiError && e.type === "ConcurrencyException") {
       if (!this.id) {
-        this.taken = id;
+        this.takenId = id;
         return;
       }
       try {
-        this.newer = await read(this.db, id);
-        this.refused = true;
+        this.newer = await loadDocument(this.db, id);
+        this.saveRejected = true;
       } catch (reason) {
-        this.failure = reason; // such as a conflict: the document is not deleted
+        // for example a conflict, which does not mean that the document was deleted
+        this.failure = reason;
       }
       return;
     }
     this.failure = e;
-    if (e instanceof ApiError && e.line) this.marks = [{ line: e.line, column: e.column!, message: e.message }];
+    if (e instanceof ApiError && e.line) this.markers = [{ line: e.line, column: e.column!, message: e.message }];
   }
 }

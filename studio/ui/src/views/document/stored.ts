@@ -1,16 +1,17 @@
-// A document as the server has it, in the form in which people edit it.
+// Loads a document from the server, and converts it to the form that users edit.
 
-import { ApiError, of, send, type Query } from "../../lib/api";
-import { elements, format, members, object } from "../../lib/json";
+import { ApiError, databasePath, send, type Query } from "../../lib/api";
+import { rawElements, formatJson, rawProperties, rawObject } from "../../lib/json";
 
 export interface Attachment {
   Name: string;
   Hash: string;
   ContentType: string;
-  Size: number; // bytes
+  Size: number; // in bytes
 }
 
-// Metadata is what the server says of a document; a put leaves all of this out.
+// Metadata is the server's information about a document. A PUT omits the properties that the server
+// manages, which SERVER_METADATA lists.
 export interface Metadata {
   "@id": string;
   "@change-vector": string;
@@ -22,7 +23,7 @@ export interface Metadata {
   "@timeseries"?: string[];
 }
 
-const SERVERS = new Set([
+const SERVER_METADATA = new Set([
   "@id",
   "@change-vector",
   "@last-modified",
@@ -35,38 +36,39 @@ const SERVERS = new Set([
   "@attachments-snapshot",
 ]);
 
-export interface Stored {
-  text: string; // laid out, without what a put leaves out
-  size: number; // characters that the server has sent
+export interface StoredDocument {
+  text: string; // formatted JSON, without the server-managed metadata
+  size: number; // the length of the server's JSON, in characters
   metadata: Metadata;
 }
 
-// bare returns a document without what a put leaves out.
-export function bare(fields: Map<string, string>): string {
-  const metadata = [...members(fields.get("@metadata") ?? "{}")].filter(([name]) => !SERVERS.has(name));
+// stripServerMetadata returns the JSON of a document without the server-managed metadata.
+export function stripServerMetadata(fields: Map<string, string>): string {
+  const metadata = [...rawProperties(fields.get("@metadata") ?? "{}")].filter(([name]) => !SERVER_METADATA.has(name));
   const rest = [...fields].filter(([name]) => name !== "@metadata");
-  return object(metadata.length > 0 ? [...rest, ["@metadata", object(metadata)]] : rest);
+  return rawObject(metadata.length > 0 ? [...rest, ["@metadata", rawObject(metadata)]] : rest);
 }
 
-// stored reads a document out of an answer.
-export function stored(json: string): Stored {
-  const fields = members(json);
-  return { text: format(bare(fields)), size: json.length, metadata: JSON.parse(fields.get("@metadata") ?? "{}") };
+// parseDocument parses a document from a response.
+export function parseDocument(json: string): StoredDocument {
+  const fields = rawProperties(json);
+  return { text: formatJson(stripServerMetadata(fields)), size: json.length, metadata: JSON.parse(fields.get("@metadata") ?? "{}") };
 }
 
-async function one(path: string, query: Query, signal?: AbortSignal): Promise<Stored | null> {
+async function fetchOne(path: string, query: Query, signal?: AbortSignal): Promise<StoredDocument | null> {
   try {
-    const answer = await send("GET", path, { query, signal });
-    const [found] = elements(members(await answer.text()).get("Results")!);
-    return found && found !== "null" ? stored(found) : null;
+    const response = await send("GET", path, { query, signal });
+    const [found] = rawElements(rawProperties(await response.text()).get("Results")!);
+    return found && found !== "null" ? parseDocument(found) : null;
   } catch (e) {
     if (e instanceof ApiError && e.status === 404 && !e.type) return null;
     throw e;
   }
 }
 
-// read returns a document; null when there is none.
-export const read = (db: string, id: string, signal?: AbortSignal) => one(of(db, "docs"), { id }, signal);
+// loadDocument returns a document, or null if it does not exist.
+export const loadDocument = (db: string, id: string, signal?: AbortSignal) => fetchOne(databasePath(db, "docs"), { id }, signal);
 
-// revision returns the state that a document had with this change vector; null when it is not kept.
-export const revision = (db: string, changeVector: string, signal?: AbortSignal) => one(of(db, "revisions"), { changeVector }, signal);
+// loadRevision returns the revision with this change vector, or null if it is not kept.
+export const loadRevision = (db: string, changeVector: string, signal?: AbortSignal) =>
+  fetchOne(databasePath(db, "revisions"), { changeVector }, signal);

@@ -1,17 +1,21 @@
-<!-- Names in a query that the database doesn't have, each with a button for the nearest one that it has. -->
+<!--
+  Lists the names in a query that the database does not have, each with a button that applies the
+  closest existing name.
+-->
 <script lang="ts">
   import type { Hint } from "./hints";
 
-  // fix returns what takes the suggestion of a hint; nothing if that can't be done.
+  // fix returns a function that applies the suggestion of a hint, or undefined if it cannot be
+  // applied.
   let { hints, fix }: { hints: Hint[]; fix: (hint: Hint) => (() => void) | undefined } = $props();
 </script>
 
 <div role="status">
   {#each hints as hint, i (i)}
-    {@const take = hint.Suggestion ? fix(hint) : undefined}
+    {@const applyFix = hint.Suggestion ? fix(hint) : undefined}
     <p>
       <span>{hint.Message}</span>
-      {#if take}<button class="button" onclick={take}>Use {hint.Suggestion}</button>{/if}
+      {#if applyFix}<button class="button" onclick={applyFix}>Use {hint.Suggestion}</button>{/if}
     </p>
   {/each}
 </div>

@@ -1,9 +1,12 @@
-<!-- The subscription that the address names. Another name starts over, with an empty history. -->
+<!--
+  Shows the subscription named in the URL. A different name recreates the component, with an empty
+  history.
+-->
 <script lang="ts">
-  import { place } from "../../lib/router.svelte";
-  import Page from "./Page.svelte";
+  import { currentRoute } from "../../lib/router.svelte";
+  import SubscriptionDetails from "./SubscriptionDetails.svelte";
 
-  const name = $derived(place.query.name ?? "");
+  const name = $derived(currentRoute.query.name ?? "");
 </script>
 
-{#key name}<Page {name} />{/key}
+{#key name}<SubscriptionDetails {name} />{/key}

@@ -1,26 +1,34 @@
-// The server counts deliveries and knows the lag of the moment. Rates and charts come from comparing its answers.
+// The server reports a delivery count and the current lag. Rates and charts are derived by
+// comparing successive responses.
 
 import { get } from "../../lib/api";
-import { instant } from "../../lib/format";
-import { route, type Subscription } from "./subscriptions";
+import { parseTimestamp } from "../../lib/format";
+import { subscriptionsPath, type Subscription } from "./subscriptions";
 
-export const RATE_SECONDS = 5; // that a rate is the average of
-const GAP_SECONDS = 15; // without an answer, as in a hidden tab: what happened meanwhile is not known
+export const RATE_SECONDS = 5; // the window over which a rate is averaged
+// After this long without a response, as in a hidden tab, the period in between is treated as
+// unknown.
+const GAP_SECONDS = 15;
 
 export interface Sample {
-  at: number; // seconds since 1970
+  at: number; // in Unix seconds
   owner: string | null;
   delivered: number;
-  documents: number | null; // of the lag
-  seconds: number | null; // of the lag
-  rate: number | null; // documents per second
+  documents: number | null; // the lag in documents
+  seconds: number | null; // the lag in seconds
+  rate: number | null; // in documents per second
 }
 
-// extended returns the samples of the last keep seconds, with one more for s.
-export function extended(samples: Sample[], s: Pick<Subscription, "Owner" | "Delivered" | "Lag">, at: number, keep: number): Sample[] {
+// appendSample returns the samples of the last keepSeconds, followed by a new sample for s.
+export function appendSample(
+  samples: Sample[],
+  s: Pick<Subscription, "Owner" | "Delivered" | "Lag">,
+  at: number,
+  keepSeconds: number,
+): Sample[] {
   const last = samples.at(-1);
   if (last && at <= last.at) return samples;
-  const now: Sample = {
+  const sample: Sample = {
     at,
     owner: s.Owner,
     delivered: s.Delivered,
@@ -28,27 +36,33 @@ export function extended(samples: Sample[], s: Pick<Subscription, "Owner" | "Del
     seconds: s.Lag?.Seconds ?? null,
     rate: null,
   };
-  const kept = samples.filter((old) => old === last || at - old.at <= keep);
-  if (last && at - last.at > GAP_SECONDS) return [...kept, { ...last, at: last.at + 1, documents: null, seconds: null, rate: null }, now];
+  const recent = samples.filter((old) => old === last || at - old.at <= keepSeconds);
+  if (last && at - last.at > GAP_SECONDS)
+    return [...recent, { ...last, at: last.at + 1, documents: null, seconds: null, rate: null }, sample];
 
-  // Another owner, or a restart, counts from another number.
-  let next = now;
-  for (let i = kept.length - 1; i >= 0 && at - next.at < RATE_SECONDS; i--) {
-    const old = kept[i]!;
-    if (old.owner !== now.owner || old.delivered > next.delivered || next.at - old.at > GAP_SECONDS / 2) break;
-    now.rate = (now.delivered - old.delivered) / (at - old.at);
+  // The delivery count starts from a different number after a restart or a change of owner, so the
+  // rate must not span either.
+  let next = sample;
+  for (let i = recent.length - 1; i >= 0 && at - next.at < RATE_SECONDS; i--) {
+    const old = recent[i]!;
+    if (old.owner !== sample.owner || old.delivered > next.delivered || next.at - old.at > GAP_SECONDS / 2) break;
+    sample.rate = (sample.delivered - old.delivered) / (at - old.at);
     next = old;
   }
-  return [...kept, now];
+  return [...recent, sample];
 }
 
-// past returns the samples that the owner has kept, at the times of this browser.
-export async function past(name: string, signal: AbortSignal): Promise<Sample[]> {
-  type Kept = Pick<Subscription, "Delivered" | "Lag"> & { Time: string };
-  const { Time, Owner, Results } = await get<{ Time: string; Owner: string; Results: Kept[] }>(route("history"), {
+// loadHistory returns the samples that the owner node has kept, with their times converted to the
+// browser's clock.
+export async function loadHistory(name: string, signal: AbortSignal): Promise<Sample[]> {
+  type HistoryEntry = Pick<Subscription, "Delivered" | "Lag"> & { Time: string };
+  const { Time, Owner, Results } = await get<{ Time: string; Owner: string; Results: HistoryEntry[] }>(subscriptionsPath("history"), {
     query: { name },
     signal,
   });
-  const ahead = instant(Time) - Date.now();
-  return Results.reduce((samples: Sample[], s) => extended(samples, { ...s, Owner }, (instant(s.Time) - ahead) / 1000, Infinity), []);
+  const clockOffset = parseTimestamp(Time) - Date.now();
+  return Results.reduce(
+    (samples: Sample[], s) => appendSample(samples, { ...s, Owner }, (parseTimestamp(s.Time) - clockOffset) / 1000, Infinity),
+    [],
+  );
 }

@@ -1,11 +1,14 @@
-<!-- The other end of a task. The line to it is solid while data flows, dashed while the task fails, and dotted while nothing happens. -->
+<!--
+  The target of a task, with a connecting line. The line is solid while data flows, dashed while the
+  task is failing, and dotted while it is idle.
+-->
 <script lang="ts">
   import type { Target } from "./targets";
 
-  let { target, line }: { target: Target; line: "solid" | "dashed" | "dotted" } = $props();
+  let { target, lineStyle }: { target: Target; lineStyle: "solid" | "dashed" | "dotted" } = $props();
 </script>
 
-<div class="target {line}">
+<div class="target {lineStyle}">
   <i class:sends={target.sends} class:receives={target.receives}></i>
   <span class="hidden-text">{target.sends && target.receives ? "To and from" : target.sends ? "To" : "From"}</span>
   <div class="box">

@@ -1,6 +1,6 @@
-// Requests as /admin/traffic-watch tells them, and how many there were in each second.
+// The requests that /admin/traffic-watch reports, and their totals per second.
 
-import { instant } from "../../lib/format";
+import { parseTimestamp } from "../../lib/format";
 import type { TrafficHistory } from "../../lib/traffic";
 
 export interface Request {
@@ -9,80 +9,83 @@ export interface Request {
   HttpMethod: string;
   ElapsedMilliseconds: number;
   ResponseStatusCode: number;
-  RequestUri: string; // path and query
+  RequestUri: string; // the path and the query string
   DatabaseName: string;
   CustomInfo: string; // the text of a query
-  IsCut?: boolean; // RequestUri or CustomInfo was longer
+  IsCut?: boolean; // RequestUri or CustomInfo was truncated
   ClientIP: string;
   RequestSizeInBytes: number;
   ResponseSizeInBytes: number;
-  at: number; // when this page heard of it: milliseconds since 1970
-  Count?: number; // it stands for so many, whose sizes and times it adds up
+  at: number; // when the Studio received it, in Unix milliseconds
+  Count?: number; // set if this entry sums the sizes and times of that many requests
 }
 
 type Kind = "read" | "write" | "query" | "watch";
 
-// Whoever watches a server asks these again and again, this page among them.
-const WATCH =
+// Monitoring tools, including the Studio, poll these paths.
+const MONITORING_PATHS =
   /\/(stats|operations|debug|logs|traffic-watch|traffic-history|changes|healthcheck|version|topology|whoami|performance)(\/|$)|^\/(databases|studio(\/.*)?|)$/i;
 const QUERY = /\/queries$/i;
-const READ = /\/(docs|multi_get|has-changed|bulk|export|test)$/i; // also by POST
+const READ = /\/(docs|multi_get|has-changed|bulk|export|test)$/i; // these are reads even with POST
 
 function kindOf({ HttpMethod, RequestUri }: Request): Kind {
   const path = RequestUri.split("?")[0]!;
   const reads = HttpMethod === "GET" || HttpMethod === "HEAD";
   if (QUERY.test(path) && (reads || HttpMethod === "POST")) return "query";
-  if (reads) return WATCH.test(path) ? "watch" : "read";
+  if (reads) return MONITORING_PATHS.test(path) ? "watch" : "read";
   return HttpMethod === "POST" && READ.test(path) ? "read" : "write";
 }
 
 const SLOW_MS = 1000;
 
-// That something is not there is an answer like others: clients ask for documents that may be missing.
+// A 404 is not a failure, because clients routinely ask for documents that may not exist.
 export const isMissing = (r: Request) => r.ResponseStatusCode === 404;
 export const isFailed = (r: Request) => r.ResponseStatusCode >= 400 && !isMissing(r);
-const isFeed = (r: Request) => r.ResponseStatusCode === 101; // lasts as long as somebody listens
+// a WebSocket lasts as long as its client listens
+const isFeed = (r: Request) => r.ResponseStatusCode === 101;
 export const isSlow = (r: Request) => r.ElapsedMilliseconds >= SLOW_MS && !isFeed(r);
 
-// SHOWN are the choices of the view. The first one leaves out those who only watch: they would hide the others.
-export const SHOWN: Record<string, { name: string; fits: (r: Request) => boolean }> = {
-  "": { name: "Data requests", fits: (r) => kindOf(r) !== "watch" },
-  read: { name: "Reads", fits: (r) => kindOf(r) === "read" },
-  write: { name: "Writes", fits: (r) => kindOf(r) === "write" },
-  query: { name: "Queries", fits: (r) => kindOf(r) === "query" },
-  watch: { name: "Monitoring", fits: (r) => kindOf(r) === "watch" },
-  failed: { name: "Failed", fits: isFailed },
-  missing: { name: "Not found", fits: isMissing },
-  slow: { name: "Slow", fits: isSlow },
-  all: { name: "All", fits: () => true },
+// FILTERS are the options of the view's filter. The default excludes monitoring requests, which
+// would drown out the others.
+export const FILTERS: Record<string, { name: string; matches: (r: Request) => boolean }> = {
+  "": { name: "Data requests", matches: (r) => kindOf(r) !== "watch" },
+  read: { name: "Reads", matches: (r) => kindOf(r) === "read" },
+  write: { name: "Writes", matches: (r) => kindOf(r) === "write" },
+  query: { name: "Queries", matches: (r) => kindOf(r) === "query" },
+  watch: { name: "Monitoring", matches: (r) => kindOf(r) === "watch" },
+  failed: { name: "Failed", matches: isFailed },
+  missing: { name: "Not found", matches: isMissing },
+  slow: { name: "Slow", matches: isSlow },
+  all: { name: "All", matches: () => true },
 };
 
-// parametersOf are those behind the path, but for the query, which stands for itself.
+// parametersOf returns the URL parameters of a request, except the query text, which is shown
+// separately.
 export const parametersOf = (r: Request): [string, string][] =>
   [...new URLSearchParams(r.RequestUri.split(/\?(.*)/s)[1])].filter(([, value]) => value !== r.CustomInfo);
 
 export interface Sum {
   count: number;
   failed: number;
-  received: number; // bytes
-  sent: number; // bytes
-  time: number; // milliseconds
+  received: number; // in bytes
+  sent: number; // in bytes
+  time: number; // in milliseconds
 }
 
-// Pace is how much was asked in some time.
-export interface Pace {
-  parts: Sum[]; // of equal length, the last one last
-  length: number; // seconds of all parts together
-  sum: Sum; // of those that figures are made of
-  over: number; // seconds of these
+// Throughput holds the request totals of a period.
+export interface Throughput {
+  buckets: Sum[]; // of equal duration, oldest first
+  length: number; // the duration of all buckets together, in seconds
+  sum: Sum; // the total of the buckets from which rates are computed
+  sumSeconds: number; // the duration that sum covers
 }
 
-export const PARTS = 60;
-const MEAN = 5; // seconds: figures of fewer would jump
+export const BUCKET_COUNT = 60;
+const AVERAGE_SECONDS = 5; // rates over fewer seconds would fluctuate
 
-const none = (): Sum => ({ count: 0, failed: 0, received: 0, sent: 0, time: 0 });
+const emptySum = (): Sum => ({ count: 0, failed: 0, received: 0, sent: 0, time: 0 });
 
-function join(sum: Sum, r: Request) {
+function addRequest(sum: Sum, r: Request) {
   sum.count += r.Count ?? 1;
   if (isFailed(r)) sum.failed += r.Count ?? 1;
   sum.received += r.RequestSizeInBytes;
@@ -90,43 +93,45 @@ function join(sum: Sum, r: Request) {
   sum.time += isFeed(r) ? 0 : r.ElapsedMilliseconds;
 }
 
-function total(parts: Sum[]): Sum {
-  const all = none();
-  for (const part of parts) for (const key of Object.keys(all) as (keyof Sum)[]) all[key] += part[key];
+function total(buckets: Sum[]): Sum {
+  const all = emptySum();
+  for (const part of buckets) for (const key of Object.keys(all) as (keyof Sum)[]) all[key] += part[key];
   return all;
 }
 
-// Rates are the sums of the last seconds, each of the requests that were told in it.
+// Rates keeps one total for each recent second. A request counts in the second in which it was
+// received from the feed.
 export class Rates {
-  #seconds: Sum[] = Array.from({ length: PARTS }, none); // the one that runs last
-  #now = 0; // which that is, since 1970
+  #seconds: Sum[] = Array.from({ length: BUCKET_COUNT }, emptySum); // the last element is the current second
+  #now = 0; // the current second, in Unix time
 
   constructor(list: Request[]) {
     this.add(list);
   }
 
-  #until(ms: number): Sum[] {
+  #advanceTo(ms: number): Sum[] {
     const now = Math.floor(ms / 1000);
-    const steps = Math.max(0, Math.min(PARTS, now - this.#now));
-    if (steps > 0) this.#seconds = [...this.#seconds.slice(steps), ...Array.from({ length: steps }, none)];
+    const steps = Math.max(0, Math.min(BUCKET_COUNT, now - this.#now));
+    if (steps > 0) this.#seconds = [...this.#seconds.slice(steps), ...Array.from({ length: steps }, emptySum)];
     this.#now = Math.max(now, this.#now);
     return this.#seconds;
   }
 
   add(list: Request[]) {
-    for (const r of list) join(this.#until(r.at).at(-1)!, r);
+    for (const r of list) addRequest(this.#advanceTo(r.at).at(-1)!, r);
   }
 
-  // pace is that of the last minute, up to a time in milliseconds since 1970.
-  pace(ms: number): Pace {
-    const parts = this.#until(ms);
-    return { parts, length: PARTS, sum: total(parts.slice(-1 - MEAN, -1)), over: MEAN };
+  // throughput returns the totals of the minute that ends at ms, in Unix milliseconds.
+  throughput(ms: number): Throughput {
+    const buckets = this.#advanceTo(ms);
+    return { buckets, length: BUCKET_COUNT, sum: total(buckets.slice(-1 - AVERAGE_SECONDS, -1)), sumSeconds: AVERAGE_SECONDS };
   }
 }
 
-// standInsOf returns a request for each sum of the server, at the times of this browser. They have a route instead of an address.
-export function standInsOf({ To, Results }: TrafficHistory): Request[] {
-  const ahead = instant(To) - Date.now();
+// requestsFromHistory returns a synthetic request for each of the server's totals, with times
+// converted to the browser's clock. RequestUri holds the route pattern, not a URL.
+export function requestsFromHistory({ To, Results }: TrafficHistory): Request[] {
+  const clockOffset = parseTimestamp(To) - Date.now();
   return Results.map((sum) => ({
     ...sum,
     TimeStamp: sum.Time,
@@ -136,32 +141,34 @@ export function standInsOf({ To, Results }: TrafficHistory): Request[] {
     DatabaseName: "",
     CustomInfo: "",
     ClientIP: "",
-    at: Math.min(Date.parse(sum.Time) + 500 - ahead, Date.now()),
+    at: Math.min(Date.parse(sum.Time) + 500 - clockOffset, Date.now()),
   }));
 }
 
 const endOf = (r: Request) => Date.parse(r.TimeStamp) + r.ElapsedMilliseconds;
 
-// spanOf is when the first and the last of some requests ended: milliseconds since 1970.
+// spanOf returns the earliest and the latest end time of the requests, in Unix milliseconds.
 export function spanOf(list: Request[]): [number, number] {
   let [from, to] = [Infinity, -Infinity];
   for (const r of list) [from, to] = [Math.min(from, endOf(r)), Math.max(to, endOf(r))];
   return [from, to];
 }
 
-// paceOf is that of requests which ended in a span of time.
-export function paceOf(list: Request[], [from, to]: [number, number]): Pace {
-  const parts = Array.from({ length: PARTS }, none);
+// throughputOf returns the totals of requests that ended within a time range.
+export function throughputOf(list: Request[], [from, to]: [number, number]): Throughput {
+  const buckets = Array.from({ length: BUCKET_COUNT }, emptySum);
   const length = Math.max(1000, to - from);
-  for (const r of list) join(parts[Math.min(PARTS - 1, Math.floor((PARTS * (endOf(r) - from)) / length))]!, r);
-  return { parts, length: length / 1000, sum: total(parts), over: length / 1000 };
+  for (const r of list) addRequest(buckets[Math.min(BUCKET_COUNT - 1, Math.floor((BUCKET_COUNT * (endOf(r) - from)) / length))]!, r);
+  return { buckets, length: length / 1000, sum: total(buckets), sumSeconds: length / 1000 };
 }
 
-// write makes the lines of a file, each with its end: requests as the server tells them, the first one first.
-export const write = (list: Request[]): string[] => list.map((r) => JSON.stringify({ ...r, at: undefined }) + "\n");
+// serializeRequests returns the lines of an export file, each ending with a newline. The requests
+// are in the server's format, oldest first.
+export const serializeRequests = (list: Request[]): string[] => list.map((r) => JSON.stringify({ ...r, at: undefined }) + "\n");
 
-// read reads such a file. It throws an Error that says what is wrong with it.
-export function read(text: string): Request[] {
+// parseRequests parses an exported file. It throws an Error that explains what is wrong with an
+// invalid file.
+export function parseRequests(text: string): Request[] {
   const list = text
     .split("\n")
     .filter((line) => line.trim())
@@ -170,7 +177,7 @@ export function read(text: string): Request[] {
       try {
         r = JSON.parse(line);
       } catch {
-        /* said below */
+        /* The check below reports this. */
       }
       if (typeof r?.RequestUri === "string" && !isNaN(endOf(r))) return { ...r, at: endOf(r) } as Request;
       throw new Error(
