@@ -146,7 +146,7 @@ func (m *stateMachine) failSuperseded(term uint64) {
 		if p.term >= term {
 			return false
 		}
-		p.result <- Result{Err: &raft.NoLeaderError{Overtaken: true}}
+		p.result <- Result{Err: &raft.NoLeaderError{Superseded: true}}
 		return true
 	})
 }

@@ -37,10 +37,10 @@ func counterFields(c *ChangeCounters) (recording.Kind, [][]byte) {
 	fields := make([][]byte, 1, 1+len(c.Ops))
 	fields[0] = []byte(c.ID)
 	for _, op := range c.Ops {
-		if op.Act == counter.Merge {
+		if op.Kind == counter.Merge {
 			return recording.Other, nil
 		}
-		field := binary.BigEndian.AppendUint64([]byte{byte(op.Act)}, uint64(op.Value))
+		field := binary.BigEndian.AppendUint64([]byte{byte(op.Kind)}, uint64(op.Value))
 		fields = append(fields, append(field, op.Name...))
 	}
 	return recording.Counters, fields
@@ -58,7 +58,7 @@ func decodeCounters(fields [][]byte) (Command, error) {
 			return nil, &recording.DecodeError{Reason: "an act on a counter that cannot be run again"}
 		}
 		c.Ops = append(c.Ops, counter.Op{
-			Act: counter.OpKind(f[0]), Value: int64(binary.BigEndian.Uint64(f[1:])), Name: string(f[nameOff:]),
+			Kind: counter.OpKind(f[0]), Value: int64(binary.BigEndian.Uint64(f[1:])), Name: string(f[nameOff:]),
 		})
 	}
 	return c, nil

@@ -22,7 +22,7 @@ import (
 )
 
 func counterCommand(id string, kind counter.OpKind, name string, value int64) *database.ChangeCounters {
-	return &database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: kind, Name: name, Value: value}}}
+	return &database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: kind, Name: name, Value: value}}}
 }
 
 // totals reads the counters of all documents.
@@ -151,7 +151,7 @@ func BenchmarkChangeCounters(b *testing.B) {
 					id := fmt.Sprintf("users/%d", d)
 					ops := make([]counter.Op, shape.counters)
 					for i := range ops {
-						ops[i] = counter.Op{Act: counter.Increment, Name: fmt.Sprintf("counter %d", i)}
+						ops[i] = counter.Op{Kind: counter.Increment, Name: fmt.Sprintf("counter %d", i)}
 					}
 					all.Commands = append(all.Commands, put(id, `{}`), &database.ChangeCounters{ID: id, Ops: ops})
 				}

@@ -106,7 +106,7 @@ func (r *retryCheck) hazard(cmd Command) string {
 		}
 		return r.checkOvertaken(c.Out.ChangeVector)
 	case *ChangeCounters:
-		if slices.ContainsFunc(c.Ops, func(op counter.Op) bool { return op.Act == counter.Increment || op.Act == counter.Put }) {
+		if slices.ContainsFunc(c.Ops, func(op counter.Op) bool { return op.Kind == counter.Increment || op.Kind == counter.Put }) {
 			return "it changes a counter"
 		}
 	case *ChangeSeries:

@@ -61,9 +61,9 @@ func nextExtensionCommand(t *testing.T, random *rand.Rand, n int) database.Comma
 	case 5:
 		return &database.Batch{Commands: []database.Command{&database.Delete{ID: id}, put(id, `{"@metadata":{"@collection":"Users"}}`)}}
 	case 6, 7:
-		op := counter.Op{Act: counter.Increment, Name: []string{"Likes", "likes", "Visits"}[random.IntN(3)], Value: int64(random.IntN(9))}
+		op := counter.Op{Kind: counter.Increment, Name: []string{"Likes", "likes", "Visits"}[random.IntN(3)], Value: int64(random.IntN(9))}
 		if random.IntN(4) == 0 {
-			op.Act = counter.Delete
+			op.Kind = counter.Delete
 		}
 		return &database.ChangeCounters{ID: id, Ops: []counter.Op{op}}
 	case 8:
@@ -239,7 +239,7 @@ func TestIndexes_MapOnlyWhatHasChanged(t *testing.T) {
 	count := func(names ...string) *database.ChangeCounters {
 		c := &database.ChangeCounters{ID: "users/1"}
 		for _, name := range names {
-			c.Ops = append(c.Ops, counter.Op{Act: counter.Increment, Name: name, Value: 1})
+			c.Ops = append(c.Ops, counter.Op{Kind: counter.Increment, Name: name, Value: 1})
 		}
 		return c
 	}

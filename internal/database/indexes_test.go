@@ -232,7 +232,7 @@ func TestIndexes_OverCounters(t *testing.T) {
 	user := put("users/1", `{"@metadata":{"@collection":"Users"}}`)
 	add := func(name string, n int64) {
 		t.Helper()
-		must(t, db.Do(t.Context(), &database.ChangeCounters{ID: "users/1", Ops: []counter.Op{{Act: counter.Increment, Name: name, Value: n}}}))
+		must(t, db.Do(t.Context(), &database.ChangeCounters{ID: "users/1", Ops: []counter.Op{{Kind: counter.Increment, Name: name, Value: n}}}))
 	}
 	must(t, db.Do(t.Context(), user))
 	add("Likes", 2)

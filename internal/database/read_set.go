@@ -70,7 +70,7 @@ func (r *ReadSet) check(tx storage.Tx, store *docstore.Store) error {
 	}
 	var moved MovedError
 	for _, d := range r.Documents {
-		same, actual, err := store.Is(tx, d.ID, d.Seen)
+		same, actual, err := store.Matches(tx, d.ID, d.Seen)
 		if err != nil {
 			return err
 		}

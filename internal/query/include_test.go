@@ -68,7 +68,7 @@ func TestIncludes_Documents(t *testing.T) {
 func TestIncludes_Extensions(t *testing.T) {
 	d := newHeartRateDatabase(t)
 	d.update(t, func(tx *storage.WriteTx) error {
-		_, err := d.store.ChangeCounters(tx, "people/1", []counter.Op{{Name: "likes", Act: counter.Increment, Value: 3}})
+		_, err := d.store.ChangeCounters(tx, "people/1", []counter.Op{{Name: "likes", Kind: counter.Increment, Value: 3}})
 		return err
 	})
 	f := func(include, params string, want query.Included) {
@@ -109,7 +109,7 @@ func TestIncludes_Etag(t *testing.T) {
 	d := newHeartRateDatabase(t)
 	add := func() {
 		d.update(t, func(tx *storage.WriteTx) error {
-			_, err := d.store.ChangeCounters(tx, "people/1", []counter.Op{{Name: "likes", Act: counter.Increment, Value: 1}})
+			_, err := d.store.ChangeCounters(tx, "people/1", []counter.Op{{Name: "likes", Kind: counter.Increment, Value: 1}})
 			return err
 		})
 	}

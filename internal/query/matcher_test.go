@@ -268,7 +268,7 @@ func TestMatcher_IncludesCountersAndSeries(t *testing.T) {
 	d := newSubscriptionDatabase(t)
 	var likes string
 	d.update(t, func(tx *storage.WriteTx) error {
-		if _, err := d.store.ChangeCounters(tx, "people/1", []counter.Op{{Name: "likes", Act: counter.Increment, Value: 3}}); err != nil {
+		if _, err := d.store.ChangeCounters(tx, "people/1", []counter.Op{{Name: "likes", Kind: counter.Increment, Value: 3}}); err != nil {
 			return err
 		}
 		c, _, err := d.store.Counter(tx, "people/1", "likes")

@@ -362,7 +362,7 @@ func (a *generator) changeCounters() action {
 	cmd := &database.ChangeCounters{ID: id}
 	for range 1 + a.IntN(4) {
 		cmd.Ops = append(cmd.Ops, counter.Op{
-			Act:  pick(a, counter.Get, counter.Increment, counter.Increment, counter.Increment, counter.Put, counter.Delete),
+			Kind: pick(a, counter.Get, counter.Increment, counter.Increment, counter.Increment, counter.Put, counter.Delete),
 			Name: pick(a, "likes", "shares", "a/b"), Value: int64(a.IntN(19) - 9),
 		})
 	}
@@ -389,7 +389,7 @@ func (a *generator) changeCounters() action {
 }
 
 func applyCounterOp(counters map[string]int64, op counter.Op) {
-	switch op.Act {
+	switch op.Kind {
 	case counter.Increment:
 		counters[op.Name] += op.Value
 	case counter.Put:
@@ -517,7 +517,7 @@ func (a *generator) invalid() action {
 	always := func(*dbModel) error { return errRefused }
 	if a.IntN(2) == 0 {
 		return action{what: "a counter without a name", apply: always, cmd: &database.ChangeCounters{ID: id, Ops: []counter.Op{
-			{Act: counter.Increment, Name: "likes", Value: 1}, {Act: counter.Increment, Value: 1},
+			{Kind: counter.Increment, Name: "likes", Value: 1}, {Kind: counter.Increment, Value: 1},
 		}}}
 	}
 	return action{what: "an entry without values", apply: always, cmd: &database.ChangeSeries{In: bundle.SeriesChange{

@@ -106,7 +106,7 @@ func increment(c *client) error {
 		return errSkipped
 	}
 	return c.w.model.add(id, n, func() error {
-		return c.do(&database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: "likes", Value: n}}})
+		return c.do(&database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: n}}})
 	})
 }
 

@@ -218,7 +218,7 @@ func extendOwned(c *client) error {
 	c.traceDetail = " " + id
 	switch c.rand.IntN(3) {
 	case 0:
-		return c.do(&database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: name, Value: 1}}})
+		return c.do(&database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: name, Value: 1}}})
 	case 1:
 		entries := []timeseries.Entry{{At: entryTime(c.number), Values: []float64{1}}}
 		return c.do(&database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: name, Appends: entries}})

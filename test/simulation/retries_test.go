@@ -18,7 +18,7 @@ func retryIncrement(c *client) error {
 	}
 	batch := func(tried ...string) *database.Batch {
 		return &database.Batch{
-			Commands: []database.Command{&database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: "likes", Value: n}}}},
+			Commands: []database.Command{&database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: n}}}},
 			Idempotency: &database.Idempotency{
 				ID: receipt.ID{Writer: fmt.Sprint(c.number), Number: 1}, Tried: tried, Respond: func() ([]byte, error) { return []byte("{}"), nil },
 			},

@@ -99,7 +99,7 @@ func (p Policy) check(ctx context.Context, host, port string) ([]netip.Addr, err
 			reason = "it is not in Outgoing.AllowedHosts: add it there to allow it"
 		}
 		if reason != "" {
-			return nil, &RefusedError{Host: host, Addr: addr, Why: reason}
+			return nil, &RefusedError{Host: host, Addr: addr, Reason: reason}
 		}
 	}
 	return addrs, nil
@@ -160,9 +160,9 @@ func canonical(name string) string { return strings.TrimSuffix(strings.ToLower(n
 
 // RefusedError reports a destination that the policy does not allow.
 type RefusedError struct {
-	Host string
-	Addr netip.Addr
-	Why  string
+	Host   string
+	Addr   netip.Addr
+	Reason string
 }
 
 func (e *RefusedError) Kind() fault.Kind { return fault.Invalid }
@@ -172,5 +172,5 @@ func (e *RefusedError) Error() string {
 	if e.Host != to {
 		to = fmt.Sprintf("%s (%s)", e.Host, to)
 	}
-	return fmt.Sprintf("connections to %s are not allowed, because %s", to, e.Why)
+	return fmt.Sprintf("connections to %s are not allowed, because %s", to, e.Reason)
 }

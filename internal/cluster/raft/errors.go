@@ -8,13 +8,13 @@ import (
 
 // NoLeaderError reports a proposal that had no effect and never will, so it can be retried.
 type NoLeaderError struct {
-	Overtaken bool // the log had accepted it, but a later leader committed other entries in its place
+	Superseded bool // the log had accepted it, but a later leader committed other entries in its place
 }
 
 func (e *NoLeaderError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *NoLeaderError) Error() string {
-	if e.Overtaken {
+	if e.Superseded {
 		return "the cluster changed its leader before this was decided: nothing was changed; try again"
 	}
 	return "this node finds no leader of the cluster, which needs a majority of the nodes: nothing was changed; try again, or ask another node"

@@ -55,8 +55,8 @@ func (r *replica) rows(t testing.TB, kinds ...bundle.Kind) iter.Seq[row.Row] {
 func FuzzApplyCounters(f *testing.F) {
 	source := newReplica(f, "A", "0123456789012345678901")
 	source.put(f, "d")
-	source.changeCounter(f, "d", counter.Op{Act: counter.Increment, Name: "Likes", Value: 3})
-	source.changeCounter(f, "d", counter.Op{Act: counter.Put, Name: "x", Value: -3})
+	source.changeCounter(f, "d", counter.Op{Kind: counter.Increment, Name: "Likes", Value: 3})
+	source.changeCounter(f, "d", counter.Op{Kind: counter.Put, Name: "x", Value: -3})
 	for r := range source.rows(f, bundle.Counters) {
 		f.Add(r.Field(0), r.Field(1), r.Field(3), r.Field(4))
 	}

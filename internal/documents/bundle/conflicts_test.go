@@ -80,7 +80,7 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 					return
 				}
 				h.update(t, func(tx *storage.WriteTx) error {
-					done, err := h.store.ChangeCounters(tx, id, []counter.Op{{Act: counter.Increment, Name: "likes", Value: 1}})
+					done, err := h.store.ChangeCounters(tx, id, []counter.Op{{Kind: counter.Increment, Name: "likes", Value: 1}})
 					states[id] = []string{done.ChangeVector}
 					return err
 				})
@@ -162,7 +162,7 @@ func wantConflictSeenAsChange(t rapid.TB, store *bundle.Store, tx *storage.ReadT
 	for _, v := range versions {
 		all = changevector.Merge(all, vectorOf(t, v))
 	}
-	if same, actual, err := store.Is(tx, id, docstore.Missing()); same || actual != all.String() || err != nil {
+	if same, actual, err := store.Matches(tx, id, docstore.Missing()); same || actual != all.String() || err != nil {
 		t.Fatalf("%s is missing: %v, it is %s, %v; want %s", id, same, actual, err, all)
 	}
 	if changed, err := store.PrefixChanged(tx, id, 0, 1000); !changed || err != nil {
@@ -230,7 +230,7 @@ func TestAddConflict_KeepsExtensionLists(t *testing.T) {
 		if _, err := h.store.Put(tx, docstore.Put{ID: "a", Data: body}); err != nil {
 			return err
 		}
-		done, err := h.store.ChangeCounters(tx, "a", []counter.Op{{Act: counter.Increment, Name: "likes", Value: 1}})
+		done, err := h.store.ChangeCounters(tx, "a", []counter.Op{{Kind: counter.Increment, Name: "likes", Value: 1}})
 		if err != nil {
 			return err
 		}

@@ -47,7 +47,7 @@ func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op)
 			return CountersResult{}, err
 		}
 		result.Outcomes[i] = out
-		namesChanged = namesChanged || out.Existed != out.Exists || out.Changed && op.Act == counter.Merge
+		namesChanged = namesChanged || out.Existed != out.Exists || out.Changed && op.Kind == counter.Merge
 	}
 	if namesChanged {
 		if doc, err = s.updateCounterList(tx, doc.ID, key, before); err != nil {

@@ -43,7 +43,7 @@ func BenchmarkFeed(b *testing.B) {
 						for end := min(at+1024, count); at < end; at++ {
 							d, err := store.Put(tx, docstore.Put{ID: fmt.Sprint(id, at), Data: data})
 							if err == nil && counts {
-								_, err = store.ChangeCounters(tx, d.ID, []counter.Op{{Act: counter.Increment, Name: "n", Value: 1}})
+								_, err = store.ChangeCounters(tx, d.ID, []counter.Op{{Kind: counter.Increment, Name: "n", Value: 1}})
 							}
 							if err != nil {
 								return err

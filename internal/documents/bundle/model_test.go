@@ -147,7 +147,7 @@ func (h *counterModel) change(t *rapid.T) {
 }
 
 func apply(have map[string]int64, op counter.Op) {
-	switch op.Act {
+	switch op.Kind {
 	case counter.Increment:
 		have[op.Name] += op.Value
 	case counter.Put:
@@ -174,7 +174,7 @@ func wantEvents(t *rapid.T, events []changes.Change, old, current map[string]int
 		_, was := old[op.Name]
 		_, is := current[op.Name]
 		switch {
-		case op.Act == counter.Get:
+		case op.Kind == counter.Get:
 		case was && is && want[op.Name] == "":
 			want[op.Name] = changes.Increment
 		case was && !is:
@@ -192,7 +192,7 @@ func drawID(t *rapid.T) string { return rapid.SampledFrom([]string{"a", "ab", "b
 
 func drawOp(t *rapid.T) counter.Op {
 	return counter.Op{
-		Act:   rapid.SampledFrom([]counter.OpKind{counter.Get, counter.Increment, counter.Increment, counter.Put, counter.Delete}).Draw(t, "act"),
+		Kind:  rapid.SampledFrom([]counter.OpKind{counter.Get, counter.Increment, counter.Increment, counter.Put, counter.Delete}).Draw(t, "act"),
 		Name:  rapid.SampledFrom([]string{"likes", "a/b", "ö \"x\"", strings.Repeat("long", 120)}).Draw(t, "name"),
 		Value: rapid.Int64Range(-9, 9).Draw(t, "value"),
 	}

@@ -191,7 +191,7 @@ func (m *originModel) derive(tx *storage.WriteTx, r *modelReplica, kind, body in
 		m.extensions++
 		name := fmt.Sprint("n", m.extensions)
 		entries := []timeseries.Entry{{At: 1, Values: []float64{1}}}
-		_, counted := r.store.ChangeCounters(tx, modelID, []counter.Op{{Act: counter.Increment, Name: name, Value: 1}})
+		_, counted := r.store.ChangeCounters(tx, modelID, []counter.Op{{Kind: counter.Increment, Name: name, Value: 1}})
 		_, appended := r.store.ChangeSeries(tx, bundle.SeriesChange{ID: modelID, Name: name, Appends: entries})
 		err = errors.Join(counted, appended, attachContent(tx, r.store, modelID, name))
 	}

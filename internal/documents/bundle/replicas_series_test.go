@@ -178,7 +178,7 @@ func TestReplicas_TakeTurns(t *testing.T) {
 				for _, r := range replicas {
 					e.Values = []float64{number.Draw(t, "value")}
 					r.write(t, bundle.SeriesChange{ID: id, Name: "INC:Steps", Increments: []timeseries.Entry{e}})
-					r.changeCounter(t, id, counter.Op{Act: counter.Increment, Name: "likes", Value: 1})
+					r.changeCounter(t, id, counter.Op{Kind: counter.Increment, Name: "likes", Value: 1})
 					steps[e.At] += e.Values[0]
 					likes++
 				}
@@ -300,7 +300,7 @@ func TestPurgeTombstones_KeepsUnsettledMarkers(t *testing.T) {
 	r := newReplica(t, "A", "0123456789012345678901")
 	r.put(t, id)
 	r.write(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{{At: 1000, Values: []float64{5}}}})
-	r.changeCounter(t, id, counter.Op{Act: counter.Increment, Name: "likes", Value: 1})
+	r.changeCounter(t, id, counter.Op{Kind: counter.Increment, Name: "likes", Value: 1})
 	r.delete(t, id)
 	wantMarkers := func(want int) {
 		t.Helper()
@@ -334,7 +334,7 @@ func TestApply_WhileTheDocumentIsInConflict(t *testing.T) {
 	a.put(t, id)
 	b.put(t, id)
 	a.write(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{{At: 1000, Values: []float64{5}}}})
-	a.changeCounter(t, id, counter.Op{Act: counter.Increment, Name: "likes", Value: 2})
+	a.changeCounter(t, id, counter.Op{Kind: counter.Increment, Name: "likes", Value: 2})
 	b.update(t, func(tx *storage.WriteTx) error {
 		data, err := jsondoc.Parse([]byte(`{"a":2}`))
 		if err == nil {

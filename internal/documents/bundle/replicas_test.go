@@ -258,11 +258,11 @@ func TestReplicas_DeleteRemovesObservedCounters(t *testing.T) {
 	for _, r := range replicas {
 		r.put(t, "users/1")
 	}
-	a.changeCounter(t, "users/1", counter.Op{Act: counter.Increment, Name: "likes", Value: 100})
+	a.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "likes", Value: 100})
 	old := a.feed(t, 0)
 	converge(t, replicas)
 	a.delete(t, "users/1")
-	b.changeCounter(t, "users/1", counter.Op{Act: counter.Increment, Name: "likes", Value: 7})
+	b.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "likes", Value: 7})
 	if got := a.counters(t, "users/1"); len(got) > 0 {
 		t.Errorf("a deleted document has the counters %v", got)
 	}
@@ -300,7 +300,7 @@ func TestApplyCounters_AddsNoVectorEntry(t *testing.T) {
 		return group, document
 	}
 	converge(t, replicas)
-	a.changeCounter(t, "users/1", counter.Op{Act: counter.Increment, Name: "x", Value: 1})
+	a.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "x", Value: 1})
 	sent, document := vector(a)
 	items := a.feed(t, 0)
 	if !b.apply(t, items...) || b.apply(t, items...) {
@@ -309,7 +309,7 @@ func TestApplyCounters_AddsNoVectorEntry(t *testing.T) {
 	if group, got := vector(b); group != sent || got != document {
 		t.Errorf("got %s, and the document %s; want %s and %s", group, got, sent, document)
 	}
-	b.changeCounter(t, "users/1", counter.Op{Act: counter.Increment, Name: "x", Value: 1})
+	b.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "x", Value: 1})
 	if got, _ := vector(b); len(got) <= len(sent) {
 		t.Errorf("after a local write, the vector %s lacks the replicated entry", got)
 	}

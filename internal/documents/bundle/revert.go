@@ -140,7 +140,7 @@ func (s *Store) revertCounters(tx *storage.WriteTx, key, snapshot []byte) ([]cou
 		for name, value := range values.Root().Fields() {
 			n, _ := value.Int64()
 			want[string(appendKey(nil, name))] = true
-			ops = append(ops, counter.Op{Act: counter.Put, Name: name, Value: n})
+			ops = append(ops, counter.Op{Kind: counter.Put, Name: name, Value: n})
 		}
 	}
 	for c, err := range s.counters.All(tx, key) {
@@ -148,7 +148,7 @@ func (s *Store) revertCounters(tx *storage.WriteTx, key, snapshot []byte) ([]cou
 			return nil, err
 		}
 		if !want[string(appendKey(nil, c.Name))] {
-			ops = append(ops, counter.Op{Act: counter.Delete, Name: c.Name})
+			ops = append(ops, counter.Op{Kind: counter.Delete, Name: c.Name})
 		}
 	}
 	outcomes := make([]counter.Outcome, len(ops))

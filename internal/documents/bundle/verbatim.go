@@ -67,7 +67,7 @@ func (s *Store) pruneExtensions(tx *storage.WriteTx, id string, lists docstore.E
 		return err
 	}
 	for _, name := range namesNotIn(found.Counters, lists.Counters) {
-		if _, err := s.counters.Do(tx, key, counter.Op{Act: counter.Delete, Name: name}, func() (int64, []byte, error) { return s.AllocateEtag(tx) }); err != nil {
+		if _, err := s.counters.Do(tx, key, counter.Op{Kind: counter.Delete, Name: name}, func() (int64, []byte, error) { return s.AllocateEtag(tx) }); err != nil {
 			return err
 		}
 	}

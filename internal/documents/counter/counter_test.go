@@ -37,7 +37,7 @@ func TestStore_MatchesMap(t *testing.T) {
 				d, n, v := document.Draw(t, "document"), name.Draw(t, "name"), rapid.Int64Range(-100, 100).Draw(t, "delta")
 				_, existed := model[d][n]
 				model[d][n] += v
-				out := r.must(t, d, counter.Op{Act: counter.Increment, Name: strings.ToUpper(n), Value: v})
+				out := r.must(t, d, counter.Op{Kind: counter.Increment, Name: strings.ToUpper(n), Value: v})
 				if out.Existed != existed || !out.Exists || out.Total != model[d][n] || out.Etag != r.etag {
 					t.Fatalf("%q %q: %+v", d, n, out)
 				}
@@ -52,14 +52,14 @@ func TestStore_MatchesMap(t *testing.T) {
 				d := document.Draw(t, "document")
 				for range 40 {
 					n := name.Draw(t, "name")
-					r.must(t, d, counter.Op{Act: counter.Put, Name: n, Value: 7})
+					r.must(t, d, counter.Op{Kind: counter.Put, Name: n, Value: 7})
 					model[d][n] = 7
 				}
 			},
 			"delete": func(t *rapid.T) {
 				d, n := document.Draw(t, "document"), name.Draw(t, "name")
 				_, existed := model[d][n]
-				if out := r.must(t, d, counter.Op{Act: counter.Delete, Name: n}); out.Existed != existed || out.Exists || out.Changed != existed {
+				if out := r.must(t, d, counter.Op{Kind: counter.Delete, Name: n}); out.Existed != existed || out.Exists || out.Changed != existed {
 					t.Fatalf("%q %q: %+v", d, n, out)
 				}
 				delete(model[d], n)
@@ -112,12 +112,12 @@ func TestIncrement_RejectsOverflow(t *testing.T) {
 		if bound < 0 {
 			outward, inward = inward, outward
 		}
-		r.must(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: bound})
-		_, err := r.do(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: outward})
+		r.must(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: bound})
+		_, err := r.do(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: outward})
 		if overflow, ok := errors.AsType[*counter.OverflowError](err); !ok || overflow.Value != bound || overflow.Delta != outward {
 			t.Fatalf("got %v", err)
 		}
-		if out := r.must(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: inward}); out.Total != bound+inward {
+		if out := r.must(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: inward}); out.Total != bound+inward {
 			t.Fatalf("got %d", out.Total)
 		}
 		r.close(t)
@@ -128,17 +128,17 @@ func TestIncrement_RejectsOverflow(t *testing.T) {
 // exact again once it is back in range.
 func TestMerge_SaturatesOnOverflow(t *testing.T) {
 	a, b := newReplica(t, "A-x"), newReplica(t, "B-y")
-	a.must(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: math.MaxInt64})
-	b.must(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: 10})
+	a.must(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: math.MaxInt64})
+	b.must(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: 10})
 	for _, c := range b.allWithDeleted(t, "d") {
-		if out := a.must(t, "d", counter.Op{Act: counter.Merge, Name: c.Name, Parts: c.Parts}); out.Total != math.MaxInt64 {
+		if out := a.must(t, "d", counter.Op{Kind: counter.Merge, Name: c.Name, Parts: c.Parts}); out.Total != math.MaxInt64 {
 			t.Fatalf("got %d", out.Total)
 		}
 	}
-	if _, err := a.do(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: 1}); err == nil {
+	if _, err := a.do(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: 1}); err == nil {
 		t.Fatal("an increment further out of range was accepted")
 	}
-	if out := a.must(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: -15}); out.Total != math.MaxInt64-5 {
+	if out := a.must(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: -15}); out.Total != math.MaxInt64-5 {
 		t.Fatalf("got %d", out.Total)
 	}
 	a.close(t)
@@ -154,29 +154,29 @@ func TestDo_RejectsInvalidOps(t *testing.T) {
 			t.Errorf("%+v was accepted", op)
 		}
 	}
-	refused(counter.Op{Act: counter.Increment})
-	refused(counter.Op{Act: counter.Increment, Name: "\xff"})
-	refused(counter.Op{Act: counter.Put, Name: strings.Repeat("x", counter.NameBytesMax+1)})
-	refused(counter.Op{Act: counter.Merge, Name: "n"})
-	refused(counter.Op{Act: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "B-y", First: 2, Last: 1}}})
-	refused(counter.Op{Act: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "B-y", First: 1, Last: 1, Removed: 2}}})
-	refused(counter.Op{Act: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "C", First: 1, Last: 1}, {Copy: "B", First: 1, Last: 1}}})
-	if out := r.must(t, "d", counter.Op{Act: counter.Delete, Name: strings.Repeat("x", 5000)}); out.Changed {
+	refused(counter.Op{Kind: counter.Increment})
+	refused(counter.Op{Kind: counter.Increment, Name: "\xff"})
+	refused(counter.Op{Kind: counter.Put, Name: strings.Repeat("x", counter.NameBytesMax+1)})
+	refused(counter.Op{Kind: counter.Merge, Name: "n"})
+	refused(counter.Op{Kind: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "B-y", First: 2, Last: 1}}})
+	refused(counter.Op{Kind: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "B-y", First: 1, Last: 1, Removed: 2}}})
+	refused(counter.Op{Kind: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "C", First: 1, Last: 1}, {Copy: "B", First: 1, Last: 1}}})
+	if out := r.must(t, "d", counter.Op{Kind: counter.Delete, Name: strings.Repeat("x", 5000)}); out.Changed {
 		t.Error("deleting an invalid name changed something")
 	}
 	// 768 bytes in lower case
-	r.must(t, "d", counter.Op{Act: counter.Increment, Name: strings.Repeat("Ⱥ", counter.NameBytesMax/2), Value: 1})
+	r.must(t, "d", counter.Op{Kind: counter.Increment, Name: strings.Repeat("Ⱥ", counter.NameBytesMax/2), Value: 1})
 	r.close(t)
 }
 
 // Replicas that created the same counter in different casings agree on one of them.
 func TestMerge_AgreesOnTheName(t *testing.T) {
 	a, b := newReplica(t, "A-x"), newReplica(t, "B-y")
-	a.must(t, "d", counter.Op{Act: counter.Increment, Name: "likes"})
-	b.must(t, "d", counter.Op{Act: counter.Increment, Name: "Likes"})
+	a.must(t, "d", counter.Op{Kind: counter.Increment, Name: "likes"})
+	b.must(t, "d", counter.Op{Kind: counter.Increment, Name: "Likes"})
 	send := func(from, to *replica) {
 		for _, c := range from.allWithDeleted(t, "d") {
-			to.must(t, "d", counter.Op{Act: counter.Merge, Name: c.Name, Parts: c.Parts})
+			to.must(t, "d", counter.Op{Kind: counter.Merge, Name: c.Name, Parts: c.Parts})
 		}
 	}
 	send(a, b)

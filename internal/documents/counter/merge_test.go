@@ -52,24 +52,24 @@ func TestMerge_LosesNothingAndDoublesNothing(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"increment": func(t *rapid.T) {
 				i, n := drawReplica(t), rapid.Int64Range(-5, 5).Draw(t, "delta")
-				replicas[i].must(t, document, counter.Op{Act: counter.Increment, Name: name, Value: n})
+				replicas[i].must(t, document, counter.Op{Kind: counter.Increment, Name: name, Value: n})
 				add(models[i], n)
 			},
 			"put": func(t *rapid.T) {
 				i, n := drawReplica(t), rapid.Int64Range(-5, 5).Draw(t, "value")
-				replicas[i].must(t, document, counter.Op{Act: counter.Put, Name: name, Value: n})
+				replicas[i].must(t, document, counter.Op{Kind: counter.Put, Name: name, Value: n})
 				remove(models[i])
 				add(models[i], n)
 			},
 			"delete": func(t *rapid.T) {
 				i := drawReplica(t)
-				replicas[i].must(t, document, counter.Op{Act: counter.Delete, Name: name})
+				replicas[i].must(t, document, counter.Op{Kind: counter.Delete, Name: name})
 				remove(models[i])
 			},
 			"send": func(t *rapid.T) {
 				from, to := drawReplica(t), drawReplica(t)
 				for _, c := range replicas[from].allWithDeleted(t, document) {
-					replicas[to].must(t, document, counter.Op{Act: counter.Merge, Name: c.Name, Parts: c.Parts})
+					replicas[to].must(t, document, counter.Op{Kind: counter.Merge, Name: c.Name, Parts: c.Parts})
 				}
 				maps.Copy(models[to].added, models[from].added)
 				maps.Copy(models[to].removed, models[from].removed)

@@ -47,7 +47,7 @@ const (
 
 // Op is one operation on one counter.
 type Op struct {
-	Act   OpKind
+	Kind  OpKind
 	Name  string // case-insensitive; a counter keeps the casing that it was created with
 	Value int64
 	Parts Parts
@@ -95,7 +95,7 @@ func (s *Store) Do(tx *storage.WriteTx, document []byte, op Op, stamp Stamp) (Ou
 		out.Counter = w.counter()
 		return out, nil
 	}
-	if total, _ := w.parts.Total(); op.Act == Increment && !w.parts.Fits(s.writerID(), op.Value) {
+	if total, _ := w.parts.Total(); op.Kind == Increment && !w.parts.Fits(s.writerID(), op.Value) {
 		return Outcome{}, &OverflowError{Name: w.name, Value: total, Delta: op.Value}
 	}
 	if err := w.stamp(stamp); err != nil {
@@ -109,7 +109,7 @@ func (s *Store) Do(tx *storage.WriteTx, document []byte, op Op, stamp Stamp) (Ou
 // check validates the name and the parts of an operation that writes.
 func (op *Op) check() error {
 	switch {
-	case op.Act == Get || op.Act == Delete: // no counter has an invalid name, so these find nothing
+	case op.Kind == Get || op.Kind == Delete: // no counter has an invalid name, so these find nothing
 		return nil
 	case op.Name == "":
 		return &NameError{Why: "it is empty"}
@@ -118,7 +118,7 @@ func (op *Op) check() error {
 	case !utf8.ValidString(op.Name):
 		return &NameError{Name: op.Name, Why: "it is not UTF-8"}
 	}
-	if reason := op.Parts.Problem(); op.Act == Merge && reason != "" {
+	if reason := op.Parts.Problem(); op.Kind == Merge && reason != "" {
 		return fault.Errorf(fault.Invalid, "counter %q cannot be merged: %s", op.Name, reason)
 	}
 	return nil
@@ -198,7 +198,7 @@ func (w *write) load(s *Store, tx storage.Tx, document []byte, name string) erro
 
 // isChangedBy reports whether op would change the loaded counter.
 func (w *write) isChangedBy(op Op) bool {
-	switch op.Act {
+	switch op.Kind {
 	case Get:
 		return false
 	case Delete:
@@ -222,10 +222,10 @@ func (w *write) stamp(stamp Stamp) error {
 }
 
 func (w *write) apply(replicaID string, op Op) {
-	if op.Act != Merge && !w.parts.Live() {
+	if op.Kind != Merge && !w.parts.Live() {
 		w.name = op.Name // a recreated counter does not inherit the casing of the deleted one
 	}
-	switch op.Act {
+	switch op.Kind {
 	case Increment:
 		w.parts = w.parts.Add(replicaID, op.Value, w.version.etag)
 	case Put:

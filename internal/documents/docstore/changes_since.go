@@ -9,10 +9,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Is reports whether a document matches expected. If not, it also returns the actual change
+// Matches reports whether a document matches expected. If not, it also returns the actual change
 // vector, which is empty for a missing document. The change vector of a document in conflict is the
 // merge of all its versions.
-func (s *Store) Is(tx storage.Tx, id string, expected Expected) (ok bool, actual string, err error) {
+func (s *Store) Matches(tx storage.Tx, id string, expected Expected) (ok bool, actual string, err error) {
 	var buf [128]byte // longer IDs are allocated on the heap
 	row, found, err := s.documents.Get(tx, appendFolded(buf[:0], id))
 	switch {

@@ -80,7 +80,7 @@ func TestChanged_MatchesComparison(t *testing.T) {
 					t.Fatal(err)
 				}
 				want := !written[id] || !wasSeen && !exists
-				if got, _, err := f.store.Is(tx, id, expected); got != want || err != nil {
+				if got, _, err := f.store.Matches(tx, id, expected); got != want || err != nil {
 					t.Errorf("%s is as it was: %v, %v; want %v", id, got, err, want)
 				}
 			}

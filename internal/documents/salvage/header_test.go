@@ -38,7 +38,7 @@ func writeHeaders(tb testing.TB) (one, two []byte, last uint64) {
 }
 
 // A header is read as the engine writes it.
-func TestHeader_IsAsTheEngineWritesIt(t *testing.T) {
+func TestHeader_MatchesStorageEngine(t *testing.T) {
 	one, two, last := writeHeaders(t)
 	h, why := salvage.DecodeHeader(two)
 	if other, _ := salvage.DecodeHeader(one); other.Sequence > h.Sequence {

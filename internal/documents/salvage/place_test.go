@@ -32,7 +32,7 @@ func headerPage(no page.No, tx uint64, made byte) []byte {
 	return p
 }
 
-func TestPlace_TellsWhichPagesAreInUse(t *testing.T) {
+func TestUsageTracker_ClassifiesPages(t *testing.T) {
 	f := func(what, want string, seen [][]byte, no page.No, data []byte) {
 		t.Helper()
 		if got := salvage.UsageOf(seen, no, data); got != want {

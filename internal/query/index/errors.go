@@ -28,15 +28,15 @@ func (e *CorruptError) Error() string { return fmt.Sprintf("%s of an index: %s",
 
 // MissingError reports an index that does not exist.
 type MissingError struct {
-	Name    string
-	Nearest string // a similar index name; usually empty
+	Name       string
+	Suggestion string // a similar index name; usually empty
 }
 
 func (e *MissingError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *MissingError) Error() string {
-	if e.Nearest != "" {
-		return fmt.Sprintf("index %q does not exist: did you mean %q?", e.Name, e.Nearest)
+	if e.Suggestion != "" {
+		return fmt.Sprintf("index %q does not exist: did you mean %q?", e.Name, e.Suggestion)
 	}
 	return fmt.Sprintf("index %q does not exist", e.Name)
 }

@@ -179,7 +179,7 @@ func (s *Set) IndexForQuery(name string) (*Index, error) {
 	for i, x := range l.listed {
 		names[i] = x.name
 	}
-	return nil, &MissingError{Name: name, Nearest: spelling.Suggest(name, names...)}
+	return nil, &MissingError{Name: name, Suggestion: spelling.Suggest(name, names...)}
 }
 
 // ForCollections returns the indexes that depend on any of the case-insensitive collections, or all

@@ -30,11 +30,11 @@ type host struct {
 
 // ArgumentError reports that a script called a function with an invalid argument. The script can
 // catch it.
-type ArgumentError struct{ Function, Why string }
+type ArgumentError struct{ Function, Reason string }
 
 func (e *ArgumentError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *ArgumentError) Error() string { return e.Function + "(): " + e.Why }
+func (e *ArgumentError) Error() string { return e.Function + "(): " + e.Reason }
 
 // Call dispatches the functions that patches have in addition to those of JavaScript and of package
 // script.

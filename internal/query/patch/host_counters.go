@@ -20,12 +20,12 @@ func (h *host) counter(c call) (script.Value, error) {
 	if err != nil {
 		return script.Value{}, err
 	}
-	op := counter.Op{Name: name, Act: counter.Delete}
+	op := counter.Op{Name: name, Kind: counter.Delete}
 	switch c.name {
 	case "counter":
 		return h.readCounter(id, name)
 	case "incrementCounter":
-		op.Act, op.Value = counter.Increment, 1
+		op.Kind, op.Value = counter.Increment, 1
 		if len(c.args) > 2 && c.args[2].Doc != nil {
 			var isInteger bool
 			if op.Value, isInteger = c.args[2].Doc.Root().Int64(); !isInteger {
@@ -56,7 +56,7 @@ func (h *host) readCounter(id, name string) (script.Value, error) {
 			continue
 		}
 		total += w.Counter.Value
-		if exists = w.Counter.Act != counter.Delete; !exists {
+		if exists = w.Counter.Kind != counter.Delete; !exists {
 			total = 0
 		}
 	}

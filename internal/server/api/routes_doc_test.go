@@ -145,7 +145,7 @@ func typeList(s *openapi.Spec) string {
 		if typ.Description != "" {
 			b.WriteString("// " + typ.Description + "\n")
 		}
-		for i, line := range strings.Split("type "+typ.Name+" = "+typ.Is, "\n") {
+		for i, line := range strings.Split("type "+typ.Name+" = "+typ.Definition, "\n") {
 			if i > 0 {
 				line = "  " + strings.TrimSpace(line)
 			}

@@ -31,7 +31,7 @@ type SourceError struct {
 	Source string // description of the source, such as: master key file "/etc/rookery/masterKey.key"
 	Reason Reason
 	Bytes  int    // number of bytes received, for TooShort, TooLong and WrongLength
-	Said   string // the end of the program's standard error output
+	Stderr string // the end of the program's standard error output
 	Err    error  // the underlying error; may be nil
 }
 
@@ -54,8 +54,8 @@ func (e *SourceError) Error() string {
 	if e.Err != nil {
 		fmt.Fprintf(&b, ": %v", e.Err)
 	}
-	if e.Said != "" {
-		fmt.Fprintf(&b, "; it said: %s", e.Said)
+	if e.Stderr != "" {
+		fmt.Fprintf(&b, "; it said: %s", e.Stderr)
 	}
 	return b.String()
 }

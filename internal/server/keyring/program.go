@@ -21,7 +21,7 @@ func (m *MasterSource) run(ctx context.Context, key *[crypt.KeyBytes]byte) error
 	if !ok {
 		return err
 	}
-	sourceErr := &SourceError{Source: m.programSource(), Said: failure.Stderr, Err: failure.Err}
+	sourceErr := &SourceError{Source: m.programSource(), Stderr: failure.Stderr, Err: failure.Err}
 	switch failure.Reason {
 	case program.TimedOut:
 		sourceErr.Reason = TimedOut

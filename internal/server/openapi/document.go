@@ -53,7 +53,7 @@ func (w *writer) tags() []any {
 func (w *writer) types() schema {
 	out := schema{}
 	for _, t := range w.spec.Types {
-		s := w.schemaFor(t.Name, t.Is)
+		s := w.schemaFor(t.Name, t.Definition)
 		if t.Description != "" {
 			described := schema{"description": t.Description}
 			maps.Copy(described, s) // copy s, because it may be shared

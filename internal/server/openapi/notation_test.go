@@ -44,7 +44,7 @@ func TestParseType_ReportsErrorPosition(t *testing.T) {
 
 func TestDocument_ReportsAllErrors(t *testing.T) {
 	_, err := Document(&Spec{
-		Failure: "object", Types: []Type{{Name: "Broken", Is: "{"}},
+		Failure: "object", Types: []Type{{Name: "Broken", Definition: "{"}},
 		Groups: []Group{{Routes: []Route{{Pattern: "GET /a", Query: []Param{{"x", "(", ""}}, Responses: []string{"fine"}}}}},
 	})
 	for _, want := range []string{"Broken", "GET /a x", "no status"} {

@@ -12,8 +12,8 @@ type Spec struct {
 
 // Type defines a named type.
 type Type struct {
-	Name, Is    string
-	Description string // one sentence; may be empty
+	Name, Definition string
+	Description      string // one sentence; may be empty
 }
 
 // Group is a set of routes about one topic, which forms a chapter of the documentation.

@@ -56,5 +56,5 @@ type PrivilegeError struct{ connection.Privilege }
 func (e *PrivilegeError) Kind() fault.Kind { return fault.Forbidden }
 
 func (e *PrivilegeError) Error() string {
-	return fmt.Sprintf("%s needs the clearance Operator: the administrator of a database may not %s", e.Property, e.Does)
+	return fmt.Sprintf("%s needs the clearance Operator: the administrator of a database may not %s", e.Property, e.Action)
 }

@@ -41,7 +41,7 @@ func (n serverNode) connect(ctx context.Context, database, name string, o subscr
 	hub, err := n.Subscriptions().Hub(ctx, database)
 	if _, elsewhere := errors.AsType[*replica.ElsewhereError](err); elsewhere {
 		owner, ownerErr := n.Subscriptions().Owner(ctx, database, name)
-		return nil, cmp.Or[error](ownerErr, &subscription.ElsewhereError{Name: name, Tag: owner, Why: err.Error()})
+		return nil, cmp.Or[error](ownerErr, &subscription.ElsewhereError{Name: name, Tag: owner, Reason: err.Error()})
 	}
 	if err != nil {
 		return nil, err

@@ -85,7 +85,7 @@ func (x *logicalBackup) read(ctx context.Context) (logical.Result, error) {
 	var after logical.Point
 	if parent := x.uploads[0].parent; parent != nil {
 		if err := json.Unmarshal(parent.Resume, &after); err != nil || after.IsZero() {
-			return logical.Result{}, &logical.FullNeededError{Why: "the last backup does not say where it ends"}
+			return logical.Result{}, &logical.FullNeededError{Reason: "the last backup does not say where it ends"}
 		}
 	}
 	pace := pacer{env: x.env}

@@ -14,7 +14,7 @@ import (
 // database, such as a path on the server.
 type Privilege struct {
 	Property string // the JSON property that holds the setting
-	Does     string // what the setting allows, as a phrase that follows "to"
+	Action   string // what the setting allows, as a phrase that follows "to"
 	IsFolder bool   // whether the setting is the folder of a local target
 }
 
@@ -41,12 +41,12 @@ func (c String) UsesNodeCertificate() bool {
 // certificate. Without approval, such a string does not get the node's certificate.
 func (c String) Privileges() (list []Privilege) {
 	if c.UsesNodeCertificate() && c.Type != Raven {
-		list = append(list, Privilege{Property: "KafkaConnectionSettings.UseRavenCertificate", Does: "connect with the certificate of the server"})
+		list = append(list, Privilege{Property: "KafkaConnectionSettings.UseRavenCertificate", Action: "connect with the certificate of the server"})
 	}
 	if c.Kafka != nil {
 		for _, key := range slices.Sorted(maps.Keys(c.Kafka.ConnectionOptions)) {
 			if containsAny(key, ".location", "keytab", ".paths", ".cmd") {
-				list = append(list, Privilege{Property: "KafkaConnectionSettings.ConnectionOptions." + key, Does: readsFile})
+				list = append(list, Privilege{Property: "KafkaConnectionSettings.ConnectionOptions." + key, Action: readsFile})
 			}
 		}
 	}
@@ -71,9 +71,9 @@ func privilegesIn(property, text string) (list []Privilege) {
 		switch isHost := slices.Contains(hostKeys, p.Name()); {
 		case p.Value == "" || strings.HasPrefix(p.Value, "-----BEGIN"):
 		case slices.Contains(fileKeys, p.Name()):
-			list = append(list, Privilege{Property: p.Key + " in " + property, Does: readsFile})
+			list = append(list, Privilege{Property: p.Key + " in " + property, Action: readsFile})
 		case isHost && strings.ContainsAny(p.Value, "/@"):
-			list = append(list, Privilege{Property: p.Key + " in " + property, Does: "connect to a socket of the server"})
+			list = append(list, Privilege{Property: p.Key + " in " + property, Action: "connect to a socket of the server"})
 		}
 	}
 	return list

@@ -19,16 +19,16 @@ func TargetPrivileges(settings, old target.Settings) (list []Privilege) {
 		if t.script != nil && t.script.Exec != "" {
 			list = append(list, Privilege{
 				Property: prefix + "GetBackupConfigurationScript",
-				Does:     "run a program on the server",
+				Action:   "run a program on the server",
 			})
 		}
 		if t.secretName != "" {
-			list = append(list, Privilege{Property: prefix + "SecretName", Does: "use a secret of the server"})
+			list = append(list, Privilege{Property: prefix + "SecretName", Action: "use a secret of the server"})
 		}
 		if t.name == string(target.Local) && settings.Local.FolderPath != "" {
 			list = append(list, Privilege{
 				Property: prefix + "FolderPath",
-				Does:     "write to a folder of the server, unless the setting Backup.LocalRootPath says where",
+				Action:   "write to a folder of the server, unless the setting Backup.LocalRootPath says where",
 				IsFolder: true,
 			})
 		}

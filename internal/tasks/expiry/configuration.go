@@ -16,11 +16,11 @@ type Configuration struct {
 }
 
 // InvalidError reports an invalid configuration.
-type InvalidError struct{ Why string }
+type InvalidError struct{ Reason string }
 
 func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *InvalidError) Error() string { return "configuration of expiration or refresh: " + e.Why }
+func (e *InvalidError) Error() string { return "configuration of expiration or refresh: " + e.Reason }
 
 // ParseConfiguration parses a configuration in the JSON form that clients send. It returns nil if
 // the configuration is absent or disabled, and an *InvalidError if it is invalid.
@@ -35,7 +35,7 @@ func ParseConfiguration(schedule docstore.Schedule, text []byte) (*Configuration
 		MaxItemsToProcess     *int64
 	}
 	if err := json.Unmarshal(text, &in); err != nil {
-		return nil, &InvalidError{Why: docstore.DescribeJSONError(err)}
+		return nil, &InvalidError{Reason: docstore.DescribeJSONError(err)}
 	}
 	if in == nil {
 		return nil, nil
@@ -47,13 +47,13 @@ func ParseConfiguration(schedule docstore.Schedule, text []byte) (*Configuration
 	c := &Configuration{Interval: intervalDefault}
 	if seconds != nil {
 		if *seconds < 1 || *seconds > intervalSecondsMax {
-			return nil, &InvalidError{Why: fmt.Sprintf("%s is %d, wanted 1 to %d", name, *seconds, intervalSecondsMax)}
+			return nil, &InvalidError{Reason: fmt.Sprintf("%s is %d, wanted 1 to %d", name, *seconds, intervalSecondsMax)}
 		}
 		c.Interval = time.Duration(*seconds) * time.Second
 	}
 	if in.MaxItemsToProcess != nil {
 		if c.ItemsMax = *in.MaxItemsToProcess; c.ItemsMax < 1 {
-			return nil, &InvalidError{Why: fmt.Sprintf("MaxItemsToProcess is %d, it must be above 0", c.ItemsMax)}
+			return nil, &InvalidError{Reason: fmt.Sprintf("MaxItemsToProcess is %d, it must be above 0", c.ItemsMax)}
 		}
 	}
 	if in.Disabled {

@@ -126,7 +126,7 @@ func (m *copyModel) put() {
 
 func (m *copyModel) changeCounter() {
 	r, id := m.anyReplica(), m.anyID()
-	op := counter.Op{Act: []counter.OpKind{counter.Increment, counter.Increment, counter.Increment, counter.Delete}[m.rand.IntN(4)], Name: fmt.Sprint("c", m.rand.IntN(2)), Value: 1}
+	op := counter.Op{Kind: []counter.OpKind{counter.Increment, counter.Increment, counter.Increment, counter.Delete}[m.rand.IntN(4)], Name: fmt.Sprint("c", m.rand.IntN(2)), Value: 1}
 	m.logf("%s changes %s %+v: %v", r.tag, id, op, r.Do(m.t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{op}}))
 }
 
@@ -178,7 +178,7 @@ func (m *copyModel) apply(tx storage.Tx, row *feed.Row) {
 	case row.Deleted:
 		delete(m.copy, row.ID)
 		return
-	case part == nil || part.Early:
+	case part == nil || part.BeforeDocument:
 		if doc == nil || !strings.Contains(doc["body"], row.Collection) {
 			doc = mirroredDoc{}
 		}

@@ -165,7 +165,7 @@ func (m *model) delete() {
 // vector.
 func (m *model) increment() {
 	r, id := m.anyReplica(), m.anyID()
-	err := r.Do(m.t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: fmt.Sprint("c", m.rand.IntN(4)), Value: 1}}})
+	err := r.Do(m.t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: fmt.Sprint("c", m.rand.IntN(4)), Value: 1}}})
 	m.logf("%s increments %s: %v", r.tag, id, err)
 }
 

@@ -36,8 +36,8 @@ type Part struct {
 	From, To timeseries.Instant
 	Cleared  bool
 
-	// Early indicates that the document's own row comes later in the feed.
-	Early bool
+	// BeforeDocument indicates that the document's own row comes later in the feed.
+	BeforeDocument bool
 }
 
 func (s Source) hasParts() bool { return (s.Counters || s.TimeSeries) && !s.Revisions }
@@ -85,9 +85,9 @@ func (s Source) ownerStep(tx storage.Tx, store *bundle.Store, id string) (step, 
 // tombstone is read, and the consumer must then hold nothing of it, or it would not request this
 // change. The row of a document in conflict has no body.
 func decodePart(store *bundle.Store, step *step, row *Row) (err error) {
-	part := &Part{Early: row.Etag > step.etag, Cleared: step.part.Kind == bundle.DeletedRanges}
+	part := &Part{BeforeDocument: row.Etag > step.etag, Cleared: step.part.Kind == bundle.DeletedRanges}
 	if step.doc.Kind == docstore.StepInConflict {
-		row.Deleted, part.Early = false, false
+		row.Deleted, part.BeforeDocument = false, false
 	}
 	if row.Etag = step.etag; row.Deleted {
 		return nil

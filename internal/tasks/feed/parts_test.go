@@ -58,7 +58,7 @@ func TestCursor_IsNotWokenByOtherCollections(t *testing.T) {
 }
 
 func (r *replica) increment(id string) {
-	r.do(&database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: "n", Value: 1}}})
+	r.do(&database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: "n", Value: 1}}})
 }
 
 // wantTotals reads and closes all rows, and checks the values of the counter rows.

@@ -176,9 +176,9 @@ func TestRevertTo_MatchesModel(t *testing.T) {
 				if !ok {
 					return
 				}
-				op := counter.Op{Act: counter.Delete, Name: name}
+				op := counter.Op{Kind: counter.Delete, Name: name}
 				if s.Counters[name] == 0 {
-					op.Act, op.Value = counter.Put, rapid.Int64Range(1, 3).Draw(t, "value")
+					op.Kind, op.Value = counter.Put, rapid.Int64Range(1, 3).Draw(t, "value")
 				}
 				m.tick(id, func(s docState) (docState, bool) { s.Counters = with(s.Counters, name, op.Value); return s, true })
 				m.MustDo(&database.ChangeCounters{ID: id, Ops: []counter.Op{op}})

@@ -34,7 +34,7 @@ func TestSet_CensusAfterLongOutage(t *testing.T) {
 			g.replicas[i%3].put(t, fmt.Sprint("docs/", i), `{}`)
 		}
 		g.wantSame()
-		must(t, a.db.Do(t.Context(), &database.ChangeCounters{ID: "docs/1", Ops: []counter.Op{{Act: counter.Increment, Name: "likes", Value: 3}}}))
+		must(t, a.db.Do(t.Context(), &database.ChangeCounters{ID: "docs/1", Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: 3}}}))
 		g.wantSame()
 		g.network.Cut("C")
 		for i := range 10 {

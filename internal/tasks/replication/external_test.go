@@ -29,7 +29,7 @@ func keepingConflicts(g *group) {
 }
 
 func increment(id string) database.Command {
-	return &database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: "likes", Value: 1}}}
+	return &database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: 1}}}
 }
 
 func appendEntry(id string, at int) database.Command {

@@ -14,7 +14,7 @@ import (
 
 func (c *testReplica) increment(t *testing.T, id, name string, by int64) {
 	t.Helper()
-	ops := []counter.Op{{Act: counter.Increment, Name: name, Value: by}}
+	ops := []counter.Op{{Kind: counter.Increment, Name: name, Value: by}}
 	must(t, c.db.Do(t.Context(), &database.ChangeCounters{ID: id, Ops: ops}))
 }
 

@@ -59,7 +59,7 @@ func (h *history) randomWrite() (string, database.Command) {
 		}
 		return fmt.Sprint("move ", take), &database.MoveAttachment{In: take}
 	case 8, 9:
-		op := counter.Op{Act: counter.OpKind(1 + h.rng.IntN(3)), Name: name, Value: int64(h.rng.IntN(9))}
+		op := counter.Op{Kind: counter.OpKind(1 + h.rng.IntN(3)), Name: name, Value: int64(h.rng.IntN(9))}
 		return fmt.Sprint("count ", id, " ", op), &database.ChangeCounters{ID: id, Ops: []counter.Op{op}}
 	case 10, 11, 12:
 		return h.seriesOf(id)

@@ -172,7 +172,7 @@ func TestSet_Counters(t *testing.T) {
 		g.network.Cut("B")
 		for i, c := range g.replicas {
 			for range 10 {
-				err := c.db.Do(t.Context(), &database.ChangeCounters{ID: "docs/1", Ops: []counter.Op{{Act: counter.Increment, Name: "likes", Value: int64(i + 1)}}})
+				err := c.db.Do(t.Context(), &database.ChangeCounters{ID: "docs/1", Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: int64(i + 1)}}})
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -43,18 +43,18 @@ func (e *ClosedError) Error() string {
 
 // ElsewhereError reports that this node does not serve the subscription.
 type ElsewhereError struct {
-	Name string
-	Tag  string // the node that serves it; empty if unknown
-	Why  string
+	Name   string
+	Tag    string // the node that serves it; empty if unknown
+	Reason string
 }
 
 func (e *ElsewhereError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *ElsewhereError) Error() string {
 	if e.Tag == "" {
-		return fmt.Sprintf("no node serves subscription %q right now: %s", e.Name, e.Why)
+		return fmt.Sprintf("no node serves subscription %q right now: %s", e.Name, e.Reason)
 	}
-	return fmt.Sprintf("node %s serves subscription %q (%s)", e.Tag, e.Name, e.Why)
+	return fmt.Sprintf("node %s serves subscription %q (%s)", e.Tag, e.Name, e.Reason)
 }
 
 // InvalidError reports a definition that cannot be served, or an invalid request from a worker.

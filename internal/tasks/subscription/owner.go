@@ -40,7 +40,7 @@ func (h *Hub) lookupOwned(s *state.State, name string) (state.Subscription, erro
 		return def, &ClosedError{Name: def.Name, Reason: "it is disabled"}
 	}
 	if owner := s.TaskOwner(d, task); owner.Tag != h.o.Cluster.Tag() {
-		return def, &ElsewhereError{Name: def.Name, Tag: owner.Tag, Why: owner.Why}
+		return def, &ElsewhereError{Name: def.Name, Tag: owner.Tag, Reason: owner.Why}
 	}
 	return def, nil
 }
@@ -91,7 +91,7 @@ func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 		case <-changed:
 		case <-runStarted:
 		case <-timeout.C:
-			return nil, &ElsewhereError{Name: def.Name, Why: "node " + h.o.Cluster.Tag() + " has not been able to start it"}
+			return nil, &ElsewhereError{Name: def.Name, Reason: "node " + h.o.Cluster.Tag() + " has not been able to start it"}
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
@@ -109,7 +109,7 @@ func (h *Hub) catchUp(ctx context.Context, name string) error {
 }
 
 func (h *Hub) noLeaderError(name string) error {
-	return &ElsewhereError{Name: name, Why: "node " + h.o.Cluster.Tag() + " has no contact with the leader"}
+	return &ElsewhereError{Name: name, Reason: "node " + h.o.Cluster.Tag() + " has no contact with the leader"}
 }
 
 // runOfBatch returns the run that may have the batch in flight. It does not wait for a run to

@@ -170,7 +170,7 @@ func sampleDump(t testing.TB, values *cluster.Cluster) []byte {
 		must(t, err)
 		must(t, from.Do(t.Context(), &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: "a", Content: content}}))
 		uploads.Close()
-		must(t, from.Do(t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: "likes", Value: int64(i)}}}))
+		must(t, from.Do(t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: int64(i)}}}))
 		must(t, from.Do(t.Context(), &database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: "HR", Appends: []timeseries.Entry{{At: 1, Values: []float64{1, float64(i)}, Tag: "t"}}}}))
 	}
 	put(t, from.DB, "x", `{}`)

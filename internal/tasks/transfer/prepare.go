@@ -209,7 +209,7 @@ func prepareCounters(item jsondoc.Value, e *entry) error {
 		if !ok {
 			return &dump.ShapeError{Msg: "the value of counter " + strconv.Quote(name) + " is not a 64-bit integer"}
 		}
-		cmd.Ops = append(cmd.Ops, counter.Op{Act: counter.Put, Name: name, Value: n})
+		cmd.Ops = append(cmd.Ops, counter.Op{Kind: counter.Put, Name: name, Value: n})
 	}
 	e.command = cmd
 	return nil

@@ -177,9 +177,9 @@ func (e *Fixture) noise(length int) string {
 func (e *Fixture) countersCommand(id string) database.Command {
 	cmd := &database.ChangeCounters{ID: id}
 	for range 1 + e.random.IntN(60) {
-		op := counter.Op{Act: counter.Increment, Name: fmt.Sprintf("Counter-%d", e.random.IntN(150)), Value: int64(e.random.IntN(100))}
+		op := counter.Op{Kind: counter.Increment, Name: fmt.Sprintf("Counter-%d", e.random.IntN(150)), Value: int64(e.random.IntN(100))}
 		if e.random.IntN(10) == 0 {
-			op = counter.Op{Act: counter.Delete, Name: op.Name}
+			op = counter.Op{Kind: counter.Delete, Name: op.Name}
 		}
 		cmd.Ops = append(cmd.Ops, op)
 	}
@@ -237,7 +237,7 @@ func BulkFixture(t testing.TB, fsys vfs.FS, dir string, documents int) {
 		must(t, err)
 		counters := &database.ChangeCounters{ID: id}
 		for n := range 200 {
-			counters.Ops = append(counters.Ops, counter.Op{Act: counter.Increment, Name: fmt.Sprintf("Counter-%d", n), Value: int64(i)})
+			counters.Ops = append(counters.Ops, counter.Op{Kind: counter.Increment, Name: fmt.Sprintf("Counter-%d", n), Value: int64(i)})
 		}
 		series := &database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: "HeartRate"}}
 		for n := range timeseries.Instant(5000) {

@@ -92,7 +92,7 @@ func (h *handler) postCounters(r *web.Request) error {
 
 func changesCounters(c *database.ChangeCounters) bool {
 	for _, op := range c.Ops {
-		if op.Act != counter.Get {
+		if op.Kind != counter.Get {
 			return true
 		}
 	}
@@ -135,7 +135,7 @@ func decodeCounterOp(v jsondoc.Value) (op counter.Op, err error) {
 		return op, err
 	}
 	var ok bool
-	if op.Act, ok = counterOpKinds[strings.ToLower(typ)]; !ok {
+	if op.Kind, ok = counterOpKinds[strings.ToLower(typ)]; !ok {
 		return op, &web.InvalidError{What: "property Type of an operation on a counter", Value: typ, Want: "Increment, Put, Delete or Get"}
 	}
 	if op.Name, err = web.StringField(v, "CounterName"); err != nil {
@@ -143,7 +143,7 @@ func decodeCounterOp(v jsondoc.Value) (op counter.Op, err error) {
 	}
 	delta, present := v.Field("Delta")
 	switch {
-	case op.Act == counter.Get || op.Act == counter.Delete:
+	case op.Kind == counter.Get || op.Kind == counter.Delete:
 		return op, nil
 	case !present || delta.Kind() == jsondoc.Null:
 		op.Value = 1
@@ -186,7 +186,7 @@ func (l *counterList) appendOutcomes(c *database.ChangeCounters) {
 	for i, op := range c.Ops {
 		out := &c.Out.Outcomes[i]
 		switch {
-		case op.Act == counter.Delete:
+		case op.Kind == counter.Delete:
 		case !out.Exists:
 			l.comma()
 			l.Str(`null`)

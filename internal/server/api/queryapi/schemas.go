@@ -5,23 +5,23 @@ import "github.com/rookerydb/rookery/internal/server/openapi"
 // IndexTypes returns the named OpenAPI types of the index routes.
 func IndexTypes() []openapi.Type {
 	return []openapi.Type{
-		{Name: "Code", Is: `{Name: string, Code: string, ServerWide?: bool, ...}`},
-		{Name: "IndexDefinition", Is: `{Name: string, Maps: string[], Reduce?: string | null, Fields?: {[field]: object | null} | null, Configuration?: {[key]: string | null} | null, ...}`},
-		{Name: "IndexStats", Is: `{Name: string, MapAttempts: int, MapSuccesses: int, MapErrors: int, MapReferenceAttempts: int | null, MapReferenceSuccesses: int | null,
+		{Name: "Code", Definition: `{Name: string, Code: string, ServerWide?: bool, ...}`},
+		{Name: "IndexDefinition", Definition: `{Name: string, Maps: string[], Reduce?: string | null, Fields?: {[field]: object | null} | null, Configuration?: {[key]: string | null} | null, ...}`},
+		{Name: "IndexStats", Definition: `{Name: string, MapAttempts: int, MapSuccesses: int, MapErrors: int, MapReferenceAttempts: int | null, MapReferenceSuccesses: int | null,
 			MapReferenceErrors: int | null, ReduceAttempts: int | null, ReduceSuccesses: int | null, ReduceErrors: int | null, ReduceOutputCollection: string | null,
 			ReduceOutputReferencePattern: string | null, PatternReferencesCollectionName: string | null, MappedPerSecondRate: number, ReducedPerSecondRate: number,
 			MaxNumberOfOutputsPerDocument: int, Collections: {[collection]: {LastProcessedDocumentEtag: int, LastProcessedTombstoneEtag: int, DocumentLag: int, TombstoneLag: int}},
 			LastQueryingTime: time | null, IsStale: bool, State: string, LockMode: string, Priority: string, Type: string, SourceType: string, LastIndexingTime: time | null,
 			CreatedTimestamp: time | null, SearchEngineType: string, Status: string, EntriesCount: int, ErrorsCount: int, IsTestIndex: bool, Stale: bool}`},
-		{Name: "IndexPerformance", Description: "What an index did, oldest first; of Lost batches nothing is known any more.", Is: `{Name: string, Lost: int, Performance: {Id: int, Batches: int, Started: time,
+		{Name: "IndexPerformance", Description: "What an index did, oldest first; of Lost batches nothing is known any more.", Definition: `{Name: string, Lost: int, Performance: {Id: int, Batches: int, Started: time,
 			Completed: time, DurationInMs: number, InputCount: int, SuccessCount: int, FailedCount: int, OutputCount: int, RemovedCount: int, ChangedResults: int, Size: int,
 			EndedBy: 'Done' | 'Bytes' | 'Time' | 'Close' | 'Error', Error: string | null, Details: Took}[]}`},
-		{Name: "IndexError", Is: `{Timestamp: time, Document: string | null, Action: string, Error: string}`},
-		{Name: "IndexTest", Description: "What a definition makes of some documents. ReduceResults is null without a reduce.", Is: `{Documents: int, EndedBy: 'Done' | 'Bytes' | 'Time', Fields: string[],
+		{Name: "IndexError", Definition: `{Timestamp: time, Document: string | null, Action: string, Error: string}`},
+		{Name: "IndexTest", Description: "What a definition makes of some documents. ReduceResults is null without a reduce.", Definition: `{Documents: int, EndedBy: 'Done' | 'Bytes' | 'Time', Fields: string[],
 			MapResults: {Document: string, Rows: object[]}[], ReduceResults: object[] | null, AllReduceResults: bool, Errors: IndexError[], QueryResults: Rows | null}`},
-		{Name: "MapReduce", Description: "Results of an index, and how they come about. Of Size bytes, more than 4096 are null; a Size of 0 is where the reduce has failed.", Is: `{Name: string, CountOfResults: int,
+		{Name: "MapReduce", Description: "Results of an index, and how they come about. Of Size bytes, more than 4096 are null; a Size of 0 is where the reduce has failed.", Definition: `{Name: string, CountOfResults: int,
 			CountOfDocuments: int, Results: {Key: any[], Result: object | null, Row: object | null,
 			Nodes: {Level: int, Chosen: int, Items: {Number: int, Document: string | null, Rows: int, Value: object | null, Size: int}[]}[]}[]}`},
-		{Name: "Took", Is: `{Name: string, DurationInMs: number, Operations: Took[]}`},
+		{Name: "Took", Definition: `{Name: string, DurationInMs: number, Operations: Took[]}`},
 	}
 }

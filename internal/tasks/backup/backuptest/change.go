@@ -181,7 +181,7 @@ func (a *generator) changeCounters(id string) database.Command {
 	cmd := &database.ChangeCounters{ID: id}
 	for range 1 + a.IntN(3) {
 		cmd.Ops = append(cmd.Ops, counter.Op{
-			Act: pick(a, counter.Increment, counter.Increment, counter.Put, counter.Delete), Name: pick(a, "Likes", "likes", "Views", "😀"), Value: a.Int64N(2000) - 500,
+			Kind: pick(a, counter.Increment, counter.Increment, counter.Put, counter.Delete), Name: pick(a, "Likes", "likes", "Views", "😀"), Value: a.Int64N(2000) - 500,
 		})
 	}
 	return cmd

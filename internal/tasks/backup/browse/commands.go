@@ -92,7 +92,7 @@ func (c *recoverCommand) counterOps(tx storage.Tx, store *bundle.Store) (ops []c
 		}
 		name := string(docstore.Folded(live.Name))
 		if value, ok := wanted[name]; !ok {
-			ops = append(ops, counter.Op{Act: counter.Delete, Name: live.Name})
+			ops = append(ops, counter.Op{Kind: counter.Delete, Name: live.Name})
 		} else if value == live.Total {
 			delete(wanted, name)
 		}

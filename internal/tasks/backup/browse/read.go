@@ -105,7 +105,7 @@ func (r *reader) load(tx *storage.ReadTx, d docstore.Document) (s *backupDocumen
 			if err != nil {
 				return nil, err
 			}
-			s.counters = append(s.counters, counter.Op{Act: counter.Put, Name: c.Name, Value: c.Total})
+			s.counters = append(s.counters, counter.Op{Kind: counter.Put, Name: c.Name, Value: c.Total})
 		}
 	}
 	if d.Extensions.TimeSeries != nil {

@@ -104,7 +104,7 @@ func (deleteElsewhere) SizeBytes() int { return 0 }
 func TestRestore_KeepsExtensionsOfRecreatedDocument(t *testing.T) {
 	for _, fullAfter := range []bool{false, true} {
 		c := newChain(t)
-		c.do(put("users/1", user), appendEntries("users/1", 0, 3), &database.ChangeCounters{ID: "users/1", Ops: []counter.Op{{Act: counter.Put, Name: "Likes", Value: 7}}})
+		c.do(put("users/1", user), appendEntries("users/1", 0, 3), &database.ChangeCounters{ID: "users/1", Ops: []counter.Op{{Kind: counter.Put, Name: "Likes", Value: 7}}})
 		if !fullAfter {
 			c.backUp()
 		}
@@ -275,7 +275,7 @@ func TestWrite_IsAnExport(t *testing.T) {
 func FuzzRestore(f *testing.F) {
 	c := newChain(f)
 	backuptest.Configure(f, c.src.DB)
-	c.do(put("users/1", user), put("users/2", user), appendEntries("users/1", 0, 3), &database.ChangeCounters{ID: "users/1", Ops: []counter.Op{{Act: counter.Put, Name: "Likes", Value: 7}}})
+	c.do(put("users/1", user), put("users/2", user), appendEntries("users/1", 0, 3), &database.ChangeCounters{ID: "users/1", Ops: []counter.Op{{Kind: counter.Put, Name: "Likes", Value: 7}}})
 	c.attach("users/1", 10)
 	c.backUp()
 	c.do(&database.Delete{ID: "users/2"}, put("users/1", user), appendEntries("users/1", 2, 3))

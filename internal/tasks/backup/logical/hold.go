@@ -16,11 +16,11 @@ import (
 // backed up: if older files are copied back, the hold is at a different etag.
 
 // FullNeededError reports that no incremental backup can follow a point. Nothing was written.
-type FullNeededError struct{ Why string }
+type FullNeededError struct{ Reason string }
 
 func (*FullNeededError) Kind() fault.Kind { return fault.Conflict }
 
-func (e *FullNeededError) Error() string { return "a full backup is needed: " + e.Why }
+func (e *FullNeededError) Error() string { return "a full backup is needed: " + e.Reason }
 
 // Advance moves a hold to the end of a backup that is complete in its target. Only then can an
 // incremental backup follow. A hold that was released in the meantime stays released.
@@ -90,11 +90,11 @@ func checkIncremental(tx storage.Tx, db *database.DB, holds []string, after *Poi
 	case after.IsZero():
 		return nil
 	case after.Replica != db.ID():
-		return &FullNeededError{Why: "the last backup was made from another replica"}
+		return &FullNeededError{Reason: "the last backup was made from another replica"}
 	case after.Overflow:
-		return &FullNeededError{Why: "too many deleted documents had counters or time series left at the last backup"}
+		return &FullNeededError{Reason: "too many deleted documents had counters or time series left at the last backup"}
 	case len(holds) == 0:
-		return &FullNeededError{Why: "deletes were not kept for this backup"}
+		return &FullNeededError{Reason: "deletes were not kept for this backup"}
 	}
 	at, err := positions(tx, db.Store())
 	if err != nil {
@@ -106,9 +106,9 @@ func checkIncremental(tx storage.Tx, db *database.DB, holds []string, after *Poi
 	}
 	for _, hold := range holds {
 		if etag, ok := at[hold]; !ok || purgedUpTo > after.Etag {
-			return &FullNeededError{Why: "the deletes since the last backup are no longer known"}
+			return &FullNeededError{Reason: "the deletes since the last backup are no longer known"}
 		} else if etag != after.Etag {
-			return &FullNeededError{Why: "the database does not know the last backup in the target"}
+			return &FullNeededError{Reason: "the database does not know the last backup in the target"}
 		}
 	}
 	return nil

@@ -30,7 +30,7 @@ type RefusedError struct {
 	Location string
 	Action   string // "write", "read", "list", "delete", "sign in"
 	Name     string // empty if the request is not about one file
-	Why      string // includes advice on what to do
+	Reason   string // includes advice on what to do
 }
 
 // Kind returns Invalid rather than Forbidden, because the target refused the request and not this
@@ -39,9 +39,9 @@ func (e *RefusedError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *RefusedError) Error() string {
 	if e.Name == "" {
-		return fmt.Sprintf("%s refused the request to %s: %s", e.Location, e.Action, e.Why)
+		return fmt.Sprintf("%s refused the request to %s: %s", e.Location, e.Action, e.Reason)
 	}
-	return fmt.Sprintf("%s refused the request to %s %q: %s", e.Location, e.Action, e.Name, e.Why)
+	return fmt.Sprintf("%s refused the request to %s %q: %s", e.Location, e.Action, e.Name, e.Reason)
 }
 
 // InvalidError reports invalid settings or arguments, for which a retry cannot help.

@@ -117,7 +117,7 @@ func TestDrill_AcceptsSplitCounterGroup(t *testing.T) {
 	add := func(from, to int) {
 		for i := from; i < to; i++ {
 			f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
-				_, err := s.ChangeCounters(tx, "b", []counter.Op{{Act: counter.Increment, Name: fmt.Sprintf("%0200d", i), Value: 1}})
+				_, err := s.ChangeCounters(tx, "b", []counter.Op{{Kind: counter.Increment, Name: fmt.Sprintf("%0200d", i), Value: 1}})
 				return err
 			})
 		}
@@ -138,7 +138,7 @@ func TestDrill_FindsDifferences(t *testing.T) {
 	increment := func(by int64) func(*fixture) {
 		return func(f *fixture) {
 			f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
-				_, err := s.ChangeCounters(tx, "a", []counter.Op{{Act: counter.Increment, Name: "n", Value: by}})
+				_, err := s.ChangeCounters(tx, "a", []counter.Op{{Kind: counter.Increment, Name: "n", Value: by}})
 				return err
 			})
 		}

@@ -113,7 +113,7 @@ func (r *run) applyPart() error {
 	if len(change.Counters)+len(change.Series) == 0 {
 		return nil
 	}
-	if part.Early {
+	if part.BeforeDocument {
 		err := r.buildRows()
 		own := r.ownRow()
 		if err != nil || own == nil {

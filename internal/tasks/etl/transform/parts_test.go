@@ -15,7 +15,7 @@ import (
 func TestApply_Parts(t *testing.T) {
 	s := newSource(t)
 	count := func(act counter.OpKind) {
-		s.do(&database.ChangeCounters{ID: "o", Ops: []counter.Op{{Act: act, Name: "Likes", Value: 2}}})
+		s.do(&database.ChangeCounters{ID: "o", Ops: []counter.Op{{Kind: act, Name: "Likes", Value: 2}}})
 	}
 	s.put("o", "Orders", `"a":1`)
 	count(counter.Increment)

@@ -152,9 +152,9 @@ func (c *Container) Remove(ctx context.Context, name string) error {
 	info, err := c.stat(ctx, "delete", name)
 	switch until := valueOf(info.ImmutabilityPolicyExpiresOn); {
 	case time.Now().Before(until):
-		return &target.RefusedError{Location: c.Location(), Action: "delete", Name: name, Why: "it is locked until " + until.UTC().Format(time.RFC3339)}
+		return &target.RefusedError{Location: c.Location(), Action: "delete", Name: name, Reason: "it is locked until " + until.UTC().Format(time.RFC3339)}
 	case valueOf(info.LegalHold):
-		return &target.RefusedError{Location: c.Location(), Action: "delete", Name: name, Why: "it is under a legal hold"}
+		return &target.RefusedError{Location: c.Location(), Action: "delete", Name: name, Reason: "it is under a legal hold"}
 	case err == nil:
 		err = c.doBlob(ctx, "delete", name, func(b *blockblob.Client) error {
 			_, err := b.Delete(ctx, nil)

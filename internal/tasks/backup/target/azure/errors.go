@@ -39,7 +39,7 @@ func (c *Container) convertError(action, name string, err error) error {
 	case transport.IsRetryableStatus(respErr.StatusCode), code == "Md5Mismatch":
 		return errors.New(summary)
 	}
-	return &target.RefusedError{Location: c.Location(), Action: action, Name: name, Why: summary + ". " + advice(action, respErr)}
+	return &target.RefusedError{Location: c.Location(), Action: action, Name: name, Reason: summary + ". " + advice(action, respErr)}
 }
 
 func advice(action string, respErr *azcore.ResponseError) string {

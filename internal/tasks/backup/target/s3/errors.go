@@ -45,7 +45,7 @@ func (b *Bucket) convertError(action, name string, err error) error {
 	if transport.IsRetryableStatus(respErr.StatusCode) {
 		return errors.New(summary)
 	}
-	return &target.RefusedError{Location: b.Location(), Action: action, Name: name, Why: summary + ". " + advice(action, respErr)}
+	return &target.RefusedError{Location: b.Location(), Action: action, Name: name, Reason: summary + ". " + advice(action, respErr)}
 }
 
 func advice(action string, respErr minio.ErrorResponse) string {

@@ -222,7 +222,7 @@ func (f *Folder) convertError(ctx context.Context, action, name string, err erro
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case errors.Is(err, fs.ErrPermission) && !network:
-		return &target.RefusedError{Location: f.Location(), Action: action, Name: name, Why: "permission denied. Give the user access to RemoteFolderName on that server"}
+		return &target.RefusedError{Location: f.Location(), Action: action, Name: name, Reason: "permission denied. Give the user access to RemoteFolderName on that server"}
 	case status != nil && action == "write": // SFTP has a single status code for all other failures
 		return fmt.Errorf("write %q: %w. The disk or the quota there may be full", name, err)
 	}

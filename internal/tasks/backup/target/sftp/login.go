@@ -49,7 +49,7 @@ func (f *Folder) login(ctx context.Context, s *target.SFTPSettings) (*session, e
 		case mismatch != nil:
 			return nil, target.Invalidf("%s offers no current algorithm for %s: update the SSH server", f.Location(), mismatch.What)
 		case strings.Contains(err.Error(), "unable to authenticate"): // the library has no error type for this
-			return nil, &target.RefusedError{Location: f.Location(), Action: "sign in", Why: "check UserName, and Password or PrivateKey"}
+			return nil, &target.RefusedError{Location: f.Location(), Action: "sign in", Reason: "check UserName, and Password or PrivateKey"}
 		default:
 			return nil, err
 		}

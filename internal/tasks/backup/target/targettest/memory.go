@@ -192,7 +192,7 @@ func (m *Memory) begin(ctx context.Context, v Verb, name string, invalid error) 
 	case FailBefore:
 		return f, ErrInjected
 	case Refuse:
-		return f, &target.RefusedError{Location: m.location, Action: strings.ToLower(string(v)), Name: name, Why: "injected fault: access denied"}
+		return f, &target.RefusedError{Location: m.location, Action: strings.ToLower(string(v)), Name: name, Reason: "injected fault: access denied"}
 	case Hang:
 		<-ctx.Done()
 		return f, ctx.Err()
@@ -298,7 +298,7 @@ func (m *Memory) Remove(ctx context.Context, name string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if until := m.files[name].keepUntil; time.Now().Before(until) {
-		return &target.RefusedError{Location: m.location, Action: "delete", Name: name, Why: "it is locked until " + until.UTC().Format(time.RFC3339)}
+		return &target.RefusedError{Location: m.location, Action: "delete", Name: name, Reason: "it is locked until " + until.UTC().Format(time.RFC3339)}
 	}
 	delete(m.files, name)
 	return fault.end()
