@@ -15,8 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/release"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/node"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/remote"
 	"github.com/rookerydb/rookery/internal/tasks/etl/drivers"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/remote"
 )
 
 // Options configures a [Node]. The zero value runs a node that keeps all data in memory.

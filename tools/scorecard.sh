@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Plants each fault of internal/storage/planted, runs the tests that should find it, and prints which one did. It fails when a
+# Plants each fault of internal/base/mutation, runs the tests that should find it, and prints which one did. It fails when a
 # fault is not found, or when the tests fail without one. FAULTS names some of them; SHORT= runs the tests in full.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 SHORT=${SHORT--short}
-symbol=github.com/rookerydb/rookery/internal/storage/planted.active
-listed="$(sed -n 's/^\t[A-Za-z]* *Fault = "\([a-z-]*\)".*/\1/p' internal/storage/planted/fault.go) stale-read"
+symbol=github.com/rookerydb/rookery/internal/base/mutation.active
+listed="$(sed -n 's/^\t[A-Za-z]* *Fault = "\([a-z-]*\)".*/\1/p' internal/base/mutation/fault.go) stale-read"
 missed=0 found=0
 
 # Where the tests of a fault are, and with which build tags; the storage package itself for most of them.
@@ -30,10 +30,10 @@ packages() {
 	manifest-early | ship-unconfirmed | retain-unproven | resume-blind | keep-timeline) echo "./internal/tasks/backup" ;;
 	reuse-id | repeat-uncertain | trust-change) echo "./internal/cluster" ;;
 	promise-early | reuse-context | stale-read) echo "./internal/cluster/raft" ;;
-	take-older | keep-removed | keep-life | forget-age | send-in-order) echo "./internal/cluster/peers" ;;
+	take-older | keep-removed | keep-life | forget-age | send-in-order) echo "./internal/cluster/gossip" ;;
 	foreign-etag | merge-sent | claim-known | merge-cuts | claim-uncopied | forget-beyond | forget-owed | trust-behind | trust-dropped) echo "./internal/tasks/feed" ;;
 	echo | receive-unmarked | revive-own | rank-own-decisions | trust-foreign | confirm-uncopied | hold-on-sender | trust-hash) echo "./internal/tasks/replication" ;;
-	none) echo "./internal/tasks/replication ./internal/tasks/feed ./internal/storage ./internal/storage/compression ./internal/documents/counter ./internal/documents/bundle ./internal/database ./test/model ./internal/tasks/transfer ./internal/tasks/backup ./internal/tasks/subscription ./internal/cluster ./internal/cluster/raft ./internal/cluster/peers" ;;
+	none) echo "./internal/tasks/replication ./internal/tasks/feed ./internal/storage ./internal/storage/compression ./internal/documents/counter ./internal/documents/bundle ./internal/database ./test/model ./internal/tasks/transfer ./internal/tasks/backup ./internal/tasks/subscription ./internal/cluster ./internal/cluster/raft ./internal/cluster/gossip" ;;
 	*) echo "./internal/storage" ;;
 	esac
 }

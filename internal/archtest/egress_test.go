@@ -10,7 +10,7 @@ import (
 
 var directDial = regexp.MustCompile(`\b(net\.Dial|tls\.Dial|http\.(Default(Client|Transport)|Get\(|Head\(|Post(Form)?\(|Transport\{))`)
 
-// Tasks connect to addresses that users supply, so they must not bypass outgoing.Policy.
+// Tasks connect to addresses that users supply, so they must not bypass egress.Policy.
 func TestTasks_DialThroughEgressPolicy(t *testing.T) {
 	for _, name := range repositoryFiles(t) {
 		if !strings.HasPrefix(name, "internal/tasks/") || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {

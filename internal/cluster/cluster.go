@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/raftstore"
@@ -19,7 +20,6 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // Options configures Open. FS, Dir, Now, Rand, Logger and Ticks are required.
@@ -359,7 +359,7 @@ func (c *Cluster) proposeWithRetry(ctx context.Context, p Proposal) (Result, err
 		}
 		_, noLeader := errors.AsType[*raft.NoLeaderError](err)
 		_, uncertain := errors.AsType[*UncertainError](err)
-		if !noLeader && (!uncertain || p.RequestID == "" && !planted.Is(planted.RepeatUncertain) || c.IsAlone()) || c.awaitLeaderChange(ctx) != nil {
+		if !noLeader && (!uncertain || p.RequestID == "" && !mutation.Is(mutation.RepeatUncertain) || c.IsAlone()) || c.awaitLeaderChange(ctx) != nil {
 			if wasUncertain && noLeader {
 				err = lastErr // "nothing was changed" holds only for this attempt
 			}

@@ -19,7 +19,7 @@
 // durable write. The identity of a node is stored next to its log (identity.go).
 //
 // Status that needs no consensus, such as the load of a node, spreads by gossip (gossip.go and
-// package peers).
+// package gossip).
 //
 // Open loads the latest snapshot of the State and replays the log after it. Because state.Apply
 // uses neither the clock nor randomness, this reproduces the State from before the restart. Every

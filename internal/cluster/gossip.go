@@ -3,7 +3,7 @@ package cluster
 import (
 	"sync"
 
-	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
@@ -11,19 +11,19 @@ import (
 // the table.
 type gossipState struct {
 	mu    sync.Mutex // guards table; not held while messages are posted
-	table *peers.Table
+	table *gossip.Table
 }
 
 // PeerStatus is the status that a node has gossiped about itself.
 type PeerStatus struct {
 	Tag string
-	peers.NodeStatus
+	gossip.NodeStatus
 }
 
 // PublishStatus runs one round of gossip: it spreads r as this node's status, and requests the
 // statuses of the other nodes. The caller calls it about once per second. It never blocks on the
 // network.
-func (c *Cluster) PublishStatus(r peers.Record) error {
+func (c *Cluster) PublishStatus(r gossip.Record) error {
 	payload, err := r.Encode()
 	if err != nil {
 		return err
@@ -37,7 +37,7 @@ func (c *Cluster) PublishStatus(r peers.Record) error {
 	c.gossip.mu.Lock()
 	// the Raft ID changes when the node joins another cluster
 	if c.gossip.table == nil || c.gossip.table.Self() != self {
-		c.gossip.table = peers.New(self, c.now(), c.newRand())
+		c.gossip.table = gossip.New(self, c.now(), c.newRand())
 	}
 	messages := c.gossip.table.Round(c.now(), payload, members)
 	c.gossip.mu.Unlock()
@@ -70,10 +70,10 @@ func (c *Cluster) receiveGossip(from uint64, message []byte) {
 }
 
 // PeerStatuses returns the latest status of each node, including this one, in the order of
-// State.Nodes. Nodes whose status has never arrived are omitted. Use peers.DecodeRecord to decode
+// State.Nodes. Nodes whose status has never arrived are omitted. Use gossip.DecodeRecord to decode
 // the payloads.
 func (c *Cluster) PeerStatuses() (list []PeerStatus) {
-	byID := map[uint64]peers.NodeStatus{}
+	byID := map[uint64]gossip.NodeStatus{}
 	c.gossip.mu.Lock()
 	if c.gossip.table != nil {
 		for _, t := range c.gossip.table.Statuses() {

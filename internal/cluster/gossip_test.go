@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 )
 
 // statusAges lists the tags of the nodes whose status n knows, each followed by one dot for each
@@ -14,7 +14,7 @@ func (n *node) statusAges(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
 	for _, status := range n.PeerStatuses() {
-		if r, err := peers.DecodeRecord(status.Payload); err != nil || r.Version != status.Tag {
+		if r, err := gossip.DecodeRecord(status.Payload); err != nil || r.Version != status.Tag {
 			t.Errorf("status of node %s is %+v, error %v", status.Tag, r, err)
 		}
 		b.WriteString(status.Tag + strings.Repeat(".", int(time.Since(status.At)/time.Second)) + " ")
@@ -28,7 +28,7 @@ func TestPublishStatus_ReachesAllNodes(t *testing.T) {
 		rounds := func(count int, nodes ...*node) {
 			for range count {
 				for _, n := range nodes {
-					if err := n.PublishStatus(peers.Record{Version: n.Tag()}); err != nil {
+					if err := n.PublishStatus(gossip.Record{Version: n.Tag()}); err != nil {
 						t.Fatal(err)
 					}
 				}

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/raftstore"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // A node starts as a single-node cluster. Its Raft log is replaced when it joins a cluster or is
@@ -189,7 +189,7 @@ func (c *Cluster) awaitReadIndex(ctx context.Context) error {
 	for current := start; current.epoch == start.epoch; current = c.published.Load() {
 		select {
 		case index := <-readIndex:
-			if planted.Is(planted.ReadUnapplied) {
+			if mutation.Is(mutation.ReadUnapplied) {
 				return nil
 			}
 			return c.waitIndexInEpoch(ctx, start.epoch, index)

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // stateMachine applies the Raft log to the State and to the value store. The Raft loop owns it.
@@ -218,7 +218,7 @@ func (a *applyBatch) apply(e *raft.Entry) error {
 // applyCommand applies e to the State or to the value store. The value store records its own
 // applied index, so each entry changes it only once, even when the log is replayed.
 func (a *applyBatch) applyCommand(e state.Entry) (Result, error) {
-	before, updateValues := a.state, a.valueStore != nil && e.Index > a.valueStore.Applied() || planted.Is(planted.ApplyTwice)
+	before, updateValues := a.state, a.valueStore != nil && e.Index > a.valueStore.Applied() || mutation.Is(mutation.ApplyTwice)
 	if cmd, ok := e.Command.(values.Command); ok {
 		a.state = before.WithIndex(e.Index)
 		if !updateValues {

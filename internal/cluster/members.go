@@ -9,11 +9,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/raftstore"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // MemberChange is a request to change the cluster's membership. Any node accepts it, and forwards
@@ -270,7 +270,7 @@ func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberRes
 		return MemberResult{}, err
 	}
 	id := c.newTicket()
-	if planted.Is(planted.ReuseID) {
+	if mutation.Is(mutation.ReuseID) {
 		id = 1000 + uint64(n.Address[0])
 	}
 	p.Command = state.AddNode{

@@ -4,8 +4,8 @@ import (
 	"context"
 	"sync/atomic"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // Await waits until the database has a readable write after the given etag, and returns the last
@@ -63,7 +63,7 @@ func (a *commitSignal) next() <-chan struct{} {
 
 // wake wakes all waiters. It is called when a commit has become readable.
 func (a *commitSignal) wake() {
-	if a.channel.Load() == nil || planted.Is(planted.ForgetWaiter) {
+	if a.channel.Load() == nil || mutation.Is(mutation.ForgetWaiter) {
 		return
 	}
 	if c := a.channel.Swap(nil); c != nil {

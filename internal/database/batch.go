@@ -6,8 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/storage/compression"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // batch holds the commands that one committer commits together.
@@ -96,7 +96,7 @@ func (b *batch) runIn(tx *storage.WriteTx, p *pending) (mustRollBack bool) {
 	if p.err = b.db.runPending(tx, p); p.err != nil {
 		b.events = b.events[:eventCount]
 	}
-	return p.err != nil && (tx.Changes() != before || isPanic(p.err)) && !planted.Is(planted.KeepRefused)
+	return p.err != nil && (tx.Changes() != before || isPanic(p.err)) && !mutation.Is(mutation.KeepRefused)
 }
 
 // grow adds more commands to the batch, and returns false when the batch is complete. It takes the

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // cleaner removes unreferenced attachment contents, and uploads that were abandoned or interrupted
@@ -127,7 +127,7 @@ func (c *cleaner) unused(numbers []blob.Number) []blob.Number {
 	defer c.mu.Unlock()
 	kept := numbers[:0]
 	for _, n := range numbers {
-		if c.readers[n] > 0 && !planted.Is(planted.CleanUnderReader) {
+		if c.readers[n] > 0 && !mutation.Is(mutation.CleanUnderReader) {
 			c.skipped = true
 		} else if c.uploads[n] == nil {
 			kept = append(kept, n)

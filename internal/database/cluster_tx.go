@@ -4,10 +4,10 @@ import (
 	"errors"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // ApplyClusterTx writes the documents of one cluster-wide transaction, which the cluster has
@@ -32,7 +32,7 @@ type ClusterTxWrite struct {
 // Run implements Command.
 func (c *ApplyClusterTx) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	last, err := store.LastClusterTx(tx, c.Tx.ID)
-	c.written = last < c.Tx.Index || planted.Is(planted.DecideTwice)
+	c.written = last < c.Tx.Index || mutation.Is(mutation.DecideTwice)
 	if err != nil || !c.written {
 		return err
 	}

@@ -8,9 +8,9 @@ import (
 	"sync"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // Consumer is a running reader of a database's change feed (bundle.Store.Feed). Tombstones are kept
@@ -247,7 +247,7 @@ func (db *DB) purgeLimits(tx *storage.ReadTx) (bundle.PurgeLimits, error) {
 	upto := bundle.PurgeLimitsAt(math.MaxInt64)
 	list, err := db.consumersIn(tx)
 	for _, c := range list {
-		if planted.Is(planted.ForgetEarly) {
+		if mutation.Is(mutation.ForgetEarly) {
 			continue
 		}
 		upto.Ranges = min(upto.Ranges, c.Position)

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // SnapshotHolder describes a reader that holds an old snapshot. The journals of all later commits
@@ -42,7 +42,7 @@ func (db *DB) ViewHeld(h *SnapshotHold, token string, fn func(tx *storage.ReadTx
 		return err
 	}
 	defer tx.Close()
-	if token != "" && planted.Is(planted.LeaseMoves) {
+	if token != "" && mutation.Is(mutation.LeaseMoves) {
 		return db.View(fn)
 	}
 	h.db, h.tx = db, tx

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // ReadSet lists the data that a client read before it built a batch. The batch is applied only if
@@ -65,7 +65,7 @@ func (e *MovedError) Error() string {
 
 // check returns a *MovedError if anything in the read set has changed.
 func (r *ReadSet) check(tx storage.Tx, store *docstore.Store) error {
-	if planted.Is(planted.SkipReadSet) {
+	if mutation.Is(mutation.SkipReadSet) {
 		return nil
 	}
 	var moved MovedError

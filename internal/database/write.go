@@ -7,8 +7,8 @@ import (
 
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // Command is one atomic write.
@@ -89,7 +89,7 @@ func (db *DB) commitBatch() {
 	if err == nil {
 		seq = db.outbox.put(commit, b.events)
 	}
-	if planted.Is(planted.TellEarly) {
+	if mutation.Is(mutation.TellEarly) {
 		db.changes.Publish(b.events)
 		seq = 0
 	}

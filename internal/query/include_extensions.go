@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/query/rql"
@@ -223,7 +223,7 @@ func (b *planner) includeRevisions(x *rql.IncludeRevisions) []revisionInclude {
 			continue
 		}
 		for _, text := range b.stringArgs([]rql.Value{arg}) {
-			_, err := instant.ParseDate(text)
+			_, err := timestamp.ParseDate(text)
 			switch {
 			case err == nil:
 				list = append(list, revisionInclude{before: text})
@@ -266,7 +266,7 @@ func (p *projector) collectRevisions(list []revisionInclude) error {
 }
 
 func (p *projector) addRevisionBefore(date string) error {
-	at, err := instant.ParseDate(date)
+	at, err := timestamp.ParseDate(date)
 	if err != nil || !p.row.IsDocument() {
 		return err
 	}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -102,7 +102,7 @@ func AppendDeleted(dst []byte, t *docstore.Tombstone) []byte {
 	dst = jsondoc.AppendString(append(dst, `{"@metadata":{"@collection":`...), t.Collection)
 	dst = jsondoc.AppendString(append(dst, `,"@change-vector":`...), t.ChangeVector)
 	dst = jsondoc.AppendString(append(dst, `,"@id":`...), t.ID)
-	dst = instant.Append(append(dst, `,"@last-modified":"`...), t.DeletedAt)
+	dst = timestamp.Append(append(dst, `,"@last-modified":"`...), t.DeletedAt)
 	return append(dst, `","@deleted":true}}`...)
 }
 

@@ -1,8 +1,8 @@
 package query
 
 import (
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/script"
 )
@@ -101,7 +101,7 @@ func (p *projector) appendMetadata(dst []byte) []byte {
 		if doc.Flags != 0 {
 			dst = doc.Flags.Append(append(dst, `","@flags":"`...))
 		}
-		dst = instant.Append(append(dst, `","@last-modified":"`...), doc.LastModified)
+		dst = timestamp.Append(append(dst, `","@last-modified":"`...), doc.LastModified)
 		dst = append(dst, '"')
 	}
 	for name, v := range p.metadata.Fields() {
@@ -157,7 +157,7 @@ func appendServerMetadata(dst []byte, doc *docstore.Document, steps []step) ([]b
 		case "@change-vector":
 			return jsondoc.AppendString(dst, doc.ChangeVector), true
 		case "@last-modified":
-			return append(instant.Append(append(dst, '"'), doc.LastModified), '"'), true
+			return append(timestamp.Append(append(dst, '"'), doc.LastModified), '"'), true
 		}
 		// clients request this in every projection, and few documents have it
 		if steps[0].name == "@nested-object-types" {

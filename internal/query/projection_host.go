@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/query/patch"
@@ -174,7 +174,7 @@ func instantOf(function string, v jsondoc.Value, fallback timeseries.Instant) (t
 	if ms, ok := v.Int64(); ok {
 		return timeseries.Instant(ms), nil
 	}
-	at, err := instant.ParseDate(v.Str())
+	at, err := timestamp.ParseDate(v.Str())
 	if err != nil {
 		return 0, &patch.ArgumentError{Function: function, Reason: fmt.Sprintf("%.60s is no date", v.Raw())}
 	}

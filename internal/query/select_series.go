@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timespan"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
@@ -138,7 +138,7 @@ func (b *planner) instant(v rql.Value, fallback timeseries.Instant) timeseries.I
 		}
 		text = value.Str()
 	}
-	at, err := instant.ParseDate(text)
+	at, err := timestamp.ParseDate(text)
 	if err != nil {
 		b.reject(v.Position(), rql.FormatValue(v)+" is no date", "write one as '2024-03-01T10:00:00Z'")
 		return fallback

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
@@ -141,7 +141,7 @@ func (b *planner) callValue(c *rql.Call) jsondoc.Value {
 
 // timeValue returns at in the date format of documents, or a part of it, as in now().Year.
 func (b *planner) timeValue(c *rql.Call, at time.Time) jsondoc.Value {
-	value := stringValue(string(instant.Append(nil, at)))
+	value := stringValue(string(timestamp.Append(nil, at)))
 	for _, s := range c.Member {
 		part, ok := value.Member(s.Name)
 		if !ok {

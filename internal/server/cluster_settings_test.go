@@ -18,7 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
-	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server"
@@ -91,7 +91,7 @@ func (n *testNode) add(other *testNode) error {
 func (n *testNode) settingMismatches() (list []string) {
 	for _, node := range n.Monitor().ClusterOverview().Nodes {
 		for _, p := range node.Record.Problems {
-			if p.Kind == peers.SettingDiffers {
+			if p.Kind == gossip.SettingDiffers {
 				list = append(list, node.Tag+": "+p.Text)
 			}
 		}

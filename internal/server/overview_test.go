@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
-	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/monitor"
@@ -38,7 +38,7 @@ func TestClusterOverview_FullDisk(t *testing.T) {
 				}
 			}
 		}
-		isFull := func(p peers.Problem) bool { return p.Kind == peers.DiskFull && p.Database == "Shop" }
+		isFull := func(p gossip.Problem) bool { return p.Kind == gossip.DiskFull && p.Database == "Shop" }
 		wait("the node has no problems", func(n monitor.NodeOverview) bool { return len(n.Record.Databases) == 1 && len(n.Record.Problems) == 0 })
 
 		put := func() error {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/cluster"
-	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -51,8 +51,8 @@ type catchUpProgress struct {
 }
 
 // status returns the progress as it is reported to the leader at the given time.
-func (p *catchUpProgress) status(now time.Time) peers.CatchUp {
-	return peers.CatchUp{ID: p.id, Stamp: p.stamp, Data: now.Sub(p.dataAsOf) < catchUpLagMax, Indexes: now.Sub(p.indexesAsOf) < catchUpLagMax}
+func (p *catchUpProgress) status(now time.Time) gossip.CatchUp {
+	return gossip.CatchUp{ID: p.id, Stamp: p.stamp, Data: now.Sub(p.dataAsOf) < catchUpLagMax, Indexes: now.Sub(p.indexesAsOf) < catchUpLagMax}
 }
 
 // runCatchUpChecks periodically runs checkCaughtUp for each promotable and rehab on this node,
@@ -144,20 +144,20 @@ func (r *localReplica) recordProgress(s *Server, p catchUpProgress) {
 
 // catchUps returns the progress of the promotables and rehabs on this node. Replicas whose indexes
 // have caught up come first.
-func (s *Server) catchUps() (list []peers.CatchUp) {
+func (s *Server) catchUps() (list []gossip.CatchUp) {
 	now := s.now()
 	for key, r := range s.replicas.Load().byName {
 		if p := r.progress.Load(); p != nil && key == state.Key(r.Record.Name) && r.isCatchingUp(s) {
 			list = append(list, p.status(now))
 		}
 	}
-	rank := func(c peers.CatchUp) int {
+	rank := func(c gossip.CatchUp) int {
 		if c.Indexes {
 			return 0
 		}
 		return 1
 	}
-	slices.SortFunc(list, func(a, b peers.CatchUp) int { return cmp.Or(rank(a)-rank(b), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(list, func(a, b gossip.CatchUp) int { return cmp.Or(rank(a)-rank(b), cmp.Compare(a.ID, b.ID)) })
 	return list
 }
 

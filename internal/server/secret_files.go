@@ -7,30 +7,30 @@ import (
 	"os"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/hidden"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/base/redact"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
 // secretFromFile reads a secret from a file in dir, where an operator has put it in the way that
 // Docker and Kubernetes mount secrets. It bypasses vfs in order to use os.Root, which follows the
 // symbolic links that Kubernetes creates inside the directory, but no link that leads out of it.
-func secretFromFile(dir, name string) (hidden.Value, error) {
+func secretFromFile(dir, name string) (redact.Value, error) {
 	if err := security.CheckSecretName(name); err != nil {
-		return hidden.Value{}, err
+		return redact.Value{}, err
 	}
 	if !fs.ValidPath(name) || strings.Contains("/"+name, "/.") {
-		return hidden.Value{}, mistake.NoSecretFile.Errorf("secret %q cannot be a file: no part of its name may be empty or start with a dot", name)
+		return redact.Value{}, errcode.NoSecretFile.Errorf("secret %q cannot be a file: no part of its name may be empty or start with a dot", name)
 	}
 	text, err := readSecretFile(dir, name)
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {
 		err = failed.Err // do not reveal the server's paths in the status of a task
 	}
 	if err != nil {
-		return hidden.Value{}, mistake.NoSecretFile.Errorf("cannot read secret %q from Security.SecretsDirectory (%v)", name, err)
+		return redact.Value{}, errcode.NoSecretFile.Errorf("cannot read secret %q from Security.SecretsDirectory (%v)", name, err)
 	}
 	defer clear(text)
-	return hidden.New(strings.TrimRight(string(text), "\r\n")), nil
+	return redact.New(strings.TrimRight(string(text), "\r\n")), nil
 }
 
 func readSecretFile(dir, name string) ([]byte, error) {

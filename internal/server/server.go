@@ -35,9 +35,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/storage/secret"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
@@ -65,7 +65,7 @@ type Options struct {
 	// Network connects to other nodes. If it is nil, the node stays a single-node cluster.
 	Network transport.Network
 	// OpenTarget connects to remote backup targets. If it is nil, only local folders can be used.
-	OpenTarget target.Connector
+	OpenTarget objstore.Connector
 	// Drivers connect to the systems that connection strings name. A task whose driver is missing
 	// reports an error.
 	Drivers load.Drivers

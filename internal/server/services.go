@@ -6,7 +6,7 @@ import (
 	"iter"
 	"math/rand/v2"
 
-	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/database"
@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/storage/secret"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
@@ -47,7 +47,7 @@ func (s *Server) newServices(o Options) {
 	// Local backup targets are on the real disk even if the databases are in memory, and a slow
 	// target must not count as a disk stall of the node. Targets therefore use o.FS instead of
 	// s.fs.
-	targets := target.Options{
+	targets := objstore.Options{
 		FS: o.FS, LocalRoot: s.config.Backup.LocalRoot, Programs: s.config.Backup.Programs,
 		Secrets: s, Connect: o.OpenTarget, Policy: s.config.Outgoing,
 	}
@@ -164,7 +164,7 @@ func (n serviceNode) HasVersion(version int) bool { return n.hasVersion(version)
 
 func (n serviceNode) Requests() uint64 { return n.requests.Load() }
 
-func (n serviceNode) CatchUps() []peers.CatchUp { return n.catchUps() }
+func (n serviceNode) CatchUps() []gossip.CatchUp { return n.catchUps() }
 
 func (n serviceNode) DatabaseKey(d *state.Database) (*secret.Sealed, error) { return n.databaseKey(d) }
 
@@ -190,11 +190,11 @@ func (n serviceNode) AwaitLoad(ctx context.Context, name string) error {
 	return err
 }
 
-func (n serviceNode) LoadFailures() []peers.Problem {
-	var list []peers.Problem
+func (n serviceNode) LoadFailures() []gossip.Problem {
+	var list []gossip.Problem
 	for r := range n.replicas.Load().settled() {
 		if r.DB == nil && r.Record.Deletion == state.NotDeleting && !r.Record.Disabled && r.offline == nil {
-			list = append(list, peers.Problem{Kind: peers.DatabaseFailed, Database: r.Record.Name, Text: r.err.Error()})
+			list = append(list, gossip.Problem{Kind: gossip.DatabaseFailed, Database: r.Record.Name, Text: r.err.Error()})
 		}
 	}
 	return list

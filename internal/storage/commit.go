@@ -2,8 +2,8 @@ package storage
 
 import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/storage/journal"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // Commit makes the changes durable and then visible. If it returns nil, they survive a power cut;
@@ -54,7 +54,7 @@ func (tx *WriteTx) CommitAsync() (*Pending, error) {
 	if err := w.encodeEarly(); err != nil {
 		return nil, err
 	}
-	if err := prev.Wait(); err != nil && !planted.Is(planted.BuildOnFailed) {
+	if err := prev.Wait(); err != nil && !mutation.Is(mutation.BuildOnFailed) {
 		return nil, err
 	}
 	if err := w.allocate(); err != nil {

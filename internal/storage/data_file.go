@@ -6,9 +6,9 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage/page"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // dataFile seals pages, by checksumming or encrypting them, writes them to the data file in
@@ -220,7 +220,7 @@ func (d *dataFile) resetBatch() {
 
 // sync makes the written pages durable.
 func (d *dataFile) sync() error {
-	if planted.Is(planted.SkipDataSync) {
+	if mutation.Is(mutation.SkipDataSync) {
 		return nil
 	}
 	return d.file.Sync()

@@ -6,10 +6,10 @@ import (
 	"io"
 	"iter"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage/freespace"
 	"github.com/rookerydb/rookery/internal/storage/page"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // An Export copies an environment while it is being written, like a PostgreSQL base backup. The
@@ -65,7 +65,7 @@ func (e *Env) Export() (*Export, error) {
 
 // Header returns the encoded header to pass to Assembly.Finish.
 func (x *Export) Header() []byte {
-	if planted.Is(planted.LateHeader) {
+	if mutation.Is(mutation.LateHeader) {
 		return appendSignedHeader(nil, x.env.headers.current(), x.env.keyCache)
 	}
 	return appendSignedHeader(nil, x.header, x.env.keyCache)
@@ -108,7 +108,7 @@ func (x *Export) Close() {
 // Next returns io.EOF at the end, and a *CorruptError if a page in use is corrupt. It may also
 // return a *ClosedError, a *FailedError or a read error.
 func (x *Export) Next(since TxID, buf []byte) (no PageNo, pages []byte, err error) {
-	if planted.Is(planted.SinceHigh) && since > 0 {
+	if mutation.Is(mutation.SinceHigh) && since > 0 {
 		since++
 	}
 	if err := x.env.checkUsable(); err != nil {
@@ -136,7 +136,7 @@ func (x *Export) Next(since TxID, buf []byte) (no PageNo, pages []byte, err erro
 		if x.next += span; !wanted {
 			continue
 		}
-		if planted.Is(planted.CutRun) {
+		if mutation.Is(mutation.CutRun) {
 			p = p[:pageBytes]
 		}
 		if pages = append(pages, p...); span > 1 || len(pages)+pageBytes > cap(buf) {

@@ -6,9 +6,9 @@ import (
 	"io"
 	"sync/atomic"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage/page"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // A fileView gives snapshots read access to the data file. When the file grows it gets a new view,
@@ -136,7 +136,7 @@ func (v *fileView) setVerified(no page.No) {
 
 // clearVerified forces the next reader of the given pages to verify them.
 func (v *fileView) clearVerified(no page.No, pages int) {
-	if v.region == nil || planted.Is(planted.TrustOldVerdict) {
+	if v.region == nil || mutation.Is(mutation.TrustOldVerdict) {
 		return
 	}
 	for i := no; i < no+page.No(pages); i++ {

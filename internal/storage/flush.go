@@ -4,10 +4,10 @@ import (
 	"errors"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 	"github.com/rookerydb/rookery/internal/storage/journal"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // Flush writes committed pages to the data file, up to the oldest snapshot that has readers. Their
@@ -165,7 +165,7 @@ func (e *Env) sync() error {
 		return e.fail(err)
 	}
 	for i := range headerNames { // write both, so that no journal has to be kept for an older header
-		if planted.Is(planted.OneHeader) && i > 0 {
+		if mutation.Is(mutation.OneHeader) && i > 0 {
 			break
 		}
 		if err := e.headers.write(*upTo); err != nil {
@@ -173,7 +173,7 @@ func (e *Env) sync() error {
 		}
 	}
 	first := e.headers.firstJournal()
-	if planted.Is(planted.RetireEarly) {
+	if mutation.Is(mutation.RetireEarly) {
 		first++
 	}
 	err := e.holds.retire(first, upTo)

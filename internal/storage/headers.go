@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // headerFiles manages the two header files. Each records the state that the data file holds. After
@@ -104,7 +104,7 @@ func (h *headerFiles) write(m commitState) error {
 	if _, err := h.files[i].WriteAt(appendSignedHeader(b[:0], next, h.keyCache), 0); err != nil {
 		return fmt.Errorf("write %s: %w", headerNames[i], err)
 	}
-	if planted.Is(planted.SkipHeaderSync) {
+	if mutation.Is(mutation.SkipHeaderSync) {
 		h.last[i], h.valid[i], h.newest = next, true, i
 		return nil
 	}

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage/journal"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // holdRegistry tracks the LogHolds and decides which journals can be retired: journals that neither
@@ -38,7 +38,7 @@ type holdRegistry struct {
 func (h *holdRegistry) load(last TxID, needed uint64, lostCommits bool) error {
 	h.firstNeeded = needed
 	b, err := vfs.ReadFile(h.fs, h.env.opts.path(holdsName))
-	if errors.Is(err, fs.ErrNotExist) || planted.Is(planted.ForgetHolds) {
+	if errors.Is(err, fs.ErrNotExist) || mutation.Is(mutation.ForgetHolds) {
 		return nil
 	}
 	if err != nil {
@@ -208,7 +208,7 @@ func (h *holdRegistry) retireLocked() error {
 	}
 	first := h.firstNeeded
 	for _, hold := range h.all {
-		if !planted.Is(planted.IgnoreHolds) {
+		if !mutation.Is(mutation.IgnoreHolds) {
 			first = min(first, hold.at.Journal)
 		}
 	}

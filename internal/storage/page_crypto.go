@@ -1,9 +1,9 @@
 package storage
 
 import (
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 	"github.com/rookerydb/rookery/internal/storage/page"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // pageCrypto encrypts pages as they are flushed, and keeps their images until they are durable in
@@ -51,7 +51,7 @@ func (c *pageCrypto) seal(sealed []byte, at int, b *buffer) {
 
 // writeImages makes the images of the batched pages durable.
 func (c *pageCrypto) writeImages(sealed []byte) error {
-	if len(c.needImages) == 0 || planted.Is(planted.SkipImages) {
+	if len(c.needImages) == 0 || mutation.Is(mutation.SkipImages) {
 		return nil
 	}
 	return c.images.write(c.needImages, sealed)

@@ -4,8 +4,8 @@ import (
 	"iter"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/storage/btree"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
@@ -30,7 +30,7 @@ func (e *Env) Read() (*ReadTx, error) {
 		return nil, &ClosedError{Dir: e.opts.Dir}
 	}
 	// the order matters: only the writer may normally read pendingSnap
-	if planted.Is(planted.ShowEarly) && e.writer.pendingSnap != nil {
+	if mutation.Is(mutation.ShowEarly) && e.writer.pendingSnap != nil {
 		snap.readers.Add(-1)
 		snap = e.writer.pendingSnap
 		snap.readers.Add(1)

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/storage/btree"
 	"github.com/rookerydb/rookery/internal/storage/journal"
 	"github.com/rookerydb/rookery/internal/storage/page"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // A TxID identifies a write transaction. IDs start at 1 and follow commit order.
@@ -89,7 +89,7 @@ func (c *snapshotChain) acquireOldest() *snapshot {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for s := c.oldest; s != nil; s = s.newer {
-		if s.newer == nil || (s.readers.Load() > 0 && !planted.Is(planted.FlushPastReader)) {
+		if s.newer == nil || (s.readers.Load() > 0 && !mutation.Is(mutation.FlushPastReader)) {
 			s.readers.Add(1)
 			return s
 		}
@@ -196,7 +196,7 @@ func (c *snapshotChain) removeLocked(s *snapshot, dead *reapList) {
 	}
 	kept := s.garbage
 	for _, b := range newer.garbage {
-		if b.firstSnapshot > older.number || planted.Is(planted.FreeTooEarly) {
+		if b.firstSnapshot > older.number || mutation.Is(mutation.FreeTooEarly) {
 			dead.buffers = append(dead.buffers, b)
 		} else {
 			kept = append(kept, b)

@@ -6,8 +6,8 @@ import (
 	"io/fs"
 	"path"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // A compaction builds a complete and durable second environment in the directory compact, and then
@@ -250,7 +250,7 @@ func removeCompactDir(opts *Options) error {
 // writeSwap durably writes the swap marker. After an error the marker may or may not exist;
 // recovery handles both cases with markerIsValid.
 func writeSwap(opts *Options, m swapMarker) error {
-	if planted.Is(planted.UnmarkedSwap) {
+	if mutation.Is(mutation.UnmarkedSwap) {
 		f, err := opts.FS.Open(opts.path(swapName), vfs.Write|vfs.Create)
 		if err != nil {
 			return err

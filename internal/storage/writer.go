@@ -3,11 +3,11 @@ package storage
 import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage/btree"
 	"github.com/rookerydb/rookery/internal/storage/freespace"
 	"github.com/rookerydb/rookery/internal/storage/page"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // writer holds the state of the current write transaction and is reused by the next one. It
@@ -83,10 +83,10 @@ func (w *writer) rollback() {
 // dropCaches drops the free space hints and open structures, which may reflect a state that will
 // never be committed.
 func (w *writer) dropCaches() {
-	if !planted.Is(planted.KeepHints) {
+	if !mutation.Is(mutation.KeepHints) {
 		w.hints.Drop()
 	}
-	if planted.Is(planted.KeepRolledBack) {
+	if mutation.Is(mutation.KeepRolledBack) {
 		return
 	}
 	w.catalog, w.handles = nil, nil
@@ -159,7 +159,7 @@ func (w *writer) Copy(no PageNo) ([]byte, error) {
 	w.changes++
 	old := w.table.get(no)
 	if old != nil && old.owner == w.owner {
-		if !planted.Is(planted.KeepEarly) {
+		if !mutation.Is(mutation.KeepEarly) {
 			old.encoded = span{}
 		}
 		return old.data, nil

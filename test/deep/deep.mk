@@ -15,7 +15,7 @@ MINUTES ?= 30
 # "systemd-run --user --scope -p MemoryMax=256M".
 SMALL_MIB ?= 256
 SMALL_RUN ?=
-WORDS32 ?= ./internal/base/... ./internal/storage/... ./internal/documents/... ./internal/database
+WORDS32 ?= ./internal/base/... ./internal/storage/... ./internal/documents/... ./internal/database ./test/model ./test/salvage/...
 CROSS ?= linux/arm64 linux/386 linux/arm darwin/arm64 windows/amd64
 # The first commit that replicates databases, and one commit for each of cluster versions 2 to 5.
 OLD ?= 9d545a88 207e5875 e486281f 83ada59b bdcf38bf
@@ -39,7 +39,7 @@ race: ## the short and medium tests of all packages with the race detector
 
 .PHONY: variants
 variants: ## storage and the layers above it without memory mappings, and encrypted storage
-	$(MEDIUM) go test -short -tags "invariants nomapping" ./internal/storage/... ./internal/documents/docstore ./internal/database ./internal/query
+	$(MEDIUM) go test -short -tags "invariants nomapping" ./internal/storage/... ./internal/documents/docstore ./internal/database ./internal/query ./test/model
 	$(MEDIUM) go test -short -tags "invariants encrypted" ./internal/storage ./internal/storage/journal ./internal/storage/table
 
 .PHONY: crash
@@ -132,7 +132,7 @@ acme: $(BUILT) ## order and renew certificates from Pebble, a test authority
 
 .PHONY: histories
 histories: ## check client histories of three nodes over HISTORY_ROUNDS of faults; SEED repeats them, PLANTED names a bug to find
-	go build $(if $(PLANTED),-tags 'invariants planted' -ldflags '-X github.com/rookerydb/rookery/internal/storage/planted.active=$(PLANTED)',$(TAGS)) -o bin/histories/ ./cmd/rookery
+	go build $(if $(PLANTED),-tags 'invariants planted' -ldflags '-X github.com/rookerydb/rookery/internal/base/mutation.active=$(PLANTED)',$(TAGS)) -o bin/histories/ ./cmd/rookery
 	$(LONG_TEST) -timeout $$((10 + 2 * $(HISTORY_ROUNDS)))m -v -run TestHistories ./test/histories \
 		-binary $(CURDIR)/bin/histories/rookery -out $(CURDIR)/bin/histories -rounds $(HISTORY_ROUNDS) $(if $(SEED),-seed $(SEED))
 	$(LONG_TEST) -run TestMatrix_SeveralNodes ./test/isolation

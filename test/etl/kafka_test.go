@@ -19,7 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/rookerydb/rookery/internal/tasks/connection"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/kafka"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
@@ -40,8 +40,8 @@ func startKafka(t *testing.T, more ...kfake.Opt) *kfake.Cluster {
 // kafkaOptions returns destination options for broker. options are entries of ConnectionOptions,
 // written as name=value.
 func kafkaOptions(broker *kfake.Cluster, options ...string) load.Options {
-	o := load.Options{Node: testNode(), Task: "task", Source: "/databases/db/etl/out", Targets: []string{"t"}, Transform: definition.Transform{Script: "loadTo('t', this)"}}
-	o.Definition.Transforms = []definition.Transform{o.Transform}
+	o := load.Options{Node: testNode(), Task: "task", Source: "/databases/db/etl/out", Targets: []string{"t"}, Transform: etldef.Transform{Script: "loadTo('t', this)"}}
+	o.Definition.Transforms = []etldef.Transform{o.Transform}
 	o.Connection.Kafka = &connection.KafkaSettings{BootstrapServers: broker.ListenAddrs()[0], ConnectionOptions: map[string]string{}}
 	for _, option := range options {
 		name, value, _ := strings.Cut(option, "=")
@@ -62,7 +62,7 @@ func kcat(t *testing.T, broker *kfake.Cluster, input string, args ...string) str
 func TestKafka_InteroperatesWithKcat(t *testing.T) {
 	broker := startKafka(t)
 	o := kafkaOptions(broker, "compression.type=zstd")
-	o.Definition.Queues = []definition.Queue{{Name: "t", SendDeletes: true}}
+	o.Definition.Queues = []etldef.Queue{{Name: "t", SendDeletes: true}}
 	d := beginDestination(t, kafka.NewDestination, o)
 	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{"a":1}`), load.Change{ID: "orders/2", ChangeVector: "A:2", Deleted: true, Replaces: true}))
 	const want = `orders/1 {"a":1} ce_specversion=1.0,ce_id=A:1,ce_source=/databases/db/etl/out,ce_type=ravendb.etl.put,ce_partitionkey=orders/1,content-type=application/json

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/parquet"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/test/nodes"
 	"github.com/rookerydb/rookery/test/outside"
 )
@@ -29,7 +29,7 @@ func TestParquet_DuckDBFindsTheCurrentRows(t *testing.T) {
 	needServers(t)
 	dir := t.TempDir()
 	o := load.Options{Targets: []string{"Sales"}, Node: testNode()}
-	o.Connection.Local, o.Transform.Script = &target.LocalSettings{FolderPath: dir}, "loadTo…"
+	o.Connection.Local, o.Transform.Script = &objstore.LocalSettings{FolderPath: dir}, "loadTo…"
 	d, err := parquet.New(o)
 	must(t, err)
 	defer d.Close()

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
@@ -87,7 +87,7 @@ func TestSQL_Connects(t *testing.T) {
 		f(o, base+";SSL Mode=VerifyCA"+authority+other, "certificate")
 		f(o, base+";Host=db.example", "must not look up db.example")
 		f(o, base+";Host=db.example,127.0.0.1", "")
-		o.Policy = outgoing.Policy{}
+		o.Policy = egress.Policy{}
 		f(o, base, "AllowLoopback")
 		if _, err := db.query("SELECT task FROM rookery_position"); err == nil {
 			t.Errorf("%s: the checks have left a table behind", s.Name)

@@ -22,7 +22,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/rookerydb/rookery/internal/tasks/connection"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/mysql"
 	"github.com/rookerydb/rookery/internal/tasks/etl/postgres"
@@ -252,7 +252,7 @@ func (db *sqlDatabase) options(tables ...string) load.Options {
 	o := load.Options{Task: "task", AnyTarget: true, Node: testNode()}
 	o.Connection.SQLSettings = connection.SQLSettings{ConnectionString: db.connectionString(), FactoryName: db.factory}
 	for _, name := range tables {
-		o.Definition.Tables = append(o.Definition.Tables, definition.Table{TableName: name, DocumentIDColumn: "id", InsertOnlyMode: strings.HasPrefix(name, "log")})
+		o.Definition.Tables = append(o.Definition.Tables, etldef.Table{TableName: name, DocumentIDColumn: "id", InsertOnlyMode: strings.HasPrefix(name, "log")})
 	}
 	return o
 }

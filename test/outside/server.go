@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
 )
 
 // WaitTimeout bounds every wait for an expected event. It allows for a very busy machine.
@@ -20,9 +20,9 @@ const WaitTimeout = 2 * time.Minute
 
 // LoopbackOnly returns the connection policy for all clients in these tests. It resolves no names,
 // and allows only 127.0.0.1.
-func LoopbackOnly() outgoing.Policy {
-	loopback, _ := outgoing.ParseRule("127.0.0.1")
-	return outgoing.Policy{AllowLoopback: true, Allowed: []outgoing.Rule{loopback}, Resolve: func(_ context.Context, host string) ([]netip.Addr, error) {
+func LoopbackOnly() egress.Policy {
+	loopback, _ := egress.ParseRule("127.0.0.1")
+	return egress.Policy{AllowLoopback: true, Allowed: []egress.Rule{loopback}, Resolve: func(_ context.Context, host string) ([]netip.Addr, error) {
 		return nil, fmt.Errorf("the test must not look up %s", host)
 	}}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/server/operation"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
-	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
 )
 
@@ -165,7 +165,7 @@ func (w *world) restoreLedger(size int) {
 
 	l := randomSession().l
 	w.must("resume the node", l.Membership().Resume(ctx, "", l.NodeTag()))
-	task, err := definition.Parse(fmt.Appendf(nil, continuousBackup, l.NodeTag()))
+	task, err := backupdef.Parse(fmt.Appendf(nil, continuousBackup, l.NodeTag()))
 	w.must("parse the backup task", err)
 	created, err := l.Backups().Put(ctx, dbName, task, backups.ChangeOptions{ByOperator: true})
 	w.must("create the backup task", err)

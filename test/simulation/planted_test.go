@@ -5,7 +5,7 @@ package simulation_test
 import (
 	"os"
 
-	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 )
 
-func init() { planted.Plant(planted.Fault(os.Getenv("ROOKERY_PLANTED"))) }
+func init() { mutation.Plant(mutation.Fault(os.Getenv("ROOKERY_PLANTED"))) }

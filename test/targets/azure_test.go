@@ -7,13 +7,13 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/sas"
 
-	"github.com/rookerydb/rookery/internal/base/hidden"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/internal/base/redact"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
 // withToken returns a copy of d that uses a SAS token instead of the account key.
-func withToken(t *testing.T, d target.Destination, permissions string, validFor time.Duration) target.Destination {
+func withToken(t *testing.T, d objstore.Destination, permissions string, validFor time.Duration) objstore.Destination {
 	t.Helper()
 	key, err := container.NewSharedKeyCredential(azureAccount, azureKey)
 	must(t, err)
@@ -30,7 +30,7 @@ func TestAzure_WorksWithATokenThatCannotDelete(t *testing.T) {
 	to, large := open(t, o, withToken(t, azureServer.newDestination(t), "rcwl", time.Hour)), targettest.Random(1, 300<<10)
 	must(t, put(t, to, "large", large))
 	must(t, put(t, to, "large", large))
-	wantError[*target.RefusedError](t, to.Remove(t.Context(), "large"), "permission delete", "lifecycle rule")
+	wantError[*objstore.RefusedError](t, to.Remove(t.Context(), "large"), "permission delete", "lifecycle rule")
 	wantFile(t, to, "large", large)
 	if names, err := list(t, to); err != nil || len(names) != 1 {
 		t.Errorf("listed %q, %v", names, err)
@@ -39,7 +39,7 @@ func TestAzure_WorksWithATokenThatCannotDelete(t *testing.T) {
 
 type secretFunc func() string
 
-func (f secretFunc) Secret(string) (hidden.Value, error) { return hidden.New(f()), nil }
+func (f secretFunc) Secret(string) (redact.Value, error) { return redact.New(f()), nil }
 
 func TestAzure_ReadsItsSecretAgainAfterARefusal(t *testing.T) {
 	d, o := azureServer.newDestination(t), options()
@@ -53,16 +53,16 @@ func TestAzure_ReadsItsSecretAgainAfterARefusal(t *testing.T) {
 
 func TestAzure_ErrorsAreActionable(t *testing.T) {
 	d := azureServer.newDestination(t)
-	f := func(change func(*target.AzureSettings), want string) {
+	f := func(change func(*objstore.AzureSettings), want string) {
 		t.Helper()
 		s := *d.Azure
 		change(&s)
-		to := open(t, options(), target.Destination{Azure: &s})
-		wantError[*target.RefusedError](t, put(t, to, "file", []byte("x")), "azure://", want)
+		to := open(t, options(), objstore.Destination{Azure: &s})
+		wantError[*objstore.RefusedError](t, put(t, to, "file", []byte("x")), "azure://", want)
 		_, err := list(t, to)
-		wantError[*target.RefusedError](t, err, want)
+		wantError[*objstore.RefusedError](t, err, want)
 	}
-	f(func(s *target.AzureSettings) { s.StorageContainer = "another" }, "Create the container")
-	f(func(s *target.AzureSettings) { s.AccountKey = "AAAA" }, "Check AccountKey")
-	f(func(s *target.AzureSettings) { *s = *withToken(t, d, "rcwl", -time.Hour).Azure }, "expiry")
+	f(func(s *objstore.AzureSettings) { s.StorageContainer = "another" }, "Create the container")
+	f(func(s *objstore.AzureSettings) { s.AccountKey = "AAAA" }, "Check AccountKey")
+	f(func(s *objstore.AzureSettings) { *s = *withToken(t, d, "rcwl", -time.Hour).Azure }, "expiry")
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/test/outside"
 )
 
@@ -34,19 +34,19 @@ func await(t *testing.T, what string, cond func() bool) {
 	}
 }
 
-func put(t *testing.T, to target.Target, name string, b []byte) error {
+func put(t *testing.T, to objstore.Target, name string, b []byte) error {
 	t.Helper()
-	return to.Put(t.Context(), name, target.Bytes(b), time.Time{})
+	return to.Put(t.Context(), name, objstore.Bytes(b), time.Time{})
 }
 
-func wantFile(t *testing.T, to target.Target, name string, want []byte) {
+func wantFile(t *testing.T, to objstore.Target, name string, want []byte) {
 	t.Helper()
-	if got, err := target.ReadAll(t.Context(), to, name); err != nil || !bytes.Equal(got, want) {
+	if got, err := objstore.ReadAll(t.Context(), to, name); err != nil || !bytes.Equal(got, want) {
 		t.Fatalf("%s has %d bytes, %v; want %d others", name, len(got), err, len(want))
 	}
 }
 
-func list(t *testing.T, to target.Target) (names []string, err error) {
+func list(t *testing.T, to objstore.Target) (names []string, err error) {
 	t.Helper()
 	for o, err := range to.List(t.Context(), "") {
 		if err != nil {

@@ -17,8 +17,8 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 	"github.com/rookerydb/rookery/test/outside"
 )
 
@@ -109,7 +109,7 @@ func TestServer_RestoresFromEachTargetAfterLosingEverything(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			s3, azure, sftp := s3Server.newDestination(t).S3, azureServer.newDestination(t).Azure, sftpServer.newDestination(t).SFTP
 			encryption := object{"EncryptionMode": "UseProvidedKey", "Key": base64.StdEncoding.EncodeToString(targettest.Random(1, 32))}
-			attachment := targettest.Random(2, target.PartBytesDefault+1000)
+			attachment := targettest.Random(2, objstore.PartBytesDefault+1000)
 			first := startNode(t)
 			first.backUp(object{
 				"Name": "offsite", "BackupType": kind, "Continuous": kind == "Snapshot", "FullBackupFrequency": "0 0 29 2 *",
@@ -175,7 +175,7 @@ func TestServer_LocksItsFilesWithASecretThatCannotDelete(t *testing.T) {
 	must(t, os.WriteFile(secrets+"/backup/s3", text, 0o600))
 	startNode(t, "--Security.SecretsDirectory="+secrets).backUp(object{
 		"Name": "locked", "BackupType": "Snapshot", "FullBackupFrequency": "0 0 29 2 *", "ObjectLockFor": "01:00:00",
-		"S3Settings": target.S3Settings{CustomServerURL: role.CustomServerURL, BucketName: role.BucketName, RemoteFolderName: role.RemoteFolderName, SecretName: "backup/s3"},
+		"S3Settings": objstore.S3Settings{CustomServerURL: role.CustomServerURL, BucketName: role.BucketName, RemoteFolderName: role.RemoteFolderName, SecretName: "backup/s3"},
 	}, []byte("x"))
 	to := open(t, options(), d)
 	names, err := list(t, to)

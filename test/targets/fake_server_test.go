@@ -13,23 +13,23 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/base/egress"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // newFakeServer starts an HTTP server with handler, and returns S3 and Azure destinations for it.
 // The tests in this file need behavior that the real servers do not have.
 
-func newFakeServer(t *testing.T, handler http.HandlerFunc) (bucket, container target.Destination) {
+func newFakeServer(t *testing.T, handler http.HandlerFunc) (bucket, container objstore.Destination) {
 	t.Helper()
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
 	return destinationsAt(server.URL)
 }
 
-func destinationsAt(url string) (bucket, container target.Destination) {
-	bucket.S3 = &target.S3Settings{CustomServerURL: url, BucketName: "bucket", AwsRegionName: "here", AwsAccessKey: s3User, AwsSecretKey: s3Secret}
-	container.Azure = &target.AzureSettings{CustomServerURL: url, AccountName: azureAccount, StorageContainer: "box", SasToken: "sv=1&sig=hunter2"}
+func destinationsAt(url string) (bucket, container objstore.Destination) {
+	bucket.S3 = &objstore.S3Settings{CustomServerURL: url, BucketName: "bucket", AwsRegionName: "here", AwsAccessKey: s3User, AwsSecretKey: s3Secret}
+	container.Azure = &objstore.AzureSettings{CustomServerURL: url, AccountName: azureAccount, StorageContainer: "box", SasToken: "sv=1&sig=hunter2"}
 	return bucket, container
 }
 
@@ -37,8 +37,8 @@ func TestTargets_ObeyConnectionPolicy(t *testing.T) {
 	bucket, container := newFakeServer(t, func(http.ResponseWriter, *http.Request) { t.Error("a request arrived") })
 	o := options()
 	o.Policy.AllowLoopback = false
-	for _, d := range []target.Destination{bucket, container, passwordServer(t, new(atomic.Int32))} {
-		wantError[*outgoing.RefusedError](t, put(t, open(t, o, d), "file", nil), "Outgoing.AllowLoopback")
+	for _, d := range []objstore.Destination{bucket, container, passwordServer(t, new(atomic.Int32))} {
+		wantError[*egress.RefusedError](t, put(t, open(t, o, d), "file", nil), "Outgoing.AllowLoopback")
 	}
 }
 
@@ -52,12 +52,12 @@ func TestTargets_TakeNoCredentialsFromTheEnvironment(t *testing.T) {
 		}
 		w.WriteHeader(http.StatusForbidden)
 	})
-	for _, d := range []target.Destination{bucket, container} {
-		wantError[*target.RefusedError](t, put(t, open(t, options(), d), "file", nil))
+	for _, d := range []objstore.Destination{bucket, container} {
+		wantError[*objstore.RefusedError](t, put(t, open(t, options(), d), "file", nil))
 	}
 	bucket.S3.AwsAccessKey, bucket.S3.AwsSecretKey = "", ""
 	_, err := options().Open(t.Context(), bucket)
-	wantError[*target.InvalidError](t, err, "AwsAccessKey is required")
+	wantError[*objstore.InvalidError](t, err, "AwsAccessKey is required")
 }
 
 func TestTargets_FollowNoRedirectAndQuoteNoPage(t *testing.T) {
@@ -69,9 +69,9 @@ func TestTargets_FollowNoRedirectAndQuoteNoPage(t *testing.T) {
 		w.WriteHeader(http.StatusTemporaryRedirect)
 		fmt.Fprint(w, "a page with hunter2")
 	})
-	for _, d := range []target.Destination{bucket, container} {
+	for _, d := range []objstore.Destination{bucket, container} {
 		_, err := list(t, open(t, options(), d))
-		wantError[*target.RefusedError](t, err, "HTTP status 307", "CustomServerUrl")
+		wantError[*objstore.RefusedError](t, err, "HTTP status 307", "CustomServerUrl")
 	}
 }
 
@@ -81,12 +81,12 @@ func TestTargets_CheckCertificates(t *testing.T) {
 	server.StartTLS()
 	defer server.Close()
 	bucket, container := destinationsAt(server.URL)
-	for _, d := range []target.Destination{bucket, container} {
+	for _, d := range []objstore.Destination{bucket, container} {
 		o := options()
 		o.RootCAs = x509.NewCertPool()
-		wantError[*target.InvalidError](t, put(t, open(t, o, d), "file", nil), "not trusted")
+		wantError[*objstore.InvalidError](t, put(t, open(t, o, d), "file", nil), "not trusted")
 		o.RootCAs.AddCert(server.Certificate())
-		wantError[*target.RefusedError](t, put(t, open(t, o, d), "file", nil), "Check")
+		wantError[*objstore.RefusedError](t, put(t, open(t, o, d), "file", nil), "Check")
 	}
 }
 
@@ -101,8 +101,8 @@ func TestTargets_ReportUnavailableServer(t *testing.T) {
 	})
 	o := options()
 	o.Backoff.Attempts = 2
-	for _, d := range []target.Destination{bucket, container} {
-		wantError[*target.UnavailableError](t, put(t, open(t, o, d), "file", nil), "after 2 attempts: the connection was lost")
+	for _, d := range []objstore.Destination{bucket, container} {
+		wantError[*objstore.UnavailableError](t, put(t, open(t, o, d), "file", nil), "after 2 attempts: the connection was lost")
 	}
 }
 
@@ -111,9 +111,9 @@ func TestGet_RefusesAServerThatIgnoresRanges(t *testing.T) {
 		w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
 		fmt.Fprint(w, "the whole file")
 	})
-	for _, d := range []target.Destination{bucket, container} {
+	for _, d := range []objstore.Destination{bucket, container} {
 		_, err := open(t, options(), d).Get(t.Context(), "file", 4, 5)
-		wantError[*target.InvalidError](t, err, "range")
+		wantError[*objstore.InvalidError](t, err, "range")
 	}
 }
 
@@ -189,12 +189,12 @@ func TestAzure_LocksAndPages(t *testing.T) {
 	o.PartBytes = 4
 	to := open(t, o, container)
 	for _, content := range []string{"one", "two blocks"} {
-		must(t, to.Put(t.Context(), "file", target.Bytes([]byte(content)), time.Date(2099, 1, 1, 1, 0, 0, 0, time.FixedZone("", 3600))))
+		must(t, to.Put(t.Context(), "file", objstore.Bytes([]byte(content)), time.Date(2099, 1, 1, 1, 0, 0, 0, time.FixedZone("", 3600))))
 	}
 	if locks.Load() != 2 {
 		t.Errorf("%d files were locked, want 2", locks.Load())
 	}
-	wantError[*target.RefusedError](t, to.Remove(t.Context(), "locked"), "locked until 2099")
+	wantError[*objstore.RefusedError](t, to.Remove(t.Context(), "locked"), "locked until 2099")
 	if names, err := list(t, to); err != nil || !slices.Equal(names, []string{"first", "second"}) {
 		t.Errorf("listed %q, %v", names, err)
 	}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/test/outside"
 )
 
@@ -16,7 +16,7 @@ func newProxy(t *testing.T, s *server) proxy {
 }
 
 // route returns a copy of d that connects through the proxy.
-func (p proxy) route(d target.Destination) target.Destination {
+func (p proxy) route(d objstore.Destination) objstore.Destination {
 	switch {
 	case d.S3 != nil:
 		d.S3 = new(*d.S3)

@@ -23,8 +23,8 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"golang.org/x/crypto/ssh"
 
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/remote"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/remote"
 	"github.com/rookerydb/rookery/test/outside"
 )
 
@@ -32,11 +32,11 @@ const s3User, s3Secret, azureAccount = "rookery", "not-a-real-secret", "rookery"
 
 var azureKey = base64.StdEncoding.EncodeToString([]byte("not a real key either"))
 
-func options() target.Options {
-	return target.Options{Connect: remote.Connect, Policy: outside.LoopbackOnly(), Backoff: target.Backoff{First: 5 * time.Millisecond}}
+func options() objstore.Options {
+	return objstore.Options{Connect: remote.Connect, Policy: outside.LoopbackOnly(), Backoff: objstore.Backoff{First: 5 * time.Millisecond}}
 }
 
-func open(t *testing.T, o target.Options, d target.Destination) target.Target {
+func open(t *testing.T, o objstore.Options, d objstore.Destination) objstore.Target {
 	t.Helper()
 	to, err := o.Open(t.Context(), d)
 	must(t, err)
@@ -47,8 +47,8 @@ func open(t *testing.T, o target.Options, d target.Destination) target.Target {
 // server is one of the real servers.
 type server struct {
 	*outside.Server
-	partBytes int64                                                 // smallest part size that the server accepts
-	create    func(t *testing.T, address string) target.Destination // creates an empty bucket, container or folder
+	partBytes int64                                                   // smallest part size that the server accepts
+	create    func(t *testing.T, address string) objstore.Destination // creates an empty bucket, container or folder
 }
 
 var (
@@ -76,7 +76,7 @@ func eachServer(t *testing.T, test func(t *testing.T, s *server)) {
 
 // newDestination returns an empty destination on the server. It skips the test if the servers are
 // not installed.
-func (s *server) newDestination(t *testing.T) target.Destination {
+func (s *server) newDestination(t *testing.T) objstore.Destination {
 	t.Helper()
 	if os.Getenv("ROOKERY_TARGETS") == "" || testing.Short() {
 		t.Skip("needs real servers: run make targets")
@@ -104,17 +104,17 @@ func s3Client(t *testing.T, address string) *minio.Core {
 
 func newName() string { return strings.ToLower(rand.Text()) }
 
-func newBucket(t *testing.T, address string) target.Destination {
+func newBucket(t *testing.T, address string) objstore.Destination {
 	t.Helper()
 	return newBucketWith(t, address, minio.MakeBucketOptions{})
 }
 
-func newBucketWith(t *testing.T, address string, o minio.MakeBucketOptions) target.Destination {
+func newBucketWith(t *testing.T, address string, o minio.MakeBucketOptions) objstore.Destination {
 	t.Helper()
 	name, client := newName(), s3Client(t, address)
 	// MinIO listens before it is ready
 	await(t, "MinIO creates a bucket", func() bool { return client.MakeBucket(t.Context(), name, o) == nil })
-	return target.Destination{S3: &target.S3Settings{
+	return objstore.Destination{S3: &objstore.S3Settings{
 		CustomServerURL: "http://" + address, BucketName: name, RemoteFolderName: "my backups/é", AwsAccessKey: s3User, AwsSecretKey: s3Secret,
 	}}
 }
@@ -126,9 +126,9 @@ func azuriteCommand(_ *testing.T, dir, port string) *exec.Cmd {
 	return cmd
 }
 
-func newContainer(t *testing.T, address string) target.Destination {
+func newContainer(t *testing.T, address string) objstore.Destination {
 	t.Helper()
-	s := &target.AzureSettings{
+	s := &objstore.AzureSettings{
 		CustomServerURL: "http://" + address + "/" + azureAccount, AccountName: azureAccount, AccountKey: azureKey, StorageContainer: newName(), RemoteFolderName: "my backups/é",
 	}
 	key, err := container.NewSharedKeyCredential(azureAccount, azureKey)
@@ -139,7 +139,7 @@ func newContainer(t *testing.T, address string) target.Destination {
 	must(t, err)
 	_, err = client.Create(t.Context(), nil)
 	must(t, err)
-	return target.Destination{Azure: s}
+	return objstore.Destination{Azure: s}
 }
 
 // sshKey is a host key or a user key.
@@ -185,11 +185,11 @@ func sshdCommand(t *testing.T, dir, port string) *exec.Cmd {
 	return program("sshd", nil, args...)
 }
 
-func newRemoteFolder(t *testing.T, address string) target.Destination {
+func newRemoteFolder(t *testing.T, address string) objstore.Destination {
 	t.Helper()
 	me, err := user.Current()
 	must(t, err)
-	return target.Destination{SFTP: &target.SFTPSettings{
+	return objstore.Destination{SFTP: &objstore.SFTPSettings{
 		Host: "127.0.0.1", Port: portOf(address), UserName: me.Username, PrivateKey: userKey.text, HostKeyFingerprint: hostKey.fingerprint(),
 		RemoteFolderName: t.TempDir() + "/my backups/é",
 	}}

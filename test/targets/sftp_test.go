@@ -10,40 +10,40 @@ import (
 	"github.com/pkg/sftp"
 	"golang.org/x/crypto/ssh"
 
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 	"github.com/rookerydb/rookery/test/outside"
 )
 
 func TestSFTP_SignsInWithKeys(t *testing.T) {
 	d := sftpServer.newDestination(t)
-	try := func(change func(*target.SFTPSettings)) error {
+	try := func(change func(*objstore.SFTPSettings)) error {
 		s := *d.SFTP
 		change(&s)
-		return put(t, open(t, options(), target.Destination{SFTP: &s}), "file", nil)
+		return put(t, open(t, options(), objstore.Destination{SFTP: &s}), "file", nil)
 	}
 	other := newEd25519Key()
 
 	// Any of the host's keys may be pinned, and one match among several pinned keys is enough.
-	must(t, try(func(s *target.SFTPSettings) {
+	must(t, try(func(s *objstore.SFTPSettings) {
 		s.HostKeyFingerprint = other.fingerprint() + ", " + secondHostKey.fingerprint()
 	}))
-	wantError[*target.InvalidError](t, try(func(s *target.SFTPSettings) { s.HostKeyFingerprint = other.fingerprint() }),
+	wantError[*objstore.InvalidError](t, try(func(s *objstore.SFTPSettings) { s.HostKeyFingerprint = other.fingerprint() }),
 		hostKey.fingerprint(), secondHostKey.fingerprint(), other.fingerprint(), "Another server")
-	wantError[*target.InvalidError](t, try(func(s *target.SFTPSettings) { s.HostKeyFingerprint = "" }), hostKey.fingerprint(), "set SftpSettings.HostKeyFingerprint")
+	wantError[*objstore.InvalidError](t, try(func(s *objstore.SFTPSettings) { s.HostKeyFingerprint = "" }), hostKey.fingerprint(), "set SftpSettings.HostKeyFingerprint")
 
-	wantError[*target.RefusedError](t, try(func(s *target.SFTPSettings) { s.PrivateKey = other.text }), "sign in", "PrivateKey")
-	wantError[*target.InvalidError](t, try(func(s *target.SFTPSettings) { s.PrivateKey = "hunter2" }), "text of a private key file")
+	wantError[*objstore.RefusedError](t, try(func(s *objstore.SFTPSettings) { s.PrivateKey = other.text }), "sign in", "PrivateKey")
+	wantError[*objstore.InvalidError](t, try(func(s *objstore.SFTPSettings) { s.PrivateKey = "hunter2" }), "text of a private key file")
 	block, err := ssh.MarshalPrivateKeyWithPassphrase(userKey.private, "", []byte("hunter2"))
 	must(t, err)
 	d.SFTP.PrivateKey = string(pem.EncodeToMemory(block))
-	must(t, try(func(s *target.SFTPSettings) { s.PrivateKeyPassphrase = "hunter2" }))
-	wantError[*target.InvalidError](t, try(func(*target.SFTPSettings) {}), "PrivateKeyPassphrase")
+	must(t, try(func(s *objstore.SFTPSettings) { s.PrivateKeyPassphrase = "hunter2" }))
+	wantError[*objstore.InvalidError](t, try(func(*objstore.SFTPSettings) {}), "PrivateKeyPassphrase")
 }
 
 // passwordServer starts an in-process SFTP server, because OpenSSH accepts only the passwords of
 // real accounts. This server has no fsync, and its rename overwrites existing files.
-func passwordServer(t *testing.T, passwords *atomic.Int32) target.Destination {
+func passwordServer(t *testing.T, passwords *atomic.Int32) objstore.Destination {
 	t.Helper()
 	config := &ssh.ServerConfig{PasswordCallback: func(_ ssh.ConnMetadata, password []byte) (*ssh.Permissions, error) {
 		if passwords.Add(1); string(password) != "hunter2" {
@@ -58,7 +58,7 @@ func passwordServer(t *testing.T, passwords *atomic.Int32) target.Destination {
 			go serveSFTP(conn, config, home)
 		}
 	}()
-	return target.Destination{SFTP: &target.SFTPSettings{
+	return objstore.Destination{SFTP: &objstore.SFTPSettings{
 		Host: "127.0.0.1", Port: portOf(l.Addr().String()), UserName: "ada", Password: "hunter2", HostKeyFingerprint: secondHostKey.fingerprint(), RemoteFolderName: "backups",
 	}}
 }
@@ -85,7 +85,7 @@ func TestSFTP_SendsItsPasswordOnlyToThePinnedHost(t *testing.T) {
 	var passwords atomic.Int32
 	d := passwordServer(t, &passwords)
 	for _, d.SFTP.HostKeyFingerprint = range []string{"", hostKey.fingerprint()} {
-		wantError[*target.InvalidError](t, put(t, open(t, options(), d), "file", nil), secondHostKey.fingerprint())
+		wantError[*objstore.InvalidError](t, put(t, open(t, options(), d), "file", nil), secondHostKey.fingerprint())
 	}
 	if passwords.Load() != 0 {
 		t.Fatal("the password was sent")
@@ -95,7 +95,7 @@ func TestSFTP_SendsItsPasswordOnlyToThePinnedHost(t *testing.T) {
 
 	// A wrong password is tried only once, because servers lock out clients that retry.
 	d.SFTP.Password = "hunter2!"
-	wantError[*target.RefusedError](t, put(t, open(t, options(), d), "file", nil), "sftp://ada@127.0.0.1:", "/~/backups", "Password")
+	wantError[*objstore.RefusedError](t, put(t, open(t, options(), d), "file", nil), "sftp://ada@127.0.0.1:", "/~/backups", "Password")
 	if passwords.Load() != 2 {
 		t.Errorf("the server got %d passwords, want 2", passwords.Load())
 	}
@@ -105,7 +105,7 @@ func TestSFTP_ConformsOnAnotherServer(t *testing.T) {
 	if testing.Short() {
 		t.Skip("moves megabytes")
 	}
-	targettest.Run(t, func(t *testing.T) target.Target {
+	targettest.Run(t, func(t *testing.T) objstore.Target {
 		t.Helper()
 		return open(t, options(), passwordServer(t, new(atomic.Int32)))
 	})

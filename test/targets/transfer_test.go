@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 	"github.com/rookerydb/rookery/test/outside"
 )
 
@@ -23,7 +23,7 @@ func TestTargets_Conform(t *testing.T) {
 		t.Helper()
 		s.newDestination(t)
 		for _, partBytes := range []int64{0, s.partBytes} {
-			targettest.Run(t, func(t *testing.T) target.Target {
+			targettest.Run(t, func(t *testing.T) objstore.Target {
 				t.Helper()
 				o := options()
 				o.PartBytes = partBytes
@@ -34,7 +34,7 @@ func TestTargets_Conform(t *testing.T) {
 }
 
 // runAllOperations puts, gets, lists and removes files, using a small one and one of three parts.
-func runAllOperations(t *testing.T, s *server, o target.Options, d target.Destination, large []byte) {
+func runAllOperations(t *testing.T, s *server, o objstore.Options, d objstore.Destination, large []byte) {
 	t.Helper()
 	o.PartBytes = s.partBytes
 	to := open(t, o, d)
@@ -49,25 +49,25 @@ func runAllOperations(t *testing.T, s *server, o target.Options, d target.Destin
 	}
 	must(t, to.Remove(t.Context(), "chain/large"))
 	_, err = to.Get(t.Context(), "chain/large", 0, -1)
-	wantError[*target.MissingError](t, err)
+	wantError[*objstore.MissingError](t, err)
 	wantNoLeftovers(t, d, "chain/large")
 }
 
 // wantNoLeftovers inspects the server directly for temporary files and unfinished uploads. An S3
 // upload whose ID never reached the client is empty, and is left for Sweep.
-func wantNoLeftovers(t *testing.T, d target.Destination, name string) {
+func wantNoLeftovers(t *testing.T, d objstore.Destination, name string) {
 	t.Helper()
 	if d.SFTP != nil {
 		// the folder may not exist
 		_ = filepath.WalkDir(d.SFTP.RemoteFolderName, func(path string, _ fs.DirEntry, _ error) error {
-			if target.IsTemporary(path) {
+			if objstore.IsTemporary(path) {
 				t.Errorf("%s is left", path)
 			}
 			return nil
 		})
 	}
 	if d.S3 != nil {
-		client, key := s3Client(t, s3Server.Address(t)), target.Prefix(d.S3.RemoteFolderName)+target.Prefix(d.Subfolder)+name
+		client, key := s3Client(t, s3Server.Address(t)), objstore.Prefix(d.S3.RemoteFolderName)+objstore.Prefix(d.Subfolder)+name
 		found, err := client.ListMultipartUploads(t.Context(), d.S3.BucketName, key, "", "", "", 100)
 		must(t, err)
 		for _, u := range found.Uploads {
@@ -134,7 +134,7 @@ func TestTargets_AbandonStalledConnection(t *testing.T) {
 
 // cancelingReader cancels a context when its last byte is read.
 type cancelingReader struct {
-	target.Content
+	objstore.Content
 	cancel func()
 }
 
@@ -150,7 +150,7 @@ func TestPut_LeavesNothingWhenItIsCanceled(t *testing.T) {
 		t.Helper()
 		d, o := s.newDestination(t), options()
 		o.PartBytes = s.partBytes
-		to, c := open(t, o, d), target.Bytes(targettest.Random(4, int(5*s.partBytes)))
+		to, c := open(t, o, d), objstore.Bytes(targettest.Random(4, int(5*s.partBytes)))
 		ctx, cancel := context.WithCancel(t.Context())
 		c.ReaderAt = cancelingReader{c, cancel}
 		if err := to.Put(ctx, "large", c, time.Time{}); !errors.Is(err, context.Canceled) {
@@ -177,7 +177,7 @@ func TestPut_OneOfTwoConcurrentUploadsWins(t *testing.T) {
 		}
 		group.Wait()
 		winner := max(slices.Index(errs[:], nil), 0)
-		wantError[*target.ExistsError](t, errs[1-winner])
+		wantError[*objstore.ExistsError](t, errs[1-winner])
 		wantFile(t, open(t, o, d), "large", content(winner))
 		wantNoLeftovers(t, d, "large")
 	})
@@ -207,8 +207,8 @@ func TestSweep_RemovesOldTemporaryFilesOverSFTP(t *testing.T) {
 	to := open(t, options(), d)
 	must(t, put(t, to, "chain/file", nil))
 	dir := d.SFTP.RemoteFolderName + "/chain/"
-	recent := target.TemporaryName(time.Now())
-	for _, name := range []string{target.TemporaryName(time.Now().Add(-2 * time.Hour)), recent} {
+	recent := objstore.TemporaryName(time.Now())
+	for _, name := range []string{objstore.TemporaryName(time.Now().Add(-2 * time.Hour)), recent} {
 		must(t, os.WriteFile(dir+name, nil, 0o600))
 	}
 	must(t, to.Sweep(t.Context(), time.Now().Add(-time.Hour)))

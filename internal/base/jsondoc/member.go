@@ -3,11 +3,11 @@ package jsondoc
 import (
 	"iter"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
 
 // Member returns the named field of v. If v is a string that holds a date, it returns the named
-// component of that date instead (see instant.AppendPart).
+// component of that date instead (see timestamp.AppendPart).
 func (v Value) Member(name string) (value Value, ok bool) {
 	if v.Kind() == String {
 		return v.datePart(name)
@@ -19,7 +19,7 @@ func (v Value) Member(name string) (value Value, ok bool) {
 // the document's text.
 func (v Value) datePart(name string) (Value, bool) {
 	var buf, part [64]byte
-	text, ok := instant.AppendPart(part[:0], v.Bytes(buf[:0]), name)
+	text, ok := timestamp.AppendPart(part[:0], v.Bytes(buf[:0]), name)
 	if !ok {
 		return Value{}, false
 	}

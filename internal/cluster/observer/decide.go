@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
@@ -171,7 +171,7 @@ func (g *group) spareNode() (tag string) {
 		report := g.Nodes[n.Tag].Report
 		switch {
 		case leaves || g.t.Has(n.Tag) || n.Draining || !g.isHealthy(n.Tag) || report == nil:
-		case slices.ContainsFunc(report.Problems, func(p peers.Problem) bool { return p.Kind == peers.DiskFull }):
+		case slices.ContainsFunc(report.Problems, func(p gossip.Problem) bool { return p.Kind == gossip.DiskFull }):
 		case tag == "" || g.load[n.Tag] < g.load[tag]:
 			tag = n.Tag
 		}
@@ -235,9 +235,9 @@ func (g *group) lag(tag string) (from string, missing int64) {
 }
 
 // link returns what a healthy replica reports of its link to another one.
-func (g *group) link(from, to string) (l peers.Link, ok bool) {
+func (g *group) link(from, to string) (l gossip.Link, ok bool) {
 	replica, _ := g.Nodes[from].replica(g.d.Name)
-	i := slices.IndexFunc(replica.Links, func(l peers.Link) bool { return l.To == to })
+	i := slices.IndexFunc(replica.Links, func(l gossip.Link) bool { return l.To == to })
 	if i < 0 || !g.isHealthy(from) {
 		return l, false
 	}
@@ -245,7 +245,7 @@ func (g *group) link(from, to string) (l peers.Link, ok bool) {
 }
 
 // isBehind reports whether a link has had too large a backlog for too long.
-func (g *group) isBehind(l peers.Link) bool {
+func (g *group) isBehind(l gossip.Link) bool {
 	return l.Items > g.o.DistanceMax && l.Lag >= max(g.o.Stabilization, reportAgeMin)
 }
 

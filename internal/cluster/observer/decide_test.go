@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/observer"
-	"github.com/rookerydb/rookery/internal/cluster/peers"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
@@ -39,7 +39,7 @@ type node struct {
 	down, failed  bool
 	slow, hangs   bool // state of its disk
 	data, indexes bool // whether its data and indexes are up to date, if it is not a member
-	links         []peers.Link
+	links         []gossip.Link
 }
 
 func newTestCluster(t *testing.T, o observer.Options, tags, members string, dynamic bool) *testCluster {
@@ -100,17 +100,17 @@ func (w *testCluster) advance(d time.Duration) {
 
 func (w *testCluster) decide() {
 	w.t.Helper()
-	reports := map[string]*peers.Record{}
+	reports := map[string]*gossip.Record{}
 	for tag, n := range w.nodes {
-		r := &peers.Record{
-			Databases:  []peers.Database{{Name: "db", Links: n.links}},
-			CatchingUp: []peers.CatchUp{{ID: id, Stamp: w.group().Stamp.Index, Data: n.data, Indexes: n.indexes}},
+		r := &gossip.Record{
+			Databases:  []gossip.Database{{Name: "db", Links: n.links}},
+			CatchingUp: []gossip.CatchUp{{ID: id, Stamp: w.group().Stamp.Index, Data: n.data, Indexes: n.indexes}},
 		}
 		if n.failed {
-			r.Problems = []peers.Problem{{Kind: peers.DatabaseFailed, Database: "db", Text: "broken"}}
+			r.Problems = []gossip.Problem{{Kind: gossip.DatabaseFailed, Database: "db", Text: "broken"}}
 		}
 		if n.slow {
-			r.Problems = append(r.Problems, peers.Problem{Kind: peers.SlowDisk, Hangs: n.hangs, Text: "slow"})
+			r.Problems = append(r.Problems, gossip.Problem{Kind: gossip.SlowDisk, Hangs: n.hangs, Text: "slow"})
 		}
 		if !n.down {
 			reports[tag] = r
@@ -163,13 +163,13 @@ func (w *testCluster) play(script string) {
 		case "current":
 			n.data, n.indexes = true, true
 		case "lags", "cut", "reaches": // "lags AB": B is missing many of A's changes
-			l := peers.Link{To: arg[1:], IsDown: verb == "cut"}
+			l := gossip.Link{To: arg[1:], IsDown: verb == "cut"}
 			if verb != "reaches" {
 				l.Items, l.Lag = 10_001, 5*time.Second
 			}
 			w.nodes[arg[:1]].links = append(w.nodes[arg[:1]].links, l)
 		case "relays":
-			w.nodes[arg[:1]].links = append(w.nodes[arg[:1]].links, peers.Link{To: arg[1:], Relays: true})
+			w.nodes[arg[:1]].links = append(w.nodes[arg[:1]].links, gossip.Link{To: arg[1:], Relays: true})
 		case "drain":
 			w.apply(state.SetDraining{Tag: arg, Draining: true})
 		case "add":

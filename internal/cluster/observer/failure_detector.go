@@ -3,7 +3,7 @@ package observer
 import (
 	"time"
 
-	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
@@ -90,7 +90,7 @@ func (w *FailureDetector) grace(tag string) time.Duration {
 
 // View returns the leader's knowledge as of the last Check. reports holds the recent reports, by
 // tag.
-func (w *FailureDetector) View(s *state.State, reports map[string]*peers.Record) View {
+func (w *FailureDetector) View(s *state.State, reports map[string]*gossip.Record) View {
 	now := w.lastCheck
 	v := View{State: s, Now: now, LeaderFor: now.Sub(w.termStart), Nodes: map[string]Sample{}, Changed: map[string]time.Time{}}
 	for _, node := range s.Nodes {
@@ -123,7 +123,7 @@ func (w *FailureDetector) View(s *state.State, reports map[string]*peers.Record)
 
 // failedSince returns, for each database that rejects writes according to report, when that was
 // first seen. before is the result of the previous call.
-func failedSince(report *peers.Record, before map[string]time.Time, now time.Time) map[string]time.Time {
+func failedSince(report *gossip.Record, before map[string]time.Time, now time.Time) map[string]time.Time {
 	failed := map[string]time.Time{}
 	for _, p := range report.Problems {
 		if !stopsWrites(p) {

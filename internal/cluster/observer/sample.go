@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
@@ -31,7 +31,7 @@ func (o Options) ReportAgeMax() time.Duration { return max(o.SuspectAfter, repor
 type Sample struct {
 	Silent    bool                 // it has been silent long enough to be marked away
 	AwaySince time.Time            // zero unless it is marked away
-	Report    *peers.Record        // nil if there is no recent report
+	Report    *gossip.Record       // nil if there is no recent report
 	Failed    map[string]time.Time // since when each database has rejected writes, by name; "" means all
 }
 
@@ -46,14 +46,14 @@ type View struct {
 
 // StatusOf returns the status of d's replica on a node, given a recent report of that node. If the
 // replica has failed, it also returns the problem.
-func StatusOf(d *state.Database, tag string, report *peers.Record) (status state.ReplicaStatus, problem string) {
-	if i := slices.IndexFunc(report.Problems, func(p peers.Problem) bool { return (p.Database == d.Name || p.Database == "") && stopsWrites(p) }); i >= 0 {
+func StatusOf(d *state.Database, tag string, report *gossip.Record) (status state.ReplicaStatus, problem string) {
+	if i := slices.IndexFunc(report.Problems, func(p gossip.Problem) bool { return (p.Database == d.Name || p.Database == "") && stopsWrites(p) }); i >= 0 {
 		return state.StatusFaulted, report.Problems[i].Text
 	}
 	if slices.Contains(d.Topology.Members, tag) {
 		return state.StatusOK, ""
 	}
-	i := slices.IndexFunc(report.CatchingUp, func(c peers.CatchUp) bool { return c.ID == d.ID && c.Stamp == d.Topology.Stamp.Index })
+	i := slices.IndexFunc(report.CatchingUp, func(c gossip.CatchUp) bool { return c.ID == d.ID && c.Stamp == d.Topology.Stamp.Index })
 	switch {
 	case i < 0:
 		return state.StatusUnknown, ""
@@ -65,8 +65,8 @@ func StatusOf(d *state.Database, tag string, report *peers.Record) (status state
 	return state.StatusOK, ""
 }
 
-func stopsWrites(p peers.Problem) bool {
-	return p.Kind == peers.DatabaseFailed || p.Kind == peers.DiskFull || p.Hangs
+func stopsWrites(p gossip.Problem) bool {
+	return p.Kind == gossip.DatabaseFailed || p.Kind == gossip.DiskFull || p.Hangs
 }
 
 // failedSince returns since when the named database has rejected writes on the node. failed is
@@ -80,11 +80,11 @@ func (s Sample) failedSince(name string) (since time.Time, failed bool) {
 
 // replica returns the node's report on its replica of the named database. ok is false if there is
 // none.
-func (s Sample) replica(name string) (d peers.Database, ok bool) {
+func (s Sample) replica(name string) (d gossip.Database, ok bool) {
 	if s.Report == nil {
 		return d, false
 	}
-	i := slices.IndexFunc(s.Report.Databases, func(d peers.Database) bool { return d.Name == name })
+	i := slices.IndexFunc(s.Report.Databases, func(d gossip.Database) bool { return d.Name == name })
 	if i < 0 {
 		return d, false
 	}

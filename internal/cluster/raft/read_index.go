@@ -3,7 +3,7 @@ package raft
 import (
 	"encoding/binary"
 
-	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"go.etcd.io/raft/v3"
 )
 
@@ -45,7 +45,7 @@ func (l *Log) startRead() {
 // an earlier request may predate the reads that are waiting now.
 func (l *Log) sendReadIndex() {
 	r := &l.reads
-	if !planted.Is(planted.ReuseContext) {
+	if !mutation.Is(mutation.ReuseContext) {
 		r.attempts++
 	}
 	r.age = 0

@@ -8,9 +8,9 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/cluster/raftstore"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // handleReady processes one Ready. The order of the steps is essential:
@@ -24,7 +24,7 @@ import (
 // After an error, the library is ahead of the store and must be restarted.
 func (l *Log) handleReady(ready *raft.Ready) error {
 	l.send(coalesce(ready.Messages), true)
-	if planted.Is(planted.PromiseEarly) {
+	if mutation.Is(mutation.PromiseEarly) {
 		l.send(ready.Messages, false)
 		ready.Messages = nil
 	}
@@ -68,7 +68,7 @@ func (l *Log) save(ready *raft.Ready) error {
 	if !raft.IsEmptySnap(ready.Snapshot) {
 		return l.saveSnapshot(ready)
 	}
-	if !ready.MustSync || planted.Is(planted.ForgetVote) && len(ready.Entries) == 0 {
+	if !ready.MustSync || mutation.Is(mutation.ForgetVote) && len(ready.Entries) == 0 {
 		return nil
 	}
 	b := raftstore.Batch{HardState: ready.HardState, Entries: ready.Entries}
@@ -107,14 +107,14 @@ func (l *Log) apply(committed []*raftpb.Entry) error {
 	// A node that acts on a committed entry must still know it as committed after a restart. The
 	// only voter of a cluster needs no write for that, because it commits its log again before Open
 	// returns.
-	if logOnly && !l.isAlone() && !planted.Is(planted.ForgetCommit) {
+	if logOnly && !l.isAlone() && !mutation.Is(mutation.ForgetCommit) {
 		if err := l.store.RaiseCommit(last); err != nil {
 			return err
 		}
 	}
 	for _, c := range changes {
 		l.confChangeTerm = 0
-		if !entries[c.at].Rejected || planted.Is(planted.TrustChange) {
+		if !entries[c.at].Rejected || mutation.Is(mutation.TrustChange) {
 			l.confState = l.node.ApplyConfChange(c.ConfChangeI)
 		}
 	}
@@ -173,7 +173,7 @@ func (l *Log) takeCheckpoint() error {
 		compactTo = l.limitCompaction(min(compactTo, before))
 	}
 	members := l.confState
-	if planted.Is(planted.ForgetMembers) {
+	if mutation.Is(mutation.ForgetMembers) {
 		_, members, _ = l.store.InitialState()
 	}
 	err := l.store.Checkpoint(l.applied, members, l.machine.Snapshot(), compactTo)

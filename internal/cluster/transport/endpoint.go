@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/tail"
+	"github.com/rookerydb/rookery/internal/base/ringbuffer"
 )
 
 // Options configures an Endpoint. Network, Logger, Now, Rand, Self, Addresses and Receive are
@@ -82,7 +82,7 @@ type Endpoint struct {
 	stop       context.CancelFunc
 	wg         sync.WaitGroup
 	handshakes chan struct{} // semaphore with one element for each incoming handshake in progress
-	refusals   *tail.Log[Refusal]
+	refusals   *ringbuffer.Log[Refusal]
 
 	mu               sync.Mutex // guards the fields below
 	rand             *rand.Rand
@@ -103,7 +103,7 @@ func New(o Options) *Endpoint {
 	}
 	e := &Endpoint{
 		o: o, rand: o.Rand, handshakes: make(chan struct{}, handshakesMax), peers: map[uint64]*peer{}, addresses: AddressBook{}, peerInfos: map[uint64]PeerInfo{}, handshakeWaiters: map[uint64]chan struct{}{},
-		refusals: tail.New[Refusal](refusalsMax),
+		refusals: ringbuffer.New[Refusal](refusalsMax),
 	}
 	e.ctx, e.stop = context.WithCancel(context.Background())
 	return e

@@ -8,7 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
@@ -134,7 +134,7 @@ func NewPutCompareExchange(name, key string, index uint64, object, metadata json
 // parseExpires parses the value of @expires, which is RFC 3339 with an optional zone that defaults
 // to UTC. An earlier time than 1970 is raised to the start of 1970.
 func parseExpires(text string) (time.Time, error) {
-	t, err := instant.Parse(text)
+	t, err := timestamp.Parse(text)
 	if err != nil || !state.IsEncodableTime(t) {
 		return time.Time{}, &state.InvalidCommandError{Field: "@expires", Why: fmt.Sprintf("%q is no time such as 2030-01-02T12:00:00.0000000Z", text)}
 	}

@@ -5,8 +5,8 @@ import (
 	"math"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // transactionRow is the JSON form of a stored transaction.
@@ -50,7 +50,7 @@ func (c Transaction) conflict(w *Writer) (*TransactionConflictError, error) {
 		}
 	}
 	for _, d := range c.Documents {
-		if c.Unguarded || d.AnyGuard || planted.Is(planted.SkipGuard) {
+		if c.Unguarded || d.AnyGuard || mutation.Is(mutation.SkipGuard) {
 			continue
 		}
 		current, _, err := w.exchange(GuardKey(d.ID))

@@ -2,10 +2,10 @@ package bundle
 
 import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // Census is one part of the list of documents that another replica has. It covers the IDs after
@@ -21,7 +21,7 @@ type Census struct {
 // which the other replica does not have.
 func (s *Store) ApplyCensus(tx *storage.WriteTx, c *Census, settled changevector.Vector) (int, error) {
 	outdated, err := s.FindOutdated(tx, c.After, c.Upto, c.IDs, c.Vectors, settled)
-	if err != nil || planted.Is(planted.ReturnDeleted) {
+	if err != nil || mutation.Is(mutation.ReturnDeleted) {
 		return 0, err
 	}
 	for _, d := range outdated {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // A change from outside the group may name writes of this group that this replica does not have.
@@ -58,7 +58,7 @@ func (b *writeBounds) trim(v changevector.Vector) (trimmed changevector.Vector) 
 // and loses because it is older.
 func (s *Store) boundItems(tx storage.Tx, batch *ExternalBatch) ([]ValidatedItem, error) {
 	known, err := s.KnownVector(tx)
-	if err != nil || planted.Is(planted.TrustForeign) {
+	if err != nil || mutation.Is(mutation.TrustForeign) {
 		return batch.Items, err
 	}
 	authored, err := s.AuthoredVector(tx)

@@ -7,10 +7,10 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
@@ -86,7 +86,7 @@ func (s *Store) receive(tx *storage.WriteTx, a *ValidatedItem, startEtag int64) 
 	if !s.StoresOrigins() {
 		item.DropOrigin()
 	}
-	if !planted.Is(planted.ReceiveUnmarked) {
+	if !mutation.Is(mutation.ReceiveUnmarked) {
 		vector = vector.With(changevector.ReceivedTag, next, id)
 	}
 	if a.Kind == Revisions {

@@ -6,13 +6,13 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/counter/countrow"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
@@ -131,7 +131,7 @@ func (s *Store) ExternalItemOf(tx storage.Tx, c Change, from, to string) (item I
 	version := stored.Version()
 	fingerprint := fingerprintOf(version, c.Kind, &c.Row)
 	holders := holdersIn(stored, fingerprint)
-	if c.Kind == Revisions && c.IsLate() || planted.Is(planted.Echo) {
+	if c.Kind == Revisions && c.IsLate() || mutation.Is(mutation.Echo) {
 		holders = nil // a group that holds a version may not have kept a revision of it
 	}
 	isHeld := slices.ContainsFunc(holders, func(e changevector.Entry) bool { return e.DatabaseID == to })

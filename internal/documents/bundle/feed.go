@@ -4,8 +4,8 @@ import (
 	"iter"
 	"math"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
@@ -112,7 +112,7 @@ type feedSource struct {
 // open positions a source at the first new row of each table. It omits tables without new rows.
 func (m *feedMerger) open(s *Store, tx storage.Tx, after int64, kinds Kinds) (err error) {
 	for kind, rowsOf := range rowsByKind {
-		if kinds&(1<<kind) == 0 || planted.Is(planted.SkipTable) && Kind(kind) == Counters {
+		if kinds&(1<<kind) == 0 || mutation.Is(mutation.SkipTable) && Kind(kind) == Counters {
 			continue
 		}
 		next := &m.all[m.count]

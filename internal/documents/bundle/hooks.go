@@ -1,9 +1,9 @@
 package bundle
 
 import (
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // The document store calls these hooks in the middle of its writes; see docstore.ExtensionStore.
@@ -26,7 +26,7 @@ func (s *Store) OnDocumentDeleted(tx *storage.WriteTx, key []byte, e docstore.Ex
 			return err
 		}
 	}
-	if planted.Is(planted.KeepCounters) {
+	if mutation.Is(mutation.KeepCounters) {
 		return nil
 	}
 	if has, err := s.counters.Has(tx, key); err != nil || !has {
@@ -69,7 +69,7 @@ func (s *Store) ExistingExtensions(tx storage.Tx, key []byte) (e docstore.Extens
 func (s *Store) OnRevisionAdded(tx *storage.WriteTx, key []byte, e docstore.Extensions) (docstore.Extensions, int64, error) {
 	var etags int64
 	var err error
-	if !planted.Is(planted.HoldNothing) {
+	if !mutation.Is(mutation.HoldNothing) {
 		etags, err = s.attachments.RetainForRevision(tx, e.Attachments)
 	}
 	if err == nil && e.Counters != nil {
@@ -83,7 +83,7 @@ func (s *Store) OnRevisionAdded(tx *storage.WriteTx, key []byte, e docstore.Exte
 
 // OnRevisionRemoved releases the attachment contents of a removed revision.
 func (s *Store) OnRevisionRemoved(tx *storage.WriteTx, e docstore.Extensions) error {
-	if e.Attachments == nil || planted.Is(planted.ReleaseNothing) {
+	if e.Attachments == nil || mutation.Is(mutation.ReleaseNothing) {
 		return nil
 	}
 	s.released = true

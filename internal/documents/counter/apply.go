@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/counter/countrow"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
@@ -162,7 +162,7 @@ func (m *groupMerge) put(first, entries []byte) error {
 	}
 	w := &m.write
 	w.version.etag = etag
-	if planted.Is(planted.AddEntry) {
+	if mutation.Is(mutation.AddEntry) {
 		if w.version.vector, err = changevector.AppendMerged(nil, w.version.vector, ownVector); err != nil {
 			return err
 		}

@@ -7,10 +7,10 @@ import (
 	"iter"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
@@ -271,7 +271,7 @@ func (w *write) resolveConflict() {
 		if found == nil || w.err != nil {
 			break
 		}
-		if !policy.Disabled && !found.Deleted && !planted.Is(planted.ForgetVersion) {
+		if !policy.Disabled && !found.Deleted && !mutation.Is(mutation.ForgetVersion) {
 			w.saveVersion(found)
 		}
 		w.dropVersion(etagKey(nil, found.Etag))
@@ -333,7 +333,7 @@ func (s *Store) decodeVersion(tx storage.Tx, row *table.Row) (Version, error) {
 // conflictVector returns the merged change vector of a document's conflicting versions, which a
 // write that resolves the conflict replaces. It is empty if the document is not in conflict.
 func (s *Store) conflictVector(tx storage.Tx, id string) ([]byte, error) {
-	if _, ok := tx.Tree(conflictCountsTree); !ok || planted.Is(planted.MissConflict) { // the common case
+	if _, ok := tx.Tree(conflictCountsTree); !ok || mutation.Is(mutation.MissConflict) { // the common case
 		return nil, nil
 	}
 	var merged changevector.Vector

@@ -7,11 +7,11 @@ import (
 	"iter"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/mutation"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // Schedule identifies a metadata property that holds a time, and the action that is due at that
@@ -45,7 +45,7 @@ func (g *inputDocument) readDate(id string, key []byte, value jsondoc.Value) err
 			continue
 		}
 		if value.Kind() == jsondoc.String {
-			if at, err := instant.ParseDate(value.Str()); err == nil {
+			if at, err := timestamp.ParseDate(value.Str()); err == nil {
 				g.dates[i] = dateOf(at)
 				return nil
 			}
@@ -61,7 +61,7 @@ func datesOf(body jsondoc.Doc) (d dates) {
 	meta, _ := body.Root().Field(metadataName)
 	for i := range schedules {
 		if value, ok := meta.Field(schedules[i].key); ok && value.Kind() == jsondoc.String {
-			if at, err := instant.ParseDate(value.Str()); err == nil {
+			if at, err := timestamp.ParseDate(value.Str()); err == nil {
 				d[i] = dateOf(at)
 			}
 		}
@@ -85,7 +85,7 @@ func moveDates(tx *storage.WriteTx, key []byte, from, to dates) error {
 			continue
 		}
 		tree, err := tx.WriteTree(schedules[i].tree)
-		if err == nil && from[i] != 0 && !planted.Is(planted.KeepOldDate) {
+		if err == nil && from[i] != 0 && !mutation.Is(mutation.KeepOldDate) {
 			_, err = tree.Delete(dateKey(from[i], key))
 		}
 		if err == nil && to[i] != 0 {

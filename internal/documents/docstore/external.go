@@ -9,9 +9,9 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
@@ -37,7 +37,7 @@ func (w *write) isOldExternal(origin Origin, vector, previous changevector.Vecto
 		if !origin.IsZero() { // a change of the extension lists must not bring back a body that was deleted here
 			vector, _ = changevector.Parse(origin.Vector)
 		}
-		return err != nil || hasWrites(known, vector) && !planted.Is(planted.ReviveOwn)
+		return err != nil || hasWrites(known, vector) && !mutation.Is(mutation.ReviveOwn)
 	}
 	if !w.conflicted {
 		return hasWrites(previous, vector)
@@ -114,7 +114,7 @@ func mergeStates(a, b changevector.Vector) changevector.Vector {
 // Builds before cluster version 6 compare only the highest, and all replicas must pick the same
 // winner, so the sum applies to such a database only from that version on.
 func (s *Store) clusterTxRanks(a, b changevector.Vector) (inA, inB int64) {
-	if !s.StoresOrigins() && !a.HasExternalTag() && !b.HasExternalTag() || planted.Is(planted.RankOwnDecisions) {
+	if !s.StoresOrigins() && !a.HasExternalTag() && !b.HasExternalTag() || mutation.Is(mutation.RankOwnDecisions) {
 		return clusterTxIndex(a), clusterTxIndex(b)
 	}
 	isWrite := func(e changevector.Entry) bool { return e.Tag != changevector.ForeignRaftTag }

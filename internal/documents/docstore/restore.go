@@ -8,9 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // An imported document, for example from a dump, is written like any other. It gets an etag and a
@@ -176,7 +176,7 @@ func (w *write) addRestored(in *RestoredRevision, vector []byte) {
 // the current document or one of its conflicting versions, that is the local vector of that
 // version. Otherwise it is vector.
 func (w *write) localRevisionVector(in RestoredRevision, vector []byte) []byte {
-	if planted.Is(planted.RestoreAnew) || in.Flags&DeleteRevision != 0 {
+	if mutation.Is(mutation.RestoreAnew) || in.Flags&DeleteRevision != 0 {
 		return vector
 	}
 	if w.exists && w.wasModifiedAt(in.At) && bytes.Equal(w.oldBody, w.input.data) {

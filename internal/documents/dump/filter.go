@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
 
 // Filter selects the items of an export or import.
@@ -72,7 +72,7 @@ func (f *Filter) matchesCollections(kind Kind, item jsondoc.Value) bool {
 // that is not a valid time never expires.
 func (f *Filter) expired(doc jsondoc.Value) bool {
 	v, _ := doc.Path(metadataName + ".@expires")
-	at, err := instant.ParseDate(v.Str())
+	at, err := timestamp.ParseDate(v.Str())
 	return err == nil && !at.After(f.Now)
 }
 

@@ -4,10 +4,10 @@ import (
 	"bytes"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
@@ -151,7 +151,7 @@ func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, r *table.Row, collection 
 	if err != nil {
 		return out, err
 	}
-	if g.etag = numberField(etag); planted.Is(planted.AddEntry) {
+	if g.etag = numberField(etag); mutation.Is(mutation.AddEntry) {
 		g.vector, err = changevector.AppendMerged(nil, g.vector, own)
 		if err != nil {
 			return out, err

@@ -6,10 +6,10 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
@@ -237,7 +237,7 @@ func (s *Store) putRecord(tx *storage.WriteTx, seriesKey []byte, r *Record) erro
 	if err != nil {
 		return err
 	}
-	if planted.Is(planted.StaleRecord) && r.Entries > 99 {
+	if mutation.Is(mutation.StaleRecord) && r.Entries > 99 {
 		return nil
 	}
 	s.recordBuf = r.append(s.recordBuf[:0])
@@ -273,7 +273,7 @@ func (w *segmentWriter) Put(key timeseries.Key, segment []byte) error {
 	if err != nil {
 		return err
 	}
-	if w.remoteVector != nil && !planted.Is(planted.AddEntry) {
+	if w.remoteVector != nil && !mutation.Is(mutation.AddEntry) {
 		vector = w.remoteVector
 	}
 	rowKey := w.rowKey(key)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 )
 
 // rollupFields is the number of values that a rollup entry has for each raw value: first, last,
@@ -161,7 +161,7 @@ func (r Rule) rollUpBatch(source View, from, end Instant) (batch []Entry, until 
 
 // withoutExisting removes from batch the frames in [from, until) that target already has.
 func withoutExisting(batch []Entry, target *Series, from, until Instant) ([]Entry, error) {
-	if from >= until || planted.Is(planted.RollUpRest) {
+	if from >= until || mutation.Is(mutation.RollUpRest) {
 		return batch, nil
 	}
 	known := map[Instant]bool{}

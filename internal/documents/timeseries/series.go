@@ -3,7 +3,7 @@ package timeseries
 import (
 	"slices"
 
-	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 )
 
 // Series modifies a series in a Store. It keeps only scratch buffers between calls. The caller must
@@ -47,7 +47,7 @@ func lastWins(_, next Entry) Entry { return next }
 // against the entry that it replaces, it gets the next round, so that it wins on every replica.
 func overwrite(old, next Entry) Entry {
 	next.Round = max(next.Round, old.Round)
-	if !next.Equal(old) && winner(old, next).Equal(old) && !planted.Is(planted.KeepRound) {
+	if !next.Equal(old) && winner(old, next).Equal(old) && !mutation.Is(mutation.KeepRound) {
 		next.Round++
 	}
 	return next

@@ -3,8 +3,8 @@ package condition
 import (
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
 
 // compareMode determines how a value is converted to text for comparison.
@@ -27,7 +27,7 @@ func textOf(v jsondoc.Value, mode compareMode) (text string, ok bool) {
 	switch v.Kind() {
 	case jsondoc.String:
 		content := v.Bytes(nil)
-		if at, ok := instant.AppendCanonical(nil, content); ok {
+		if at, ok := timestamp.AppendCanonical(nil, content); ok {
 			content = at
 		}
 		text = string(content)

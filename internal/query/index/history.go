@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/tail"
+	"github.com/rookerydb/rookery/internal/base/ringbuffer"
 )
 
 // BatchStats holds the statistics of one batch, or of several small batches that ran in quick
@@ -66,12 +66,12 @@ func (e EndReason) String() string { return [...]string{"Done", "Bytes", "Time",
 // Small batches in quick succession are merged into one record. Otherwise a client that writes one
 // document at a time would evict all other records within moments.
 type history struct {
-	log     *tail.Log[BatchStats]
+	log     *ringbuffer.Log[BatchStats]
 	mu      sync.Mutex // guards current; acquired before the mutex of log
 	current BatchStats // the record that later batches are merged into; empty if Batches is 0
 }
 
-func newHistory() *history { return &history{log: tail.New[BatchStats](HistoryMax)} }
+func newHistory() *history { return &history{log: ringbuffer.New[BatchStats](HistoryMax)} }
 
 func (h *history) add(s *BatchStats) {
 	h.mu.Lock()

@@ -7,7 +7,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -110,7 +110,7 @@ func (c call) instantArg(i int, fallback timeseries.Instant) (timeseries.Instant
 	if ms, ok := v.Int64(); ok {
 		return timeseries.Instant(ms), nil
 	}
-	at, err := instant.ParseDate(v.Str())
+	at, err := timestamp.ParseDate(v.Str())
 	if err != nil {
 		return 0, &ArgumentError{c.name, fmt.Sprintf("%.60s is no date", v.Raw())}
 	}

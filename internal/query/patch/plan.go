@@ -10,11 +10,11 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/jsonpatch"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // Runner plans the patches of one database.
@@ -278,7 +278,7 @@ func (p *Plan) Outcome() Outcome {
 // IsValid reports whether everything that the plan read is unchanged in tx. If so, Apply has the
 // same effect as running the script in tx.
 func (p *Plan) IsValid(tx storage.Tx, store *bundle.Store) (bool, error) {
-	if p.needsReplan || planted.Is(planted.TrustPlan) {
+	if p.needsReplan || mutation.Is(mutation.TrustPlan) {
 		return !p.needsReplan, nil
 	}
 	for _, r := range p.reads {

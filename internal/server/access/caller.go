@@ -3,7 +3,7 @@ package access
 import (
 	"fmt"
 
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // Via is the method by which a caller was authenticated.
@@ -39,5 +39,5 @@ func (c *Caller) Check(p Permission, database string) error {
 	if p >= ReadDatabase && p <= AdminDatabase {
 		needs += fmt.Sprintf(" for database %q", database)
 	}
-	return mistake.NotPermitted.Errorf("%s %q (%s) lacks the permission %s", c.Via, c.Name, c.ID, needs)
+	return errcode.NotPermitted.Errorf("%s %q (%s) lacks the permission %s", c.Via, c.Name, c.ID, needs)
 }

@@ -8,8 +8,8 @@ import (
 
 	protocol "github.com/mholt/acmez/v3/acme"
 
-	"github.com/rookerydb/rookery/internal/base/program"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/base/subprocess"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 const (
@@ -42,7 +42,7 @@ func (a *attempt) solveChallenges(ctx context.Context, o protocol.Order) error {
 		ready = append(ready, c)
 	}
 	if unsolvedNames != nil {
-		return mistake.ACMENoChallenge.Errorf("cannot prove control of %s", strings.Join(unsolvedNames, ", "))
+		return errcode.ACMENoChallenge.Errorf("cannot prove control of %s", strings.Join(unsolvedNames, ", "))
 	}
 	if err := a.setRecords(ctx, records); err != nil {
 		return err
@@ -119,7 +119,7 @@ func (a *attempt) setRecords(ctx context.Context, records []record) error {
 			return ctx.Err()
 		}
 		if err != nil {
-			return mistake.ACMERecordMissing.Errorf("%s does not have the record %s. IN TXT %q", missingAt, r.Name, r.Value)
+			return errcode.ACMERecordMissing.Errorf("%s does not have the record %s. IN TXT %q", missingAt, r.Name, r.Value)
 		}
 	}
 	return nil
@@ -136,8 +136,8 @@ func (a *attempt) removeRecords(ctx context.Context) {
 }
 
 func (a *attempt) runHook(ctx context.Context, operation string, r record) error {
-	if _, err := a.o.Hook.Call(ctx, program.Request{Operation: operation, Name: r.Name, Value: r.Value}, 0); err != nil {
-		return mistake.ProgramFailed.Errorf("%s for %s: %v", operation, r.Name, err)
+	if _, err := a.o.Hook.Call(ctx, subprocess.Request{Operation: operation, Name: r.Name, Value: r.Value}, 0); err != nil {
+		return errcode.ProgramFailed.Errorf("%s for %s: %v", operation, r.Name, err)
 	}
 	return nil
 }
@@ -157,5 +157,5 @@ func (a *attempt) awaitAuthorization(ctx context.Context, url string) error {
 			problem = c.Error
 		}
 	}
-	return a.abandon(ctx, mistake.ACMERejected.Errorf("the authority could not validate %s (%s)", authz.IdentifierValue(), describeProblem(problem)))
+	return a.abandon(ctx, errcode.ACMERejected.Errorf("the authority could not validate %s (%s)", authz.IdentifierValue(), describeProblem(problem)))
 }

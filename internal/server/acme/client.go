@@ -19,7 +19,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // Options specifies which certificate to order, and how. All fields are required.
@@ -41,15 +41,15 @@ var dnsName = regexp.MustCompile(`^(\*\.)?([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)
 // New validates the options and returns a client. It sends no request.
 func New(o Options) (*Client, error) {
 	if u, err := url.Parse(o.Directory); err != nil || u.Scheme != "https" || u.Host == "" {
-		return nil, mistake.ACMEUnreachable.Errorf("the ACME URL %q is not an https URL", o.Directory)
+		return nil, errcode.ACMEUnreachable.Errorf("the ACME URL %q is not an https URL", o.Directory)
 	}
 	if len(o.Names) == 0 || len(o.Names) > namesMax {
-		return nil, mistake.ACMEName.Errorf("a certificate needs 1 to %d names", namesMax)
+		return nil, errcode.ACMEName.Errorf("a certificate needs 1 to %d names", namesMax)
 	}
 	o.Names = slices.Clone(o.Names)
 	for i, name := range o.Names {
 		if o.Names[i] = strings.ToLower(strings.TrimSuffix(name, ".")); len(name) > 253 || !dnsName.MatchString(o.Names[i]) {
-			return nil, mistake.ACMEName.Errorf("cannot order a certificate for %q", name)
+			return nil, errcode.ACMEName.Errorf("cannot order a certificate for %q", name)
 		}
 	}
 	slices.Sort(o.Names)
@@ -123,7 +123,7 @@ func (a *attempt) run(ctx context.Context) error {
 		return nil
 	}
 	if now.Before(s.NotBefore) {
-		return mistake.ACMERateLimit.Errorf("the authority accepts no orders before %s", s.NotBefore.Format(time.RFC3339))
+		return errcode.ACMERateLimit.Errorf("the authority accepts no orders before %s", s.NotBefore.Format(time.RFC3339))
 	}
 	if err := a.ensureAccount(ctx); err != nil {
 		return err
@@ -161,10 +161,10 @@ func (a *attempt) ensureAccount(ctx context.Context) error {
 	return err
 }
 
-// classifyError converts err to a *mistake.Error if it recognizes the cause. If err is a rate
+// classifyError converts err to a *errcode.Error if it recognizes the cause. If err is a rate
 // limit, it also saves the time at which the limit ends.
 func (a *attempt) classifyError(ctx context.Context, err error) error {
-	if _, classified := errors.AsType[*mistake.Error](err); classified || ctx.Err() != nil {
+	if _, classified := errors.AsType[*errcode.Error](err); classified || ctx.Err() != nil {
 		return err
 	}
 	problem, isProblem := errors.AsType[protocol.Problem](err)
@@ -174,16 +174,16 @@ func (a *attempt) classifyError(ctx context.Context, err error) error {
 			wait = rateLimitWaitDefault
 		}
 		a.state.NotBefore = a.o.Now().Add(min(wait, rateLimitWaitMax))
-		return errors.Join(mistake.ACMERateLimit.Errorf("the authority accepts no orders before %s (%s)", a.state.NotBefore.Format(time.RFC3339), describeProblem(&problem)), a.save(ctx))
+		return errors.Join(errcode.ACMERateLimit.Errorf("the authority accepts no orders before %s (%s)", a.state.NotBefore.Format(time.RFC3339), describeProblem(&problem)), a.save(ctx))
 	}
 	if isProblem {
-		return mistake.ACMERejected.Errorf("the authority rejected the request (%s)", describeProblem(&problem))
+		return errcode.ACMERejected.Errorf("the authority rejected the request (%s)", describeProblem(&problem))
 	}
 	if failed, ok := errors.AsType[*url.Error](err); ok {
-		return mistake.ACMEUnreachable.Errorf("cannot reach %s (%v)", failed.URL, failed.Err)
+		return errcode.ACMEUnreachable.Errorf("cannot reach %s (%v)", failed.URL, failed.Err)
 	}
 	if !a.recorder.looksLikeACME() {
-		return mistake.ACMEUnreachable.Errorf("%s does not respond like an ACME server (%.200s)", a.o.Directory, err)
+		return errcode.ACMEUnreachable.Errorf("%s does not respond like an ACME server (%.200s)", a.o.Directory, err)
 	}
 	return err
 }

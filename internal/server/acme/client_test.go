@@ -15,16 +15,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/server/acme"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
-func wantErrorCode(t *testing.T, err error, want *mistake.Descriptor) {
+func wantErrorCode(t *testing.T, err error, want *errcode.Descriptor) {
 	t.Helper()
-	if got, ok := errors.AsType[*mistake.Error](err); !ok || got.Descriptor != want {
+	if got, ok := errors.AsType[*errcode.Error](err); !ok || got.Descriptor != want {
 		t.Fatalf("got %v, want %s", err, want.Code)
 	}
 }
@@ -32,10 +32,10 @@ func wantErrorCode(t *testing.T, err error, want *mistake.Descriptor) {
 func TestNew_RejectsInvalidNamesAndURL(t *testing.T) {
 	for _, name := range []string{"", "localhost", "192.0.2.1", "::1", "*", "a.*.test", "*a.test", "a..test", "-a.test", "bücher.test", "a.test:443", strings.Repeat("a.", 130) + "test"} {
 		_, err := acme.New(acme.Options{ACME: config.ACME{Directory: "https://ca.test", Names: []string{name}}})
-		wantErrorCode(t, err, mistake.ACMEName)
+		wantErrorCode(t, err, errcode.ACMEName)
 	}
 	_, err := acme.New(acme.Options{ACME: config.ACME{Directory: "http://ca.test", Names: []string{"a.test"}}})
-	wantErrorCode(t, err, mistake.ACMEUnreachable)
+	wantErrorCode(t, err, errcode.ACMEUnreachable)
 }
 
 func TestObtain_ReportsMisconfiguration(t *testing.T) {
@@ -52,19 +52,19 @@ func TestObtain_ReportsMisconfiguration(t *testing.T) {
 		}
 		return err
 	}
-	wantErrorCode(t, obtain(web.Client().Transport), mistake.ACMEUnreachable)
+	wantErrorCode(t, obtain(web.Client().Transport), errcode.ACMEUnreachable)
 
-	guarded, err := acme.NewTransport(outgoing.Policy{Connect: func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("dialed") }}, vfs.OS(), "")
+	guarded, err := acme.NewTransport(egress.Policy{Connect: func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("dialed") }}, vfs.OS(), "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	err = obtain(guarded)
-	if wantErrorCode(t, err, mistake.ACMEUnreachable); !strings.Contains(err.Error(), "Outgoing.AllowLoopback") {
+	if wantErrorCode(t, err, errcode.ACMEUnreachable); !strings.Contains(err.Error(), "Outgoing.AllowLoopback") {
 		t.Error(err)
 	}
 
 	files, _ := filepath.Glob(filepath.Join(store.Path, "account-*"))
 	if runtime.GOOS != "windows" && os.Chmod(files[0], 0o644) == nil {
-		wantErrorCode(t, obtain(guarded), mistake.FilePermissions)
+		wantErrorCode(t, obtain(guarded), errcode.FilePermissions)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	protocol "github.com/mholt/acmez/v3/acme"
 
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // order resumes or places an order, and drives it from its current status to a saved certificate.
@@ -44,7 +44,7 @@ func (a *attempt) order(ctx context.Context) error {
 		}
 	}
 	if o.Status != protocol.StatusValid {
-		return a.abandon(ctx, mistake.ACMERejected.Errorf("the order is %s (%s)", o.Status, describeProblem(o.Error)))
+		return a.abandon(ctx, errcode.ACMERejected.Errorf("the order is %s (%s)", o.Status, describeProblem(o.Error)))
 	}
 	return a.download(ctx, o)
 }
@@ -184,7 +184,7 @@ func (a *attempt) download(ctx context.Context, o protocol.Order) error {
 		return err
 	}
 	if len(chains) == 0 {
-		return mistake.ACMERejected.Errorf("the authority has sent no certificate")
+		return errcode.ACMERejected.Errorf("the authority has sent no certificate")
 	}
 	text := slices.Concat(chains[0].ChainPEM, []byte("\n"), keyText)
 	pair, err := cert.ParsePair(text, "", "the authority's response")

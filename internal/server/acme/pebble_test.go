@@ -14,13 +14,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/server/acme"
 	"github.com/rookerydb/rookery/internal/server/acme/acmetest"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // harness orders certificates from Pebble. It also acts as the client's store and transport, so
@@ -40,7 +40,7 @@ type harness struct {
 
 func newHarness(t *testing.T, p *acmetest.Pebble, names ...string) *harness {
 	t.Helper()
-	transport, err := acme.NewTransport(outgoing.Policy{AllowLoopback: true}, vfs.OS(), p.CAPath)
+	transport, err := acme.NewTransport(egress.Policy{AllowLoopback: true}, vfs.OS(), p.CAPath)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,7 +105,7 @@ func (u *harness) obtain() (acme.State, *x509.Certificate) {
 	return state, pair.Leaf
 }
 
-func (u *harness) wantFailure(want *mistake.Descriptor) string {
+func (u *harness) wantFailure(want *errcode.Descriptor) string {
 	u.t.Helper()
 	_, err := u.client().Obtain(u.t.Context(), u)
 	wantErrorCode(u.t, err, want)
@@ -136,7 +136,7 @@ func TestPebble_HTTPChallenge(t *testing.T) {
 	p := acmetest.Start(t)
 	u := newHarness(t, p, "db.test")
 	u.settings.Hook.Path, u.settings.HTTPAddress = "", p.HTTPAddress
-	if text := u.wantFailure(mistake.ACMERejected); !strings.Contains(text, "connection refused") {
+	if text := u.wantFailure(errcode.ACMERejected); !strings.Contains(text, "connection refused") {
 		t.Errorf("with a closed port: %s", text)
 	}
 	store := acme.Dir{FS: vfs.OS(), Path: t.TempDir()} // a copy of the store, as another node would have it
@@ -152,14 +152,14 @@ func TestPebble_HTTPChallenge(t *testing.T) {
 	defer stop()
 	u.obtain()
 	u.settings.Names = []string{"*.db.test"}
-	u.wantFailure(mistake.ACMENoChallenge)
+	u.wantFailure(errcode.ACMENoChallenge)
 }
 
 func TestPebble_PersistentRecordIsShownAndUsed(t *testing.T) {
 	p := acmetest.Start(t)
 	u := newHarness(t, p, "db.test", "*.db.test")
 	u.settings.Hook.Path = ""
-	text := u.wantFailure(mistake.ACMENoChallenge)
+	text := u.wantFailure(errcode.ACMENoChallenge)
 	shown := regexp.MustCompile(`(\S+)\. IN TXT "([^"]+wildcard)"`).FindStringSubmatch(text)
 	if shown == nil {
 		t.Fatal(text)
@@ -178,15 +178,15 @@ func TestPebble_OrderSurvivesDNSFailures(t *testing.T) {
 	p := acmetest.Start(t)
 	u := newHarness(t, p, "db.test")
 	u.settings.Hook.Path = "false"
-	u.wantFailure(mistake.ProgramFailed)
+	u.wantFailure(errcode.ProgramFailed)
 	u.settings.Hook, u.settings.DNSTimeout = p.Hook, time.Second
 	// the second resolver never gets the record
 	u.settings.Resolvers = []string{p.Resolver, acmetest.Start(t).Resolver}
-	u.wantFailure(mistake.ACMERecordMissing)
+	u.wantFailure(errcode.ACMERecordMissing)
 	u.settings = p.Settings("db.test")
 	u.obtain()
 	wantOrders(t, p, 1)
-	newHarness(t, p, "blocked.test").wantFailure(mistake.ACMERejected)
+	newHarness(t, p, "blocked.test").wantFailure(errcode.ACMERejected)
 }
 
 // The test simulates a process crash before and after each request and each save. The runs share
@@ -237,7 +237,7 @@ func TestPebble_LostResponseDoesNotDuplicateOrder(t *testing.T) {
 		u.onStep = noFault
 		return io.ErrUnexpectedEOF
 	}
-	u.wantFailure(mistake.ACMEUnreachable)
+	u.wantFailure(errcode.ACMEUnreachable)
 	u.obtain()
 	wantOrders(t, p, 1)
 }
@@ -292,9 +292,9 @@ func TestPebble_ObeysARateLimit(t *testing.T) {
 			resp.Body = io.NopCloser(strings.NewReader(`{"type":"urn:ietf:params:acme:error:rateLimited","detail":"too many"}`))
 		}
 	}
-	u.wantFailure(mistake.ACMERateLimit)
+	u.wantFailure(errcode.ACMERateLimit)
 	u.modifyResponse, u.requests, u.clockOffset = func(*http.Response) {}, 0, 110*time.Minute
-	if u.wantFailure(mistake.ACMERateLimit); u.requests > 0 {
+	if u.wantFailure(errcode.ACMERateLimit); u.requests > 0 {
 		t.Errorf("%d requests within the limit", u.requests)
 	}
 	u.clockOffset = 121 * time.Minute

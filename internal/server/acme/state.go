@@ -13,7 +13,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // Store persists accounts and states by name. Both contain private keys.
@@ -38,7 +38,7 @@ func (d Dir) Load(name string) ([]byte, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil
 	case err == nil && info.Shared:
-		return nil, mistake.FilePermissions.Errorf("other users can read %s", file)
+		return nil, errcode.FilePermissions.Errorf("other users can read %s", file)
 	}
 	return vfs.ReadFile(d.FS, file)
 }

@@ -13,22 +13,22 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
 	"github.com/rookerydb/rookery/internal/base/vfs"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // NewTransport returns the HTTP transport for requests to the CA. It trusts the root certificates
 // in the file caPath, or the system roots if caPath is empty.
-func NewTransport(policy outgoing.Policy, disk vfs.FS, caPath string) (*http.Transport, error) {
+func NewTransport(policy egress.Policy, disk vfs.FS, caPath string) (*http.Transport, error) {
 	tlsConfig := &tls.Config{}
 	if caPath != "" {
 		text, err := vfs.ReadFile(disk, caPath)
 		if err != nil {
-			return nil, mistake.NoCertificateFile.Errorf("cannot read the root certificate of the ACME server (%v)", err)
+			return nil, errcode.NoCertificateFile.Errorf("cannot read the root certificate of the ACME server (%v)", err)
 		}
 		if tlsConfig.RootCAs = x509.NewCertPool(); !tlsConfig.RootCAs.AppendCertsFromPEM(text) {
-			return nil, mistake.BadFile.Errorf("%s has no certificate in PEM format", caPath)
+			return nil, errcode.BadFile.Errorf("%s has no certificate in PEM format", caPath)
 		}
 	}
 	return policy.Transport(tlsConfig), nil

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/audit"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // Requests are audited by the middleware in this file, not by their handlers, so a handler cannot
@@ -74,7 +74,7 @@ func (h *Handler) endAudit(r *web.Request, err error) {
 // refusalReason returns the cause of a refusal, without the advice that follows it in the error
 // message.
 func refusalReason(err error) string {
-	if m, ok := errors.AsType[*mistake.Error](err); ok {
+	if m, ok := errors.AsType[*errcode.Error](err); ok {
 		return m.Descriptor.Code + ": " + m.What
 	}
 	return err.Error()

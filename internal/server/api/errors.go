@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/base/hidden"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/redact"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -281,6 +281,6 @@ func maskSecrets(r *web.Request, err error) {
 		return
 	}
 	if r.Route.Permission == access.Anyone || r.Route.Permission >= access.AdminDatabase && config.Redact(invalid.JSON, invalid.JSON) != invalid.JSON {
-		invalid.JSON = hidden.Mask
+		invalid.JSON = redact.Mask
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/clusterapi"
 	"github.com/rookerydb/rookery/internal/server/api/monitorapi"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/logbuffer"
 )
 
 // Options configures a Handler.
@@ -20,8 +20,8 @@ type Options struct {
 	Server *server.Server
 	Now    func() time.Time
 	Logger *slog.Logger
-	Logs   *logbook.Handler // the buffer that Logger writes to; if nil, the log routes show nothing
-	Stop   func()           // ends the process as an operator would; nil for an embedded node
+	Logs   *logbuffer.Handler // the buffer that Logger writes to; if nil, the log routes show nothing
+	Stop   func()             // ends the process as an operator would; nil for an embedded node
 
 	FeedTiming web.FeedTiming // zero means web.DefaultFeedTiming
 }
@@ -48,7 +48,7 @@ type Handler struct {
 // New returns the HTTP API of o.Server.
 func New(o Options) *Handler {
 	if o.Logs == nil {
-		o.Logs = logbook.New(slog.DiscardHandler, slog.LevelError)
+		o.Logs = logbuffer.New(slog.DiscardHandler, slog.LevelError)
 	}
 	memoryBytes := o.Server.Monitor().MemoryLimit().Bytes
 	h := &Handler{

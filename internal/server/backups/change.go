@@ -8,7 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
-	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 )
 
 // ChangeOptions describes the request that changes a backup task.
@@ -30,7 +30,7 @@ func (s *Service) findBackup(ctx context.Context, database string, ref taskconfi
 }
 
 // Put creates a backup task for a database, or replaces the task with the ID task.TaskID.
-func (s *Service) Put(ctx context.Context, database string, task definition.Task, opts ChangeOptions) (taskconfig.Result, error) {
+func (s *Service) Put(ctx context.Context, database string, task backupdef.Task, opts ChangeOptions) (taskconfig.Result, error) {
 	d, err := s.taskConfig.SyncedState(ctx).Find(database)
 	if err != nil {
 		return taskconfig.Result{}, err
@@ -67,7 +67,7 @@ func serverWideError(b state.Backup) error {
 	return &state.BackupConflictError{Name: b.Name, Why: state.IsServerWide}
 }
 
-func assignmentOf(task definition.Task) state.Assignment {
+func assignmentOf(task backupdef.Task) state.Assignment {
 	if task.MentorNode == nil {
 		return state.Assignment{}
 	}
@@ -87,7 +87,7 @@ func (s *Service) proposeBackup(ctx context.Context, opts ChangeOptions, id uint
 
 // prepareBackup validates task and returns it in the form that the cluster stores. old is the task
 // that it replaces, or zero for a new task. d is nil for a server-wide task.
-func (s *Service) prepareBackup(d *state.Database, old state.Backup, task definition.Task, byOperator bool) (state.Backup, error) {
+func (s *Service) prepareBackup(d *state.Database, old state.Backup, task backupdef.Task, byOperator bool) (state.Backup, error) {
 	def, oldSecrets, err := s.completeDefinition(d, old, task.Definition, byOperator)
 	if err != nil {
 		return state.Backup{}, err
@@ -95,7 +95,7 @@ func (s *Service) prepareBackup(d *state.Database, old state.Backup, task defini
 	if err = def.Validate(); err == nil && !task.Disabled {
 		err = cmp.Or(def.ValidateSchedule(), s.taskConfig.CheckTargets(def.Settings))
 	}
-	if err == nil && def.EncryptionMode(false) == definition.UseDatabaseKey && (d == nil || !d.Encrypted) {
+	if err == nil && def.EncryptionMode(false) == backupdef.UseDatabaseKey && (d == nil || !d.Encrypted) {
 		err = errNoDatabaseKey
 	}
 	if err != nil {
@@ -110,14 +110,14 @@ func (s *Service) prepareBackup(d *state.Database, old state.Backup, task defini
 // completeDefinition replaces the masks in def with the secrets of old, which it also returns. It
 // fails if the caller lacks the privileges that def requires.
 func (s *Service) completeDefinition(
-	d *state.Database, old state.Backup, def definition.Definition, byOperator bool,
-) (_ definition.Definition, oldSecrets definition.Secrets, err error) {
-	oldTask, _ := definition.Parse(old.Definition) // a new task has no old definition
+	d *state.Database, old state.Backup, def backupdef.Definition, byOperator bool,
+) (_ backupdef.Definition, oldSecrets backupdef.Secrets, err error) {
+	oldTask, _ := backupdef.Parse(old.Definition) // a new task has no old definition
 	oldSecrets, secretsErr := s.backupSecrets(d, old)
 	if def, err = def.WithSecretsOf(oldTask.Definition, oldSecrets); err != nil {
 		return def, nil, cmp.Or(secretsErr, err)
 	}
-	var approved definition.Definition
+	var approved backupdef.Definition
 	if old.ByOperator {
 		approved = oldTask.Definition
 	}
@@ -127,14 +127,14 @@ func (s *Service) completeDefinition(
 
 // checkPrivileges prevents the administrator of a database from using the node's files, programs
 // and secrets, beyond what an operator has already allowed in the definition approved.
-func (s *Service) checkPrivileges(def, approved definition.Definition, byOperator bool) error {
+func (s *Service) checkPrivileges(def, approved backupdef.Definition, byOperator bool) error {
 	return s.taskConfig.CheckPrivileges(def.Privileges(&approved), def.Settings, byOperator)
 }
 
 // checkApproved repeats checkPrivileges on the node that runs a task. That node may have different
 // settings, and a restore can bring in tasks that no operator has reviewed.
-func (s *Service) checkApproved(b state.Backup, def definition.Definition) error {
-	if err := s.checkPrivileges(def, definition.Definition{}, b.ByOperator || s.security == nil); err != nil {
+func (s *Service) checkApproved(b state.Backup, def backupdef.Definition) error {
+	if err := s.checkPrivileges(def, backupdef.Definition{}, b.ByOperator || s.security == nil); err != nil {
 		return fmt.Errorf("an operator has to save or enable this task: %w", err)
 	}
 	return nil
@@ -195,7 +195,7 @@ func (s *Service) findServerWide(ctx context.Context, ref taskconfig.Ref) (state
 
 // PutServerWide creates a backup task for all databases, or replaces the task with the ID
 // task.TaskID or, if that is zero, the task with the same name.
-func (s *Service) PutServerWide(ctx context.Context, task definition.Task, opts ChangeOptions) (taskconfig.Result, error) {
+func (s *Service) PutServerWide(ctx context.Context, task backupdef.Task, opts ChangeOptions) (taskconfig.Result, error) {
 	old, err := s.findServerWide(ctx, taskconfig.Ref{ID: task.TaskID, Name: task.Name})
 	if err != nil && task.TaskID != 0 {
 		return taskconfig.Result{}, err
@@ -233,7 +233,7 @@ func (s *Service) DeleteServerWide(ctx context.Context, name string, opts Change
 
 // backupSecrets returns the decrypted secrets of a backup task of d. d may be nil for a server-wide
 // task.
-func (s *Service) backupSecrets(d *state.Database, b state.Backup) (definition.Secrets, error) {
+func (s *Service) backupSecrets(d *state.Database, b state.Backup) (backupdef.Secrets, error) {
 	if b.ServerWide {
 		d = nil
 	}
@@ -245,8 +245,8 @@ func (s *Service) backupSecrets(d *state.Database, b state.Backup) (definition.S
 }
 
 // definitionWithSecrets returns the definition of a backup task, including its secrets.
-func (s *Service) definitionWithSecrets(d *state.Database, b state.Backup) (definition.Definition, error) {
-	stored, err := definition.Parse(b.Definition)
+func (s *Service) definitionWithSecrets(d *state.Database, b state.Backup) (backupdef.Definition, error) {
+	stored, err := backupdef.Parse(b.Definition)
 	if err != nil {
 		return stored.Definition, err
 	}

@@ -9,11 +9,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/cron"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
-	"github.com/rookerydb/rookery/internal/tasks/backup/cron"
-	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // TestResult is the result of testing a backup definition on this node.
@@ -38,7 +38,7 @@ type TargetTestResult struct {
 // Test tests a definition, which may be incomplete, without saving it. database is empty for a
 // server-wide task. It returns an error only if the request is invalid; failures of targets are in
 // the result.
-func (s *Service) Test(ctx context.Context, database string, task definition.Task, byOperator bool) (result TestResult, err error) {
+func (s *Service) Test(ctx context.Context, database string, task backupdef.Task, byOperator bool) (result TestResult, err error) {
 	var d *state.Database
 	var old state.Backup
 	switch ref := (taskconfig.Ref{ID: task.TaskID}); {
@@ -85,7 +85,7 @@ func errorText(err error) *string {
 }
 
 func (s *Service) testSchedule(property string, text *string, zone *time.Location) ScheduleTestResult {
-	times, err := definition.ParseTimes(property, text, zone)
+	times, err := backupdef.ParseTimes(property, text, zone)
 	result := ScheduleTestResult{Next: []time.Time{}, Error: errorText(err)}
 	for at := times.Next(s.now()); !at.IsZero() && len(result.Next) < scheduleTestTimes; at = times.Next(at) {
 		result.Next = append(result.Next, at)
@@ -96,9 +96,9 @@ func (s *Service) testSchedule(property string, text *string, zone *time.Locatio
 // testTarget performs each operation that a backup needs on a target: it writes a file, reads it
 // back and lists it. Backups do not need the permission to delete, so a failure to remove the file
 // is ignored.
-func (s *Service) testTarget(ctx context.Context, to target.Destination) error {
+func (s *Service) testTarget(ctx context.Context, to objstore.Destination) error {
 	if to.Local != nil {
-		if err := s.taskConfig.CheckTargets(target.Settings{Local: to.Local}); err != nil {
+		if err := s.taskConfig.CheckTargets(objstore.Settings{Local: to.Local}); err != nil {
 			return err
 		}
 	}
@@ -112,11 +112,11 @@ func (s *Service) testTarget(ctx context.Context, to target.Destination) error {
 	}
 	defer func() { _ = t.Close() }() // each call is durable when it returns
 	name, content := "connection-test-"+rand.Text()+".txt", []byte("Rookery wrote this file to test a backup target. You can delete it.\n")
-	if err := t.Put(ctx, name, target.Bytes(content), time.Time{}); err != nil {
+	if err := t.Put(ctx, name, objstore.Bytes(content), time.Time{}); err != nil {
 		return err
 	}
 	defer func() { _ = t.Remove(ctx, name) }()
-	switch read, err := target.ReadAll(ctx, t, name); {
+	switch read, err := objstore.ReadAll(ctx, t, name); {
 	case err != nil:
 		return fmt.Errorf("a file was written, but cannot be read back: %w", err)
 	case !bytes.Equal(read, content):

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
-	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 )
 
 // Clients read backup tasks from the property PeriodicBackups of a database record. Entries that
@@ -16,7 +16,7 @@ import (
 // stored and listed next to the real tasks, but never run.
 
 // RedactedBackup returns a backup task of d as clients read it, with masks in place of secrets.
-func RedactedBackup(d *state.Database, b state.Backup) definition.Task {
+func RedactedBackup(d *state.Database, b state.Backup) backupdef.Task {
 	t := d.Task(b.Task())
 	redacted := redactedTask(b, t.Paused, state.Assignment{Mentor: t.Mentor, Pinned: t.Pinned})
 	if b.ServerWide {
@@ -26,15 +26,15 @@ func RedactedBackup(d *state.Database, b state.Backup) definition.Task {
 }
 
 // RedactedServerWideBackup is like RedactedBackup for a server-wide task.
-func RedactedServerWideBackup(b state.ServerWideBackup) definition.Task {
+func RedactedServerWideBackup(b state.ServerWideBackup) backupdef.Task {
 	redacted := redactedTask(b.Backup, b.Paused, b.Assign)
 	redacted.ExcludedDatabases = append([]string{}, b.Excluded...)
 	return redacted
 }
 
-func redactedTask(b state.Backup, paused bool, assign state.Assignment) definition.Task {
-	stored, _ := definition.Parse(b.Definition) // an invalid definition is reported when the task runs
-	t := definition.Task{
+func redactedTask(b state.Backup, paused bool, assign state.Assignment) backupdef.Task {
+	stored, _ := backupdef.Parse(b.Definition) // an invalid definition is reported when the task runs
+	t := backupdef.Task{
 		TaskID: b.ID, Name: b.Name, Disabled: paused, PinToMentorNode: assign.Pinned,
 		CreatedAt: b.CreatedAt.UTC().Format("2006-01-02T15:04:05.0000000Z"),
 	}
@@ -75,7 +75,7 @@ func RemoveFromRecord(d *state.Database, record json.RawMessage) (json.RawMessag
 func filterInactiveTasks(d *state.Database, tasks jsondoc.Value) ([]byte, error) {
 	inactive := []json.RawMessage{}
 	for item := range tasks.Items() {
-		task, _ := definition.Parse(item.Raw())
+		task, _ := backupdef.Parse(item.Raw())
 		b, isActive := d.BackupByID(task.TaskID)
 		isInactive := slices.Contains(taskconfig.InactiveTasks(d, state.RecordBackups), taskconfig.InactiveTask{task.TaskID, task.Name, task.Disabled})
 		switch {
@@ -93,8 +93,8 @@ func filterInactiveTasks(d *state.Database, tasks jsondoc.Value) ([]byte, error)
 
 // isSameTask reports whether two tasks agree in the properties that every client sends back
 // unchanged. Clients with typed records drop the properties that they do not know.
-func isSameTask(a, b definition.Task) bool {
-	commonFields := func(t definition.Task) []byte {
+func isSameTask(a, b backupdef.Task) bool {
+	commonFields := func(t backupdef.Task) []byte {
 		var locations []string
 		for _, to := range t.Enabled() {
 			if to.SFTP == nil {

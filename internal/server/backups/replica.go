@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/tasks/backup"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
-	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
@@ -28,13 +28,13 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 	rep := &Replica{Replica: r}
 	rep.backups = schedule.New(schedule.Options{
 		Database: rep.Record.Name, NodeTag: s.cluster.Tag(), Now: s.now, Logger: s.log, Operations: backupOperations{s, rep.Record.Name},
-		Open: func(b state.Backup, confirm func(context.Context) error, onBackup func(backup.Result, error)) (schedule.Runner, definition.Timetable, error) {
+		Open: func(b state.Backup, confirm func(context.Context) error, onBackup func(backup.Result, error)) (schedule.Runner, backupdef.Timetable, error) {
 			def, err := s.definitionWithSecrets(rep.Record, b)
 			if err == nil {
 				err = cmp.Or(def.ValidateSchedule(), s.checkApproved(b, def))
 			}
 			if err != nil {
-				return nil, definition.Timetable{}, err
+				return nil, backupdef.Timetable{}, err
 			}
 			times, _ := def.Timetable() // the schedule was validated above
 			runner, err := rep.newRunner(s, b, def, backup.Options{ConfirmOwnership: confirm, OnBackup: onBackup})
@@ -76,7 +76,7 @@ func (rep *Replica) definitions(d *state.Database) iter.Seq[job.Definition] {
 
 // newRunner returns the runner that makes the backups of a definition. o holds the options that
 // depend on the task, and newRunner fills in the rest. b is zero for a one-time backup.
-func (rep *Replica) newRunner(s *Service, b state.Backup, def definition.Definition, o backup.Options) (schedule.Runner, error) {
+func (rep *Replica) newRunner(s *Service, b state.Backup, def backupdef.Definition, o backup.Options) (schedule.Runner, error) {
 	key, err := s.backupKey(rep.Record, def)
 	if err != nil {
 		return nil, err
@@ -107,8 +107,8 @@ func (s *Service) acquireBackupSlot(ctx context.Context) (release func(), err er
 
 // backupKey returns the key that encrypts the backups of d under the definition def, or nil if they
 // are not encrypted.
-func (s *Service) backupKey(d *state.Database, def definition.Definition) (*archive.Key, error) {
-	if def.EncryptionMode(d.Encrypted) == definition.UseDatabaseKey {
+func (s *Service) backupKey(d *state.Database, def backupdef.Definition) (*archive.Key, error) {
+	if def.EncryptionMode(d.Encrypted) == backupdef.UseDatabaseKey {
 		if !d.Encrypted {
 			return nil, errNoDatabaseKey
 		}
@@ -127,25 +127,25 @@ func (s *Service) backupKey(d *state.Database, def definition.Definition) (*arch
 	return archive.NewKey(provided), nil
 }
 
-var errNoDatabaseKey = &definition.InvalidError{
+var errNoDatabaseKey = &backupdef.InvalidError{
 	Reason: "the EncryptionMode UseDatabaseKey needs one encrypted database. Use UseProvidedKey with a Key, or leave out BackupEncryptionSettings: then each encrypted database uses its own key",
 }
 
 // StartOnce starts a one-time full backup on this node, which belongs to no task. id is a reserved
 // operation ID, or 0. StartOnce returns the errors of replica.Source.Await, or an error if the
 // definition is invalid.
-func (s *Service) StartOnce(ctx context.Context, database string, def definition.Definition, byOperator bool, id operation.ID) (operation.ID, error) {
+func (s *Service) StartOnce(ctx context.Context, database string, def backupdef.Definition, byOperator bool, id operation.ID) (operation.ID, error) {
 	rep, err := s.replicas.Await(ctx, database)
 	if err != nil {
 		return 0, err
 	}
 	if def.Continuous {
-		return 0, &definition.InvalidError{Reason: "a one-time backup cannot be Continuous: create a backup task"}
+		return 0, &backupdef.InvalidError{Reason: "a one-time backup cannot be Continuous: create a backup task"}
 	}
-	if def, err = def.WithSecretsOf(definition.Definition{}, nil); err != nil {
+	if def, err = def.WithSecretsOf(backupdef.Definition{}, nil); err != nil {
 		return 0, err
 	}
-	if err := cmp.Or(s.checkPrivileges(def, definition.Definition{}, byOperator), def.ValidateRun(), s.taskConfig.CheckTargets(def.Settings)); err != nil {
+	if err := cmp.Or(s.checkPrivileges(def, backupdef.Definition{}, byOperator), def.ValidateRun(), s.taskConfig.CheckTargets(def.Settings)); err != nil {
 		return 0, err
 	}
 	operations := backupOperations{s, rep.Record.Name}

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // RestoreRequest is the body of a request to create a database from a backup. It contains secrets
@@ -63,7 +63,7 @@ func (s *Service) Open(ctx context.Context, source restore.Source) (*restore.Bac
 // openBackup implements Open. A caller that reads more than the listing passes s.pins, which
 // protects the backups that it reads from retention.
 func (s *Service) openBackup(ctx context.Context, source restore.Source, pins *restore.Pins) (*restore.Backup, error) {
-	task := func(ctx context.Context, from restore.TaskSource) (target.Destination, *archive.Key, string, error) {
+	task := func(ctx context.Context, from restore.TaskSource) (objstore.Destination, *archive.Key, string, error) {
 		d, key, err := s.taskSource(ctx, from.Database, from.TaskID, from.Target)
 		id, _ := s.cluster.State().DatabaseID(from.Database)
 		return d, key, id, err

@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // DocumentsRequest is the body of a request for documents of a backup. It contains secrets and must
@@ -145,7 +145,7 @@ func (req *DocumentsRequest) selection() browse.Selection {
 // openRestorePoint opens a restore point as a database in a scratch directory. The caller calls
 // done to close and remove it. pagesKey is nil unless the pages of a snapshot are encrypted.
 func (s *Service) openRestorePoint(
-	ctx context.Context, t target.Target, key *archive.Key, p plan.Path, pagesKey *[archive.KeyBytes]byte, selection browse.Selection,
+	ctx context.Context, t objstore.Target, key *archive.Key, p plan.Path, pagesKey *[archive.KeyBytes]byte, selection browse.Selection,
 ) (b *browse.Backup, done func(), err error) {
 	random, last := s.node.NewRand(), p.Last()
 	fs, temp := s.backupTemp()

@@ -20,8 +20,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
 	"github.com/rookerydb/rookery/internal/tasks/backup/logical"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // convertDirName is the subdirectory of a database's directory that holds a snapshot while it is
@@ -278,7 +278,7 @@ func (r *restoration) withProgress(file io.ReadCloser, size int64) io.ReadCloser
 	r.copied.Files++
 	r.copied.Bytes += size
 	end := r.copied.Bytes
-	return target.ReadCloser(func(p []byte) (int, error) {
+	return objstore.ReadCloser(func(p []byte) (int, error) {
 		n, err := file.Read(p)
 		progress.Bytes = min(progress.Bytes+int64(n), end)
 		r.report(progress)

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster"
-	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/config"
@@ -24,9 +24,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 	"github.com/rookerydb/rookery/internal/tasks/job"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Node is the part of the server that the service depends on.
@@ -64,9 +64,9 @@ type Options struct {
 	Cluster      *cluster.Cluster
 	Security     *security.Service // nil on a node without TLS
 	TaskConfig   *taskconfig.Service
-	Targets      target.Options // the targets that this node allows
-	FS           vfs.FS         // file system of the data directory
-	DatabasesDir string         // contains the directories of all databases
+	Targets      objstore.Options // the targets that this node allows
+	FS           vfs.FS           // file system of the data directory
+	DatabasesDir string           // contains the directories of all databases
 	Keyring      *keyring.Keyring
 	PageMemory   *secret.Arena  // holds decrypted pages
 	Profile      memory.Profile // sizes of caches and budgets
@@ -87,7 +87,7 @@ type Service struct {
 	cluster      *cluster.Cluster
 	security     *security.Service
 	taskConfig   *taskconfig.Service
-	targets      target.Options
+	targets      objstore.Options
 	fs           vfs.FS
 	databasesDir string
 	keys         *keyring.Keyring
@@ -100,8 +100,8 @@ type Service struct {
 	now          func() time.Time
 	log          *slog.Logger
 
-	backupSlots chan struct{}                   // semaphore with one element for each running backup or drill
-	problems    atomic.Pointer[[]peers.Problem] // problems of the backup tasks that this node owns
+	backupSlots chan struct{}                    // semaphore with one element for each running backup or drill
+	problems    atomic.Pointer[[]gossip.Problem] // problems of the backup tasks that this node owns
 	restores    restoreRegistry
 	pins        restore.Pins
 }

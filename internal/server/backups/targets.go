@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
-	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // backupTempName is the name of the directory for restore drills and for files in transit to a
@@ -21,7 +21,7 @@ const backupTempName = "BackupTemp"
 
 // openTarget opens a backup target within the limits of this node's settings. It does not check the
 // caller's permissions.
-func (s *Service) openTarget(ctx context.Context, d target.Destination) (target.Target, error) {
+func (s *Service) openTarget(ctx context.Context, d objstore.Destination) (objstore.Target, error) {
 	return s.targets.Open(ctx, d)
 }
 
@@ -48,14 +48,14 @@ func (s *Service) RemoveTempFiles() {
 
 // taskSource returns a target of a backup task, and the key of its files, which is nil if they are
 // not encrypted. kind selects the target by its kind; the empty string selects the first target.
-func (s *Service) taskSource(ctx context.Context, database string, taskID uint64, kind string) (target.Destination, *archive.Key, error) {
+func (s *Service) taskSource(ctx context.Context, database string, taskID uint64, kind string) (objstore.Destination, *archive.Key, error) {
 	d, b, err := s.findBackup(ctx, database, taskconfig.Ref{ID: taskID})
 	if err != nil {
-		return target.Destination{}, nil, err
+		return objstore.Destination{}, nil, err
 	}
 	def, err := s.definitionWithSecrets(d, b)
 	if err != nil {
-		return target.Destination{}, nil, err
+		return objstore.Destination{}, nil, err
 	}
 	for _, to := range destinationsOf(d, b, def) {
 		if kind == "" || strings.EqualFold(kind, string(to.Kind())) {
@@ -63,12 +63,12 @@ func (s *Service) taskSource(ctx context.Context, database string, taskID uint64
 			return to, key, err
 		}
 	}
-	return target.Destination{}, nil, target.Invalidf("backup task %q has no enabled target %q: it has %q", b.Name, kind, def.TargetKinds())
+	return objstore.Destination{}, nil, objstore.Invalidf("backup task %q has no enabled target %q: it has %q", b.Name, kind, def.TargetKinds())
 }
 
 // destinationsOf returns the enabled targets of a backup task. For a server-wide task, each
 // database gets its own folder in each target.
-func destinationsOf(d *state.Database, b state.Backup, def definition.Definition) []target.Destination {
+func destinationsOf(d *state.Database, b state.Backup, def backupdef.Definition) []objstore.Destination {
 	list := def.Enabled()
 	for i := range list {
 		if b.ServerWide {
@@ -79,7 +79,7 @@ func destinationsOf(d *state.Database, b state.Backup, def definition.Definition
 }
 
 func backupFolder(d *state.Database) string {
-	if target.CheckName(d.Name) != nil {
+	if objstore.CheckName(d.Name) != nil {
 		return replica.DirName(d.Name) + "_"
 	}
 	return d.Name

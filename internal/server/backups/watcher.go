@@ -8,21 +8,21 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
 )
 
-var backupProblemNames = map[peers.ProblemKind]string{
+var backupProblemNames = map[gossip.ProblemKind]string{
 	problemKindOf(schedule.Failed): "a failed backup", problemKindOf(schedule.DrillFailed): "a failed restore drill", problemKindOf(schedule.VerifyFailed): "a failed backup verification",
 	problemKindOf(schedule.Unprotected): "unprotected writes", problemKindOf(schedule.Gap): "a gap in the backup log",
 }
 
 // problemKindOf returns the kind of node problem that corresponds to a backup warning. The monitor
 // of each node turns these problems into events.
-func problemKindOf(kind schedule.WarningKind) peers.ProblemKind {
-	return peers.BackupKindPrefix + peers.ProblemKind(kind)
+func problemKindOf(kind schedule.WarningKind) gossip.ProblemKind {
+	return gossip.BackupKindPrefix + gossip.ProblemKind(kind)
 }
 
 // backupWatcher detects and reports problems with the backups of this node's databases.
@@ -61,7 +61,7 @@ func (s *Service) RunWatcher(ctx context.Context) {
 
 // Problems returns the problems of the backup tasks that this node owns, as RunWatcher last saw
 // them. The caller must not modify the result.
-func (s *Service) Problems() []peers.Problem {
+func (s *Service) Problems() []gossip.Problem {
 	if list := s.problems.Load(); list != nil {
 		return *list
 	}
@@ -70,7 +70,7 @@ func (s *Service) Problems() []peers.Problem {
 
 // ProblemName returns a phrase such as "a failed backup" for a kind that Problems uses, and the
 // empty string for any other kind.
-func (s *Service) ProblemName(kind peers.ProblemKind) string { return backupProblemNames[kind] }
+func (s *Service) ProblemName(kind gossip.ProblemKind) string { return backupProblemNames[kind] }
 
 func (w *backupWatcher) check() {
 	s := w.service
@@ -116,16 +116,16 @@ func (w *backupWatcher) checkDatabase(st *state.State, d *state.Database, rep *R
 
 // publish drops the problems that have ended, and stores the others for Service.Problems.
 func (w *backupWatcher) publish(now time.Time) {
-	var list []peers.Problem
+	var list []gossip.Problem
 	for key, p := range w.problems {
 		if age := now.Sub(p.lastSeen).Abs(); age > 0 && (key.kind != schedule.Unprotected || age >= unprotectedProblemLinger) {
 			w.service.log.Info("backup problem resolved", "db", key.database, "problem", key.kind)
 			delete(w.problems, key)
 			continue
 		}
-		list = append(list, peers.Problem{Kind: problemKindOf(key.kind), Database: key.database, Text: p.text})
+		list = append(list, gossip.Problem{Kind: problemKindOf(key.kind), Database: key.database, Text: p.text})
 	}
-	slices.SortFunc(list, func(a, b peers.Problem) int {
+	slices.SortFunc(list, func(a, b gossip.Problem) int {
 		return cmp.Or(cmp.Compare(a.Database, b.Database), cmp.Compare(a.Kind, b.Kind))
 	})
 	w.service.problems.Store(&list)

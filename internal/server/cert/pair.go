@@ -17,7 +17,7 @@ import (
 
 	"software.sslmate.com/src/go-pkcs12"
 
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // Pair is a certificate with its private key. It is immutable once created.
@@ -66,24 +66,24 @@ func KeyPEM(key crypto.Signer) ([]byte, error) {
 }
 
 // ParsePair parses a certificate chain and its private key from PEM or PFX data, in which they may
-// be in any order. Errors are of type *mistake.Error, and refer to the data as source.
+// be in any order. Errors are of type *errcode.Error, and refer to the data as source.
 func ParsePair(data []byte, password, source string) (*Pair, error) {
 	key, all, err := decode(data, password)
 	signer, hasKey := key.(crypto.Signer)
 	switch {
 	case errors.Is(err, pkcs12.ErrIncorrectPassword):
-		return nil, mistake.BadPassword.Errorf("the password does not open %s", source)
+		return nil, errcode.BadPassword.Errorf("the password does not open %s", source)
 	case err != nil:
-		return nil, mistake.BadFile.Errorf("cannot read %s (%v)", source, err)
+		return nil, errcode.BadFile.Errorf("cannot read %s (%v)", source, err)
 	case !hasKey:
-		return nil, mistake.BadFile.Errorf("%s has no private key", source)
+		return nil, errcode.BadFile.Errorf("%s has no private key", source)
 	}
 	i := slices.IndexFunc(all, func(c *x509.Certificate) bool {
 		public, ok := c.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
 		return ok && public.Equal(signer.Public())
 	})
 	if i < 0 {
-		return nil, mistake.KeyMismatch.Errorf("%s has no certificate for its private key", source)
+		return nil, errcode.KeyMismatch.Errorf("%s has no certificate for its private key", source)
 	}
 	return &Pair{Key: signer, Leaf: all[i], Issuers: slices.Concat(all[:i], all[i+1:])}, nil
 }
@@ -97,9 +97,9 @@ func Parse(data []byte, password, source string) (*x509.Certificate, error) {
 	_, all, err := decode(data, password)
 	switch {
 	case errors.Is(err, pkcs12.ErrIncorrectPassword):
-		return nil, mistake.BadPassword.Errorf("the password does not open %s", source)
+		return nil, errcode.BadPassword.Errorf("the password does not open %s", source)
 	case err != nil || len(all) == 0:
-		return nil, mistake.BadFile.Errorf("cannot read a certificate from %s", source)
+		return nil, errcode.BadFile.Errorf("cannot read a certificate from %s", source)
 	}
 	return all[max(0, slices.IndexFunc(all, func(c *x509.Certificate) bool { return !c.IsCA }))], nil
 }

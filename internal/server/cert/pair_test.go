@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 func must[T any](v T, err error) T {
@@ -22,10 +22,10 @@ func TestParsePair_HandlesRealWorldFiles(t *testing.T) {
 	now := time.Now()
 	ca := must(cert.NewAuthority(now))
 	ada := must(ca.IssueClient("Ada", must(cert.NewKey()), now, now.Add(time.Hour)))
-	f := func(data []byte, password string, want *mistake.Descriptor) {
+	f := func(data []byte, password string, want *errcode.Descriptor) {
 		t.Helper()
 		p, err := cert.ParsePair(data, password, "the file")
-		if e, ok := errors.AsType[*mistake.Error](err); ok && e.Descriptor == want {
+		if e, ok := errors.AsType[*errcode.Error](err); ok && e.Descriptor == want {
 			return
 		}
 		if err != nil || want != nil || !p.Leaf.Equal(ada.Leaf) || len(p.Issuers) != 1 || !p.Issuers[0].Equal(ca.Leaf) {
@@ -39,8 +39,8 @@ func TestParsePair_HandlesRealWorldFiles(t *testing.T) {
 	f(slices.Concat(must(cert.KeyPEM(ada.Key)), cert.PEM(ca.Leaf, ada.Leaf)), "", nil)
 	f(must(ada.PFX("")), "", nil)
 	f(must(ada.PFX("sésame")), "sésame", nil)
-	f(must(ada.PFX("sésame")), "", mistake.BadPassword)
-	f(slices.Concat(cert.PEM(ada.Leaf), must(cert.KeyPEM(ca.Key))), "", mistake.KeyMismatch)
-	f(cert.PEM(ada.Leaf), "", mistake.BadFile)
-	f(nil, "", mistake.BadFile)
+	f(must(ada.PFX("sésame")), "", errcode.BadPassword)
+	f(slices.Concat(cert.PEM(ada.Leaf), must(cert.KeyPEM(ca.Key))), "", errcode.KeyMismatch)
+	f(cert.PEM(ada.Leaf), "", errcode.BadFile)
+	f(nil, "", errcode.BadFile)
 }

@@ -6,12 +6,12 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // Snapshot is a read transaction with the guards of the documents that a cluster-wide session
@@ -38,7 +38,7 @@ func (s *Service) View(ctx context.Context, name string, ids []string, holding *
 	// recovered, and must not be waited for again.
 	var awaited uint64
 	for {
-		if !planted.Is(planted.StaleLoad) {
+		if !mutation.Is(mutation.StaleLoad) {
 			if err := s.cluster.Barrier(ctx); err != nil {
 				return err
 			}

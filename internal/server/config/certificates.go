@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
-	"github.com/rookerydb/rookery/internal/base/program"
+	"github.com/rookerydb/rookery/internal/base/egress"
+	"github.com/rookerydb/rookery/internal/base/subprocess"
 )
 
 // LetsEncryptURL is the default ACME directory.
@@ -20,7 +20,7 @@ const LetsEncryptURL = "https://acme-v02.api.letsencrypt.org/directory"
 type Certificates struct {
 	Path, Password string
 	// External programs. The Path of a program that is not configured is empty.
-	PasswordProgram, Load, Renew, Change program.Program
+	PasswordProgram, Load, Renew, Change subprocess.Program
 
 	AdminThumbprints []string // SHA-1 or SHA-256 thumbprints, in upper-case hex
 	AdminIssuers     []string // file names, or base64-encoded DER certificates
@@ -37,7 +37,7 @@ type ACME struct {
 	Enabled                           bool
 	Directory, CAPath, Email, Profile string
 	Names                             []string
-	Hook                              program.Program
+	Hook                              subprocess.Program
 	Resolvers                         []string // DNS servers; empty means the system's resolver
 	DNSTimeout                        time.Duration
 	HTTPAddress                       string // empty disables HTTP-01 challenges
@@ -51,7 +51,7 @@ func certificateSettings() []Setting {
 	list := func(key, doc string, at func(*Certificates) *[]string) Setting {
 		return Setting{Key: key, Class: Loud, Type: Text, Doc: doc, store: func(c *Config, v value) { *at(&c.Certificates) = splitList(v.text) }}
 	}
-	exec := func(name, doc string, at func(*Certificates) *program.Program) []Setting {
+	exec := func(name, doc string, at func(*Certificates) *subprocess.Program) []Setting {
 		return []Setting{
 			text(prefix+name+".Exec", doc, func(c *Certificates) *string { return &at(c).Path }),
 			text(prefix+name+".Exec.Arguments", "Arguments for that program.", func(c *Certificates) *string { return &at(c).Arguments }),
@@ -62,17 +62,17 @@ func certificateSettings() []Setting {
 			text(prefix+"Path", "PFX or PEM file with a [server certificate](certificates.md) and its key. Reloaded when it changes.", func(c *Certificates) *string { return &c.Path }),
 			{Key: prefix + "Password", Class: Loud, Type: Secret, Doc: "Password of the PFX file.", store: func(c *Config, v value) { c.Certificates.Password = v.text }},
 		},
-		exec("Password", "Program that prints that password.", func(c *Certificates) *program.Program { return &c.PasswordProgram }),
-		exec("Load", "Program that prints a server certificate and its key. Runs at startup and every hour.", func(c *Certificates) *program.Program { return &c.Load }),
-		exec("Renew", "Program that prints a server certificate for all nodes. Runs every hour on the leader.", func(c *Certificates) *program.Program { return &c.Renew }),
-		exec("Change", "Program that receives a replaced server certificate on standard input, as a PFX file in base64.", func(c *Certificates) *program.Program { return &c.Change }),
-		exec("Dns", "Program that sets and removes TXT records for ACME (DNS-01).", func(c *Certificates) *program.Program { return &c.ACME.Hook }),
+		exec("Password", "Program that prints that password.", func(c *Certificates) *subprocess.Program { return &c.PasswordProgram }),
+		exec("Load", "Program that prints a server certificate and its key. Runs at startup and every hour.", func(c *Certificates) *subprocess.Program { return &c.Load }),
+		exec("Renew", "Program that prints a server certificate for all nodes. Runs every hour on the leader.", func(c *Certificates) *subprocess.Program { return &c.Renew }),
+		exec("Change", "Program that receives a replaced server certificate on standard input, as a PFX file in base64.", func(c *Certificates) *subprocess.Program { return &c.Change }),
+		exec("Dns", "Program that sets and removes TXT records for ACME (DNS-01).", func(c *Certificates) *subprocess.Program { return &c.ACME.Hook }),
 		[]Setting{
 			{
 				Key: prefix + "Exec.TimeoutInSec", Class: Loud, Type: Int, Unit: Seconds, Default: "30", Min: 1, Max: 86_400, Doc: "Timeout for each of these programs.",
 				store: func(c *Config, v value) {
 					certs := &c.Certificates
-					for _, p := range []*program.Program{&certs.PasswordProgram, &certs.Load, &certs.Renew, &certs.Change, &certs.ACME.Hook} {
+					for _, p := range []*subprocess.Program{&certs.PasswordProgram, &certs.Load, &certs.Renew, &certs.Change, &certs.ACME.Hook} {
 						p.Timeout = v.duration()
 					}
 				},
@@ -127,7 +127,7 @@ func certificateSettings() []Setting {
 // node, because earlier releases accepted any value.
 func (c *Config) completeCertificates() error {
 	for _, text := range splitList(c.rawValue("Outgoing.AllowedHosts")) {
-		rule, ok := outgoing.ParseRule(text)
+		rule, ok := egress.ParseRule(text)
 		if !ok {
 			return c.invalidError("Outgoing.AllowedHosts", "host names, IP addresses or networks without a port, separated by ;")
 		}

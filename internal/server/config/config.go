@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
 )
 
 // Config is the result of Parse. It must not be modified, because copies share its slices.
@@ -35,7 +35,7 @@ type Config struct {
 	ETL                      ETL
 	Certificates             Certificates
 	SecretsDir               string // if empty, secrets come only from the cluster's store
-	Outgoing                 outgoing.Policy
+	Outgoing                 egress.Policy
 	Memory                   Memory
 	Cluster                  Cluster
 	Consistency              Consistency

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/join"
-	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
 var authority = &x509.Certificate{RawSubjectPublicKeyInfo: []byte("key")}
@@ -41,7 +41,7 @@ func TestToken_DetectsTypos(t *testing.T) {
 			other = "b"
 		}
 		for _, text := range []string{validToken[:i], validToken[:i] + other + validToken[i+1:]} {
-			if _, err := join.ParseToken(text); mistake.Of(err) != mistake.TokenMalformed {
+			if _, err := join.ParseToken(text); errcode.Of(err) != errcode.TokenMalformed {
 				t.Errorf("%q: got %v", text, err)
 			}
 		}
@@ -51,7 +51,7 @@ func TestToken_DetectsTypos(t *testing.T) {
 func FuzzReceive(f *testing.F) {
 	var request, refusal bytes.Buffer
 	_ = join.Send(&request, join.Request{Token: validToken})
-	join.Refuse(&refusal, mistake.TokenExpired.Errorf("too late"))
+	join.Refuse(&refusal, errcode.TokenExpired.Errorf("too late"))
 	f.Add(request.Bytes())
 	f.Add(refusal.Bytes())
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -8,7 +8,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // Protocol is the ALPN protocol name of the join exchange.
@@ -66,7 +66,7 @@ func Send(w io.Writer, message any) error { return write(w, envelope{Body: messa
 // Refuse sends the peer the reason why the exchange is being aborted. It ignores write errors.
 func Refuse(w io.Writer, cause error) {
 	r := &refusal{Message: cause.Error()}
-	if e, ok := errors.AsType[*mistake.Error](cause); ok {
+	if e, ok := errors.AsType[*errcode.Error](cause); ok {
 		r.Code, r.Message = e.Descriptor.Code, e.What
 	}
 	_ = write(w, envelope{Refused: r}) // the caller already has the more important error
@@ -82,7 +82,7 @@ func write(w io.Writer, e envelope) error {
 }
 
 // Receive reads the next message into the value that message points to. If the peer sent a refusal,
-// Receive returns it as an error, which is a *mistake.Error if the refusal has a known code.
+// Receive returns it as an error, which is a *errcode.Error if the refusal has a known code.
 func Receive(r io.Reader, message any) error {
 	var header [4]byte
 	if _, err := io.ReadFull(r, header[:]); err != nil {
@@ -104,7 +104,7 @@ func Receive(r io.Reader, message any) error {
 	if e.Refused == nil {
 		return nil
 	}
-	if m := mistake.ByCode(e.Refused.Code); m != nil {
+	if m := errcode.ByCode(e.Refused.Code); m != nil {
 		return m.Errorf("%.*s", refusalRunesMax, e.Refused.Message)
 	}
 	return fmt.Errorf("%.*s", refusalRunesMax, e.Refused.Message)

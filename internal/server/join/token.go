@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 const (
@@ -35,18 +35,18 @@ func NewToken(authority *x509.Certificate) Token {
 	return t
 }
 
-// ParseToken parses the output of Text. The error is a *mistake.Error, and does not contain the
+// ParseToken parses the output of Text. The error is a *errcode.Error, and does not contain the
 // text.
 func ParseToken(text string) (t Token, err error) {
 	rest, ok := strings.CutPrefix(strings.ToLower(strings.TrimSpace(text)), tokenPrefix)
 	raw, err := tokenEncoding.DecodeString(strings.Replace(rest, "-", "", 1))
 	if !ok || err != nil || len(raw) != authorityBytes+secretBytes+checksumBytes {
-		return t, mistake.TokenMalformed.Errorf("a join token is %q and two groups of 32 characters, and this one has %d characters in all", tokenPrefix, len(text))
+		return t, errcode.TokenMalformed.Errorf("a join token is %q and two groups of 32 characters, and this one has %d characters in all", tokenPrefix, len(text))
 	}
 	copy(t.authority[:], raw)
 	copy(t.secret[:], raw[authorityBytes:])
 	if !bytes.HasSuffix(raw, t.sum()[:checksumBytes]) {
-		return Token{}, mistake.TokenMalformed.Errorf("the join token has a typo")
+		return Token{}, errcode.TokenMalformed.Errorf("the join token has a typo")
 	}
 	return t, nil
 }

@@ -5,31 +5,31 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/rookerydb/rookery/internal/base/program"
+	"github.com/rookerydb/rookery/internal/base/subprocess"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
 // run runs the master key program, and parses its output into key.
 func (m *MasterSource) run(ctx context.Context, key *[crypt.KeyBytes]byte) error {
-	provider := program.Program{Path: m.Program, Arguments: m.Arguments, Timeout: m.Timeout}
-	out, err := provider.Call(ctx, program.Request{Operation: "LoadMasterKey"}, masterTextBytesMax)
+	provider := subprocess.Program{Path: m.Program, Arguments: m.Arguments, Timeout: m.Timeout}
+	out, err := provider.Call(ctx, subprocess.Request{Operation: "LoadMasterKey"}, masterTextBytesMax)
 	defer clear(out)
 	if err == nil {
 		return readKey(key, out, m.programSource())
 	}
-	failure, ok := errors.AsType[*program.Error](err)
+	failure, ok := errors.AsType[*subprocess.Error](err)
 	if !ok {
 		return err
 	}
 	sourceErr := &SourceError{Source: m.programSource(), Stderr: failure.Stderr, Err: failure.Err}
 	switch failure.Reason {
-	case program.TimedOut:
+	case subprocess.TimedOut:
 		sourceErr.Reason = TimedOut
-	case program.TooLong:
+	case subprocess.TooLong:
 		sourceErr.Reason, sourceErr.Bytes = TooLong, masterTextBytesMax
-	case program.Failed:
+	case subprocess.Failed:
 		sourceErr.Reason = Failed
-	case program.CannotStart:
+	case subprocess.CannotStart:
 		sourceErr.Reason = CannotStart
 	}
 	return sourceErr

@@ -19,8 +19,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/audit"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
-	"github.com/rookerydb/rookery/internal/server/mistake"
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
@@ -43,7 +43,7 @@ type NodeInfo struct {
 // *state.NodeExistsError, and those of cluster.ChangeMembers.
 func (s *Service) AddNode(ctx context.Context, requestID, nodeURL, tag string, watcher bool) (cluster.MemberResult, error) {
 	if security.HasAuthority(s.cluster.State()) || s.security != nil {
-		return cluster.MemberResult{}, mistake.TokenMissing.Errorf("a node cannot be added to a secured cluster by its URL")
+		return cluster.MemberResult{}, errcode.TokenMissing.Errorf("a node cannot be added to a secured cluster by its URL")
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()

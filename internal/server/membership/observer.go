@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/observer"
-	"github.com/rookerydb/rookery/internal/cluster/peers"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
@@ -31,7 +31,7 @@ type observerLoop struct {
 // cachedReport is the decoded health report of a node. The cache avoids decoding a report twice.
 type cachedReport struct {
 	at     time.Time
-	record *peers.Record
+	record *gossip.Record
 }
 
 // RunObserver runs the cluster observer whenever this node is the leader, until ctx ends.
@@ -113,15 +113,15 @@ func (o *observerLoop) decideGroups(ctx context.Context, st *state.State, now ti
 
 // recentReports returns the health reports that are recent enough for the observer to use, by node
 // tag.
-func (o *observerLoop) recentReports(now time.Time) map[string]*peers.Record {
-	recent, cache := map[string]*peers.Record{}, map[string]cachedReport{}
+func (o *observerLoop) recentReports(now time.Time) map[string]*gossip.Record {
+	recent, cache := map[string]*gossip.Record{}, map[string]cachedReport{}
 	for _, status := range o.service.cluster.PeerStatuses() {
 		if now.Sub(status.At) > o.service.ObserverOptions().ReportAgeMax() {
 			continue
 		}
 		r := o.reports[status.Tag]
 		if !r.at.Equal(status.At) {
-			record, err := peers.DecodeRecord(status.Payload)
+			record, err := gossip.DecodeRecord(status.Payload)
 			if err != nil {
 				continue // the cluster status shows the error
 			}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
-	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -19,7 +19,7 @@ import (
 // so it runs in a second goroutine, and a stale sample is reported as a stall.
 func (s *Service) RunHealthReports(ctx context.Context) {
 	var latest atomic.Pointer[healthSample]
-	latest.Store(&healthSample{at: s.now(), record: peers.Record{Started: s.startedAt.UTC(), Version: s.version}})
+	latest.Store(&healthSample{at: s.now(), record: gossip.Record{Started: s.startedAt.UTC(), Version: s.version}})
 	var sampling sync.WaitGroup
 	defer sampling.Wait()
 	sampling.Go(func() {
@@ -35,10 +35,10 @@ func (s *Service) RunHealthReports(ctx context.Context) {
 		if age := s.now().Sub(hs.at); age > sampleAgeMax {
 			r.Problems = append(
 				slices.Clip(r.Problems),
-				peers.Problem{Kind: peers.SlowDisk, Hangs: true, Text: fmt.Sprintf("The disk has not responded for %v.", age.Round(time.Second))},
+				gossip.Problem{Kind: gossip.SlowDisk, Hangs: true, Text: fmt.Sprintf("The disk has not responded for %v.", age.Round(time.Second))},
 			)
 		} else if err := s.DiskProblem(); err != nil {
-			r.Problems = append(slices.Clip(r.Problems), peers.Problem{Kind: peers.SlowDisk, Hangs: true, Text: err.Error()})
+			r.Problems = append(slices.Clip(r.Problems), gossip.Problem{Kind: gossip.SlowDisk, Hangs: true, Text: err.Error()})
 		}
 		r.Unreached = s.partitionedNodes()
 		r.CatchingUp = s.node.CatchUps()
@@ -78,7 +78,7 @@ func waitForNextReport(ctx context.Context, wake <-chan struct{}) bool {
 // healthSample is the health of this node at one point in time.
 type healthSample struct {
 	at     time.Time
-	record peers.Record
+	record gossip.Record
 }
 
 // healthSampler measures the health of this node. It keeps the counters of the previous sample,
@@ -98,32 +98,32 @@ type healthSampler struct {
 type databaseSample struct {
 	tx     storage.TxID
 	slowIO uint64
-	peers.Database
+	gossip.Database
 }
 
 // sample returns the current problems, load and databases of this node.
-func (hs *healthSampler) sample() peers.Record {
+func (hs *healthSampler) sample() gossip.Record {
 	s, now := hs.service, hs.service.now()
-	r := peers.Record{Started: s.startedAt.UTC(), Version: s.version}
+	r := gossip.Record{Started: s.startedAt.UTC(), Version: s.version}
 	if err := s.cluster.Failed(); err != nil {
-		r.Problems = append(r.Problems, peers.Problem{Kind: peers.LogFailed, Text: err.Error()})
+		r.Problems = append(r.Problems, gossip.Problem{Kind: gossip.LogFailed, Text: err.Error()})
 	}
 	if err := s.cluster.Excluded(); err != nil {
-		r.Problems = append(r.Problems, peers.Problem{Kind: peers.Excluded, Text: err.Error()})
+		r.Problems = append(r.Problems, gossip.Problem{Kind: gossip.Excluded, Text: err.Error()})
 	}
 	hs.readDatabases(&r)
 	r.Problems = append(r.Problems, s.problems.Problems()...)
 	if hs.slowOps > 0 && now.Sub(hs.lastSlowOp) < slowIOReportPeriod {
 		r.Problems = append(
 			r.Problems,
-			peers.Problem{Kind: peers.SlowDisk, Text: fmt.Sprintf("%d disk operations took longer than %v.", hs.slowOps, s.config.Storage.SlowIOThreshold)},
+			gossip.Problem{Kind: gossip.SlowDisk, Text: fmt.Sprintf("%d disk operations took longer than %v.", hs.slowOps, s.config.Storage.SlowIOThreshold)},
 		)
 	} else {
 		hs.slowOps = 0
 	}
 	status := s.memory.Status()
 	if status.Severity != memory.Normal {
-		r.Problems = append(r.Problems, peers.Problem{Kind: peers.LowMemory, Text: fmt.Sprintf("%d MiB of memory are available.", status.AvailableBytes>>20)})
+		r.Problems = append(r.Problems, gossip.Problem{Kind: gossip.LowMemory, Text: fmt.Sprintf("%d MiB of memory are available.", status.AvailableBytes>>20)})
 	}
 	times, _ := s.CPUTimes()
 	r.Load.CPU, r.Load.MachineCPU = times.SharesSince(hs.cpuTimes)
@@ -135,7 +135,7 @@ func (hs *healthSampler) sample() peers.Record {
 }
 
 // readDatabases adds the databases of this node and their problems to r, sorted by database name.
-func (hs *healthSampler) readDatabases(r *peers.Record) {
+func (hs *healthSampler) readDatabases(r *gossip.Record) {
 	open := map[string]databaseSample{}
 	r.Problems = append(r.Problems, hs.service.node.LoadFailures()...)
 	for rep := range hs.service.replicas.All() {
@@ -151,30 +151,30 @@ func (hs *healthSampler) readDatabases(r *peers.Record) {
 		r.Databases = append(r.Databases, d.Database)
 	}
 	hs.databases = open
-	slices.SortFunc(r.Databases, func(a, b peers.Database) int { return cmp.Compare(a.Name, b.Name) })
-	slices.SortFunc(r.Problems, func(a, b peers.Problem) int { return cmp.Compare(a.Database, b.Database) })
+	slices.SortFunc(r.Databases, func(a, b gossip.Database) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(r.Problems, func(a, b gossip.Problem) int { return cmp.Compare(a.Database, b.Database) })
 }
 
 // writeProblem returns the problem that keeps an open database from accepting writes, and reports
 // whether there is one.
-func writeProblem(rep *Replica) (peers.Problem, bool) {
+func writeProblem(rep *Replica) (gossip.Problem, bool) {
 	err := rep.DB.Failed()
 	if err == nil && rep.DB.LastRefusal() != nil {
 		err = rep.DB.CanWrite() // checks whether disk space is available again
 	}
 	if err == nil {
-		return peers.Problem{}, false
+		return gossip.Problem{}, false
 	}
-	p := peers.Problem{Kind: peers.DatabaseFailed, Database: rep.Record.Name, Text: err.Error()}
+	p := gossip.Problem{Kind: gossip.DatabaseFailed, Database: rep.Record.Name, Text: err.Error()}
 	if storage.IsDiskFull(err) {
-		p.Kind = peers.DiskFull
+		p.Kind = gossip.DiskFull
 	}
 	return p, true
 }
 
 // readDatabase returns the sample of an open database, and adds its pending writes to the load in
 // r.
-func (hs *healthSampler) readDatabase(rep *Replica, r *peers.Record) (d databaseSample, err error) {
+func (hs *healthSampler) readDatabase(rep *Replica, r *gossip.Record) (d databaseSample, err error) {
 	stats := rep.DB.StorageStats()
 	d, known := hs.databases[rep.Record.Name]
 	if known && stats.SlowIO > d.slowIO {
@@ -185,7 +185,7 @@ func (hs *healthSampler) readDatabase(rep *Replica, r *peers.Record) (d database
 		if err != nil {
 			return d, err
 		}
-		d = databaseSample{tx: stats.Tx, Database: peers.Database{Name: rep.Record.Name, Etag: dbStats.Documents.LastEtag, Documents: dbStats.Documents.Documents}}
+		d = databaseSample{tx: stats.Tx, Database: gossip.Database{Name: rep.Record.Name, Etag: dbStats.Documents.LastEtag, Documents: dbStats.Documents.Documents}}
 		if err := rep.Links.Measure(); err != nil {
 			return d, err
 		}
@@ -193,7 +193,7 @@ func (hs *healthSampler) readDatabase(rep *Replica, r *peers.Record) (d database
 	d.slowIO, d.Links = stats.SlowIO, nil
 	r.Load.PendingWrites += rep.DB.WritesQueued()
 	for _, s := range rep.Links.States() {
-		link := peers.Link{To: s.Tag, IsDown: !s.Connected, Items: s.Behind.Items, Bytes: s.Behind.Bytes, Lag: s.Behind.Duration}
+		link := gossip.Link{To: s.Tag, IsDown: !s.Connected, Items: s.Behind.Items, Bytes: s.Behind.Bytes, Lag: s.Behind.Duration}
 		link.Relays = s.Relays
 		if s.Err != nil {
 			link.Error = s.Err.Error()

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster"
-	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
@@ -23,7 +23,7 @@ type NodeOverview struct {
 	Tag        string
 	LastReport time.Time // when the last report arrived, by the local clock; zero if none has since this node started
 	Responsive bool      // the last report is recent
-	Record     peers.Record
+	Record     gossip.Record
 	Err        error  // the error from decoding Record, if any
 	generation uint64 // changes each time the node starts
 }
@@ -34,7 +34,7 @@ func (s *Service) ClusterOverview() ClusterOverview {
 	for i := range o.Nodes {
 		n := &o.Nodes[i]
 		if j := slices.IndexFunc(statuses, func(t cluster.PeerStatus) bool { return t.Tag == n.Tag }); j >= 0 {
-			n.Record, n.Err = peers.DecodeRecord(statuses[j].Payload)
+			n.Record, n.Err = gossip.DecodeRecord(statuses[j].Payload)
 		}
 	}
 	s.addDifferences(&o)
@@ -73,7 +73,7 @@ func (s *Service) addDifferences(o *ClusterOverview) {
 	for _, d := range s.cluster.Differences() {
 		if i := slices.IndexFunc(o.Nodes, func(n NodeOverview) bool { return n.Tag == d.Node }); i >= 0 {
 			r := &o.Nodes[i].Record
-			r.Problems = append(r.Problems, peers.Problem{Kind: peers.SettingDiffers, Text: d.String() + "."})
+			r.Problems = append(r.Problems, gossip.Problem{Kind: gossip.SettingDiffers, Text: d.String() + "."})
 		}
 	}
 }

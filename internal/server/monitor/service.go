@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
-	"github.com/rookerydb/rookery/internal/base/tail"
+	"github.com/rookerydb/rookery/internal/base/ringbuffer"
 	"github.com/rookerydb/rookery/internal/cluster"
-	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 	"github.com/rookerydb/rookery/internal/server/replica"
@@ -18,9 +18,9 @@ import (
 // Node is the part of the server that the service depends on.
 type Node interface {
 	// CatchUps returns the progress of this node's promotables and rehabs.
-	CatchUps() []peers.CatchUp
+	CatchUps() []gossip.CatchUp
 	// LoadFailures returns a problem for each database that should be open on this node and is not.
-	LoadFailures() []peers.Problem
+	LoadFailures() []gossip.Problem
 	// Requests returns the number of requests that the node has completed.
 	Requests() uint64
 }
@@ -64,7 +64,7 @@ type Service struct {
 	log          *slog.Logger
 
 	memory         memory.StatusHolder
-	processSamples *tail.Log[ProcessSample]
+	processSamples *ringbuffer.Log[ProcessSample]
 	partitioned    atomic.Pointer[[]string] // see partitionedNodes
 	reportNow      chan struct{}            // capacity 1; see ReportNow
 }
@@ -87,7 +87,7 @@ func New(o Options) *Service {
 		startedAt:      o.StartedAt,
 		now:            o.Now,
 		log:            o.Logger,
-		processSamples: tail.New[ProcessSample](processSamplesMax),
+		processSamples: ringbuffer.New[ProcessSample](processSamplesMax),
 		reportNow:      make(chan struct{}, 1),
 	}
 }
@@ -96,8 +96,8 @@ func New(o Options) *Service {
 type ProblemSource interface {
 	// Problems returns the current problems. It must not block, and the caller must not modify the
 	// result.
-	Problems() []peers.Problem
+	Problems() []gossip.Problem
 	// ProblemName returns a phrase such as "a failed backup" for one of the source's kinds of
 	// problems, and the empty string for any other kind.
-	ProblemName(kind peers.ProblemKind) string
+	ProblemName(kind gossip.ProblemKind) string
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
@@ -18,8 +18,8 @@ import (
 // the disk or for another node.
 type watcher struct {
 	service  *Service
-	before   ClusterOverview         // the previous overview; empty at the first check
-	problems map[string]peers.Record // the last reported problems and unreachable peers of each node, by tag
+	before   ClusterOverview          // the previous overview; empty at the first check
+	problems map[string]gossip.Record // the last reported problems and unreachable peers of each node, by tag
 	// when this node changed clusters; earlier reports are its own, under its former tag
 	joined       time.Time
 	failing      map[string]failingLink
@@ -77,9 +77,9 @@ func (w *watcher) checkState() {
 // report, failing connections, and refused connections.
 func (w *watcher) checkReports() {
 	current, statuses := w.service.overviewWithoutRecords()
-	problems := map[string]peers.Record{}
+	problems := map[string]gossip.Record{}
 	for _, t := range statuses {
-		prev, next := w.problems[t.Tag], peers.DecodeProblems(t.Payload)
+		prev, next := w.problems[t.Tag], gossip.DecodeProblems(t.Payload)
 		w.compareProblems(t.Tag, prev.Problems, next.Problems)
 		// checkConnections has more detail about this node's own connections
 		if problems[t.Tag] = next; t.Tag != w.service.cluster.Tag() {
@@ -131,9 +131,9 @@ func (w *watcher) compareLiveness(current ClusterOverview) {
 
 // compareProblems records when a problem of a node begins and when it ends. It identifies a problem
 // by its kind and database, because the text changes while the problem lasts.
-func (w *watcher) compareProblems(tag string, before, current []peers.Problem) {
-	has := func(list []peers.Problem, p peers.Problem) bool {
-		return slices.ContainsFunc(list, func(q peers.Problem) bool { return q.Kind == p.Kind && q.Database == p.Database })
+func (w *watcher) compareProblems(tag string, before, current []gossip.Problem) {
+	has := func(list []gossip.Problem, p gossip.Problem) bool {
+		return slices.ContainsFunc(list, func(q gossip.Problem) bool { return q.Kind == p.Kind && q.Database == p.Database })
 	}
 	for i, p := range current {
 		if !has(before, p) && !has(current[:i], p) {
@@ -150,18 +150,18 @@ func (w *watcher) compareProblems(tag string, before, current []peers.Problem) {
 	}
 }
 
-func (w *watcher) problemName(p peers.Problem) string {
+func (w *watcher) problemName(p gossip.Problem) string {
 	name := "a problem"
 	switch p.Kind {
-	case peers.DiskFull:
+	case gossip.DiskFull:
 		name = "a full disk"
-	case peers.SlowDisk:
+	case gossip.SlowDisk:
 		name = "a slow disk"
-	case peers.LowMemory:
+	case gossip.LowMemory:
 		name = "low memory"
-	case peers.Excluded:
+	case gossip.Excluded:
 		name = "its exclusion from the cluster"
-	case peers.LogFailed:
+	case gossip.LogFailed:
 		name = "a failed Raft log"
 	default:
 		name = cmp.Or(w.service.problems.ProblemName(p.Kind), name)

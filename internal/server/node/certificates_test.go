@@ -24,7 +24,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/acme/acmetest"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/node"
 )
 
@@ -194,7 +194,7 @@ func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
 		t.Error("the certificate is not presented for exactly its name, or is presented to a node")
 	}
 	s.wantCaller(first, "ClusterNode")
-	s.wantCaller(s.newCert(), mistake.Unregistered.Code)
+	s.wantCaller(s.newCert(), errcode.Unregistered.Code)
 	s.want(first, "GET", "/admin/certificates/server", nil, `"Source":"Settings"`)
 	s.want(first, "GET", "/databases", nil, "Strict-Transport-Security")
 	if _, err := os.Stat(filepath.Join(s.dir, "data")); err == nil {
@@ -202,9 +202,9 @@ func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
 	}
 
 	s.write("server.pfx", []byte("half a file"))
-	s.want(first, "POST", refreshPath, nil, mistake.BadFile.Code)
+	s.want(first, "POST", refreshPath, nil, errcode.BadFile.Code)
 	s.writeServerCert(s.issue(s.ca, -1, nil, nil))
-	s.want(first, "POST", refreshPath, nil, mistake.NotCurrent.Code)
+	s.want(first, "POST", refreshPath, nil, errcode.NotCurrent.Code)
 
 	second := s.issue(s.ca, 30, nil, func(c *x509.Certificate) { c.DNSNames = nil })
 	s.writeServerCert(second)
@@ -217,8 +217,8 @@ func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
 	})
 	s.writeServerCert(public)
 	s.must(s.Server.Security().Refresh(t.Context()))
-	s.wantCaller(first, mistake.Unregistered.Code)
-	s.wantCaller(public, mistake.Unregistered.Code)
+	s.wantCaller(first, errcode.Unregistered.Code)
+	s.wantCaller(public, errcode.Unregistered.Code)
 	if !s.presents(public, "") {
 		t.Error("the certificate is not presented for its address")
 	}
@@ -231,10 +231,10 @@ func TestCertificateSettings_ErrorsPreventStartup(t *testing.T) {
 		wantText(t, fmt.Sprint(s.tryStart(settings...)), want)
 	}
 	const prefix = "--Security.Certificate."
-	f(mistake.NoCertificateFile.Code, prefix+"Path="+filepath.Join(s.dir, "missing"))
-	f(mistake.BadPassword.Code, prefix+"Path="+s.write("locked.pfx", s.pfx(s.newCert(), "secret")))
-	f(mistake.NotForServers.Code, s.writeServerCert(s.issue(s.ca, 1, nil, withUsage(x509.ExtKeyUsageClientAuth))))
-	f(mistake.NotAnIssuer.Code, "--Security.WellKnownIssuers.Admin="+s.write("leaf.pem", cert.PEM(s.newCert().Leaf)))
+	f(errcode.NoCertificateFile.Code, prefix+"Path="+filepath.Join(s.dir, "missing"))
+	f(errcode.BadPassword.Code, prefix+"Path="+s.write("locked.pfx", s.pfx(s.newCert(), "secret")))
+	f(errcode.NotForServers.Code, s.writeServerCert(s.issue(s.ca, 1, nil, withUsage(x509.ExtKeyUsageClientAuth))))
+	f(errcode.NotAnIssuer.Code, "--Security.WellKnownIssuers.Admin="+s.write("leaf.pem", cert.PEM(s.newCert().Leaf)))
 	f("40 or 64 hexadecimal digits", "--Security.WellKnownCertificates.Admin=ABCD")
 	f("some of TLS_", "--Security.TlsCipherSuites=TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA")
 	f("without a port", "--Outgoing.AllowedHosts=a.test:1")
@@ -242,7 +242,7 @@ func TestCertificateSettings_ErrorsPreventStartup(t *testing.T) {
 	f("the vault is sealed\": run it by hand", s.script("Load", "echo the vault is sealed >&2; exit 1")...)
 	f("timed out", append(s.script("Load", "sleep 60"), prefix+"Exec.TimeoutInSec=1")...)
 	f("printed too much", s.script("Load", "yes")...)
-	f(mistake.BadFile.Code, s.script("Load", "true")...)
+	f(errcode.BadFile.Code, s.script("Load", "true")...)
 }
 
 func TestCertificatePrograms_LoadRenewAndStore(t *testing.T) {
@@ -285,7 +285,7 @@ func TestReplace_TheLastChangeWins(t *testing.T) {
 			t.Error("the wrong certificate is presented")
 		}
 		s.wantCaller(want, "ClusterNode")
-		s.wantCaller(gone, mistake.Unregistered.Code)
+		s.wantCaller(gone, errcode.Unregistered.Code)
 	}
 	check(uploaded, first)
 	s.writeServerCert(last)
@@ -340,13 +340,13 @@ func TestRenewedCertificate_NeedsTheSameKeyAndIssuer(t *testing.T) {
 	old := s.issue(users, -1, nil, nil)
 	renewed := s.issue(users, 30, old.Key, nil)
 	register(old.Leaf)
-	s.wantCaller(renewed, mistake.UnknownIssuer.Code)
+	s.wantCaller(renewed, errcode.UnknownIssuer.Code)
 	register(old.Leaf, users.Leaf)
 	s.wantCaller(renewed, "Operator")
-	s.wantCaller(old, mistake.Expired.Code)
-	s.wantCaller(s.issue(users, 30, nil, nil), mistake.Unregistered.Code)
-	s.wantCaller(s.issue(s.lookalikeCA(users), 30, old.Key, nil), mistake.UnknownIssuer.Code)
-	s.wantCaller(s.issue(users, 30, old.Key, func(c *x509.Certificate) { c.Subject.CommonName = "other" }), mistake.UnknownIssuer.Code)
+	s.wantCaller(old, errcode.Expired.Code)
+	s.wantCaller(s.issue(users, 30, nil, nil), errcode.Unregistered.Code)
+	s.wantCaller(s.issue(s.lookalikeCA(users), 30, old.Key, nil), errcode.UnknownIssuer.Code)
+	s.wantCaller(s.issue(users, 30, old.Key, func(c *x509.Certificate) { c.Subject.CommonName = "other" }), errcode.UnknownIssuer.Code)
 
 	register(renewed.Leaf, users.Leaf)
 	s.want(admin, "DELETE", "/admin/certificates?thumbprint="+cert.Thumbprint(renewed.Leaf), nil, "status 204")
@@ -355,7 +355,7 @@ func TestRenewedCertificate_NeedsTheSameKeyAndIssuer(t *testing.T) {
 	own := s.newCA() // the certificate's holder is also its issuer
 	self := s.issue(own, 1, own.Key, nil)
 	register(self.Leaf, own.Leaf)
-	s.wantCaller(s.issue(own, 30, own.Key, nil), mistake.UnknownIssuer.Code)
+	s.wantCaller(s.issue(own, 30, own.Key, nil), errcode.UnknownIssuer.Code)
 }
 
 // Half of the clients reuse their connection, and the others open a new one for each request.

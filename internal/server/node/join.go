@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/membership"
-	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
 const (
@@ -85,7 +85,7 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone 
 		}
 		isBehind, err := n.Server.Membership().Discover(ctx, seed)
 		// the other node's refusal arrives as plain text
-		if !isBehind && (err == nil || !strings.Contains(err.Error(), mistake.NodeRetired.Code)) {
+		if !isBehind && (err == nil || !strings.Contains(err.Error(), errcode.NodeRetired.Code)) {
 			return false, err // this node may still learn that it was removed
 		}
 	}
@@ -98,8 +98,8 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone 
 
 // isPermanent reports whether err means that retrying with the same token cannot succeed.
 func isPermanent(err error) bool {
-	m := mistake.Of(err)
-	return m != nil && slices.Contains([]*mistake.Descriptor{mistake.TokenMissing, mistake.TokenMalformed, mistake.TokenUnknown, mistake.TokenExpired, mistake.TokenUsedUp, mistake.TokenOfOtherCluster}, m)
+	m := errcode.Of(err)
+	return m != nil && slices.Contains([]*errcode.Descriptor{errcode.TokenMissing, errcode.TokenMalformed, errcode.TokenUnknown, errcode.TokenExpired, errcode.TokenUsedUp, errcode.TokenOfOtherCluster}, m)
 }
 
 // abortJoin reports a permanent failure to join. A node that has nothing to serve also signals

@@ -13,14 +13,14 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/join"
-	"github.com/rookerydb/rookery/internal/server/mistake"
 	"github.com/rookerydb/rookery/internal/server/node"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
 // wantLogged waits until every node has logged the error code of m.
-func wantLogged(t *testing.T, m *mistake.Descriptor, nodes ...*nodetest.Node) {
+func wantLogged(t *testing.T, m *errcode.Descriptor, nodes ...*nodetest.Node) {
 	t.Helper()
 	for _, n := range nodes {
 		n.Log.Await(t, "["+m.Code+"]")
@@ -56,9 +56,9 @@ func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
 	b.Want(a.Admin, 204, "DELETE", "/admin/certificates?thumbprint="+cert.Thumbprint(reader.Leaf), "")
 	for _, n := range []*nodetest.Node{a, b, c} {
 		n.CatchUp(b)
-		wantText(t, n.Want(reader, 403, "GET", "/databases/Vault/docs?id=a", ""), mistake.Unregistered.Code)
+		wantText(t, n.Want(reader, 403, "GET", "/databases/Vault/docs?id=a", ""), errcode.Unregistered.Code)
 	}
-	wantText(t, a.Want(a.Admin, 400, "PUT", "/admin/cluster/node?url=http://127.0.0.1:1", ""), mistake.TokenMissing.Code)
+	wantText(t, a.Want(a.Admin, 400, "PUT", "/admin/cluster/node?url=http://127.0.0.1:1", ""), errcode.TokenMissing.Code)
 }
 
 func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
@@ -71,7 +71,7 @@ func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	refused := func(m *mistake.Descriptor, token string, change func(*node.Options)) *nodetest.Node {
+	refused := func(m *errcode.Descriptor, token string, change func(*node.Options)) *nodetest.Node {
 		t.Helper()
 		n := a.StartJoining(t.TempDir(), token, change)
 		wantLogged(t, m, n, a)
@@ -82,40 +82,40 @@ func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 	}
 	once, brief := a.Token(`{"MaxUses":1,"Role":"Watcher"}`), a.Token(`{"ValidForSec":30}`)
 	clockOffset.Store(int64(time.Minute))
-	if err := <-refused(mistake.TokenExpired, brief, nil).Failed(); mistake.Of(err) != mistake.TokenExpired {
+	if err := <-refused(errcode.TokenExpired, brief, nil).Failed(); errcode.Of(err) != errcode.TokenExpired {
 		t.Errorf("the node fails with %v", err)
 	}
 	clockOffset.Store(0)
-	refused(mistake.TokenUnknown, join.NewToken(a.Admin.Issuers[0]).Text(), nil)
-	refused(mistake.TokenOfOtherCluster, join.NewToken(nodetest.ForeignCertificate(t, time.Now()).Issuers[0]).Text(), nil)
-	refused(mistake.ClockSkew, once, withClockOffset(time.Hour)).Close()
-	unreachable := refused(mistake.UnreachableFromCluster, once, func(o *node.Options) { o.URL = a.URL })
-	wantLogged(t, mistake.NotAMember, unreachable.StartJoining(t.TempDir(), once, nil))
+	refused(errcode.TokenUnknown, join.NewToken(a.Admin.Issuers[0]).Text(), nil)
+	refused(errcode.TokenOfOtherCluster, join.NewToken(nodetest.ForeignCertificate(t, time.Now()).Issuers[0]).Text(), nil)
+	refused(errcode.ClockSkew, once, withClockOffset(time.Hour)).Close()
+	unreachable := refused(errcode.UnreachableFromCluster, once, func(o *node.Options) { o.URL = a.URL })
+	wantLogged(t, errcode.NotAMember, unreachable.StartJoining(t.TempDir(), once, nil))
 	unreachable.Close()
 
 	a.StartJoining(t.TempDir(), once, nil) // none of the failures above used up the token
 	a.Log.Await(t, "a node has joined")
-	refused(mistake.TokenUsedUp, once, nil)
-	for _, part := range []string{"receive node credentials", "node B at https://", mistake.TokenExpired.Code} {
+	refused(errcode.TokenUsedUp, once, nil)
+	for _, part := range []string{"receive node credentials", "node B at https://", errcode.TokenExpired.Code} {
 		wantText(t, a.Want(a.Admin, 200, "GET", "/admin/audit", ""), part)
 	}
 
-	fails := func(m *mistake.Descriptor, dir, token string) {
+	fails := func(m *errcode.Descriptor, dir, token string) {
 		t.Helper()
-		if _, err := nodetest.TryStart(t, dir, nil, "--Cluster.Join="+a.URL, "--Cluster.Token="+token); mistake.Of(err) != m {
+		if _, err := nodetest.TryStart(t, dir, nil, "--Cluster.Join="+a.URL, "--Cluster.Token="+token); errcode.Of(err) != m {
 			t.Errorf("got %v, want %s", err, m.Code)
 		}
 	}
-	fails(mistake.TokenMissing, t.TempDir(), "")
-	fails(mistake.TokenMalformed, t.TempDir(), once[:40])
+	fails(errcode.TokenMissing, t.TempDir(), "")
+	fails(errcode.TokenMalformed, t.TempDir(), once[:40])
 	a.Close()
 	other := nodetest.Start(t, t.TempDir())
 	other.Close()
-	fails(mistake.OwnAuthority, other.Dir, once)
+	fails(errcode.OwnAuthority, other.Dir, once)
 	other = nodetest.Start(t, other.Dir)
 	other.Want(other.Admin, 201, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
 	other.Close()
-	fails(mistake.HasDatabases, other.Dir, once)
+	fails(errcode.HasDatabases, other.Dir, once)
 }
 
 // Six nodes join concurrently with a token that allows six uses. Each is killed at a random step,
@@ -155,11 +155,11 @@ func TestNodes_BothSidesLogRejectedCertificate(t *testing.T) {
 	// The node's clock is so far ahead that it renews its certificate, which is then not yet valid
 	// for the other nodes.
 	c = a.StartJoining(c.Dir, "", withClockOffset(100*24*time.Hour), "--ServerUrl="+c.URL)
-	wantLogged(t, mistake.NodeExpired, c, a)
+	wantLogged(t, errcode.NodeExpired, c, a)
 	c.Close()
 
 	other := nodetest.Start(t, t.TempDir(), "--ServerUrl="+c.URL)
-	wantLogged(t, mistake.OtherCluster, a, other)
+	wantLogged(t, errcode.OtherCluster, a, other)
 	other.Close()
 
 	// A node replaces another node's certificate at startup.
@@ -211,8 +211,8 @@ func TestRotation_NowLocksOutOfflineNode(t *testing.T) {
 	nodes[1].CatchUp(a)
 
 	c = a.StartJoining(c.Dir, old, nil)
-	wantLogged(t, mistake.NodeRetired, a, c)
-	wantLogged(t, mistake.TokenUnknown, a, c)
+	wantLogged(t, errcode.NodeRetired, a, c)
+	wantLogged(t, errcode.TokenUnknown, a, c)
 	c.Close()
 
 	c = a.StartJoining(c.Dir, a.Token("{}"), nil)
@@ -248,7 +248,7 @@ func TestRemoval_TheNodeNeedsANewToken(t *testing.T) {
 	b.Close()
 
 	b = a.StartJoining(b.Dir, once, nil)
-	wantLogged(t, mistake.TokenUsedUp, a, b)
+	wantLogged(t, errcode.TokenUsedUp, a, b)
 	b.Close()
 	b = a.StartJoining(b.Dir, a.Token("{}"), nil)
 	b.AwaitVoters(2)

@@ -20,13 +20,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/logbuffer"
 	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/tcpapi"
 	"github.com/rookerydb/rookery/internal/server/tlsport"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
@@ -43,7 +43,7 @@ const (
 type Options struct {
 	Config    config.Config
 	Logger    *slog.Logger
-	Logs      *logbook.Handler // the handler behind Logger; nil if an embedding program manages the log itself
+	Logs      *logbuffer.Handler // the handler behind Logger; nil if an embedding program manages the log itself
 	Version   string
 	URL       string         // URL at which clients reach the node, which is published to the cluster
 	Listeners []net.Listener // one for each of Config.ServerURLs; Start takes ownership of them, even if it fails
@@ -55,11 +55,11 @@ type Options struct {
 	// other nodes may still expect this one. If ListenNodes is nil, the node cannot be in a cluster
 	// with others, and serves workers over HTTP only.
 	ListenNodes func(last string) (l net.Listener, address string, err error)
-	Network     transport.Network // used to connect to other nodes; nil means TCP
-	FS          vfs.FS            // nil means the operating system's file system
-	OpenTarget  target.Connector  // connects to remote backup targets; if nil, only local folders can be used
-	Drivers     load.Drivers      // connect to the systems that connection strings refer to
-	Consumers   consume.Drivers   // connect to the message brokers of queue sinks
+	Network     transport.Network  // used to connect to other nodes; nil means TCP
+	FS          vfs.FS             // nil means the operating system's file system
+	OpenTarget  objstore.Connector // connects to remote backup targets; if nil, only local folders can be used
+	Drivers     load.Drivers       // connect to the systems that connection strings refer to
+	Consumers   consume.Drivers    // connect to the message brokers of queue sinks
 	// Stop is called when a client requests a shutdown. It should make the process call Node.Stop
 	// and exit. If Stop is nil, the node keeps running.
 	Stop func()

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 	"github.com/rookerydb/rookery/internal/server/security"
 )
@@ -66,7 +66,7 @@ func TestPeers_OnlyMembersCanConnect(t *testing.T) {
 		}
 		return &cert.Pair{Key: copied.Key, Leaf: leaf}
 	}
-	refused := func(m *mistake.Descriptor, pair *cert.Pair, instance string) {
+	refused := func(m *errcode.Descriptor, pair *cert.Pair, instance string) {
 		t.Helper()
 		for _, service := range []string{"members", "join"} {
 			if _, err := dialAs(t, a, pair, instance, service); err == nil || !strings.Contains(err.Error(), m.Code) {
@@ -75,11 +75,11 @@ func TestPeers_OnlyMembersCanConnect(t *testing.T) {
 		}
 		wantLogged(t, m, a)
 	}
-	refused(mistake.NotANode, nil, self.Instance)
-	refused(mistake.NotANode, a.Admin, self.Instance)
-	refused(mistake.NotANode, foreign(self), self.Instance)
-	refused(mistake.NotANode, copied, "somebody else")
-	refused(mistake.OtherCluster, foreign(cert.Node{ClusterID: "other", Instance: self.Instance}), self.Instance)
+	refused(errcode.NotANode, nil, self.Instance)
+	refused(errcode.NotANode, a.Admin, self.Instance)
+	refused(errcode.NotANode, foreign(self), self.Instance)
+	refused(errcode.NotANode, copied, "somebody else")
+	refused(errcode.OtherCluster, foreign(cert.Node{ClusterID: "other", Instance: self.Instance}), self.Instance)
 	a.Want(copied, 403, "GET", "/databases", "") // a node certificate is not a user credential
 
 	conn, err := dialAs(t, a, copied, self.Instance, "members")
@@ -91,5 +91,5 @@ func TestPeers_OnlyMembersCanConnect(t *testing.T) {
 	if _, _, err := conn.Receive(); err == nil {
 		t.Error("got a message")
 	}
-	refused(mistake.NodeRemoved, copied, self.Instance)
+	refused(errcode.NodeRemoved, copied, self.Instance)
 }

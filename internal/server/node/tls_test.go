@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/node"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
@@ -38,15 +38,15 @@ func TestSecured_AcceptsOnlyRegisteredCertificates(t *testing.T) {
 	reads := access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"shop": access.Read}}
 	const stats = "/databases/Shop/stats"
 	n.Want(nil, 200, "GET", "/build/version", "")
-	wantText(t, n.Want(nil, 403, "GET", stats, ""), mistake.NoCredentials.Code)
-	wantText(t, n.Want(nodetest.ForeignCertificate(t, now), 403, "GET", stats, ""), mistake.Unregistered.Code)
-	wantText(t, n.Want(n.Register(nodetest.ForeignCertificate(t, now.Add(-2*time.Hour)), reads), 403, "GET", stats, ""), mistake.Expired.Code)
-	wantText(t, n.Want(n.Register(nodetest.ForeignCertificate(t, now.Add(time.Hour)), reads), 403, "GET", stats, ""), mistake.NotYetValid.Code)
+	wantText(t, n.Want(nil, 403, "GET", stats, ""), errcode.NoCredentials.Code)
+	wantText(t, n.Want(nodetest.ForeignCertificate(t, now), 403, "GET", stats, ""), errcode.Unregistered.Code)
+	wantText(t, n.Want(n.Register(nodetest.ForeignCertificate(t, now.Add(-2*time.Hour)), reads), 403, "GET", stats, ""), errcode.Expired.Code)
+	wantText(t, n.Want(n.Register(nodetest.ForeignCertificate(t, now.Add(time.Hour)), reads), 403, "GET", stats, ""), errcode.NotYetValid.Code)
 
 	reader := n.Register(nodetest.ForeignCertificate(t, now), reads)
 	wantText(t, n.Want(reader, 200, "GET", "/topology?name=Shop", ""), n.URL)
 	wantText(t, n.Want(reader, 200, "GET", "/databases?namesOnly=true", ""), `["Shop"]`)
-	wantText(t, n.Want(reader, 403, "PUT", "/databases/Shop/docs?id=a", "{}"), mistake.NotPermitted.Code)
+	wantText(t, n.Want(reader, 403, "PUT", "/databases/Shop/docs?id=a", "{}"), errcode.NotPermitted.Code)
 	for _, path := range []string{"/databases/Hidden/stats", "/databases/Missing/stats", "/topology?name=Hidden", "/topology?name=Missing"} {
 		n.Want(reader, 403, "GET", path, "")
 	}
@@ -82,7 +82,7 @@ func TestSecured_BothSidesExplainConnectionFailure(t *testing.T) {
 		req.Header.Set("Accept", accept)
 		resp, err := (&http.Transport{TLSClientConfig: c}).RoundTrip(req)
 		if err != nil {
-			return mistake.FromDialError(url, err).Error()
+			return errcode.FromDialError(url, err).Error()
 		}
 		defer func() { _ = resp.Body.Close() }()
 		return resp.Status + resp.Header.Get("Location")
@@ -90,17 +90,17 @@ func TestSecured_BothSidesExplainConnectionFailure(t *testing.T) {
 	same, plain := func(*tls.Config) {}, strings.Replace(n.URL, "https", "http", 1)
 	wantText(t, get(plain, "", same), "400")
 	wantText(t, get(plain+"/studio/", "text/html", same), n.URL+"/studio/")
-	wantText(t, get(n.URL, "", func(c *tls.Config) { c.RootCAs = nil }), mistake.UnknownCA.Code)
-	wantText(t, get(n.URL, "", func(c *tls.Config) { c.ServerName = "other.invalid" }), mistake.WrongName.Code)
-	wantText(t, get(n.URL, "", func(c *tls.Config) { c.Time = func() time.Time { return time.Now().AddDate(1, 0, 0) } }), mistake.ServerExpired.Code)
+	wantText(t, get(n.URL, "", func(c *tls.Config) { c.RootCAs = nil }), errcode.UnknownCA.Code)
+	wantText(t, get(n.URL, "", func(c *tls.Config) { c.ServerName = "other.invalid" }), errcode.WrongName.Code)
+	wantText(t, get(n.URL, "", func(c *tls.Config) { c.Time = func() time.Time { return time.Now().AddDate(1, 0, 0) } }), errcode.ServerExpired.Code)
 	wantText(t, get(n.URL, "", func(c *tls.Config) { c.MinVersion, c.MaxVersion = tls.VersionTLS11, tls.VersionTLS11 }), "protocol version")
-	for _, m := range []*mistake.Descriptor{mistake.PlainOnTLS, mistake.ServerRejected, mistake.OldTLS} {
+	for _, m := range []*errcode.Descriptor{errcode.PlainOnTLS, errcode.ServerRejected, errcode.OldTLS} {
 		n.Log.Await(t, m.Code)
 	}
 	other := httptest.NewServer(nil)
 	defer other.Close()
-	wantText(t, get(strings.Replace(other.URL, "http", "https", 1), "", same), mistake.TLSOnPlain.Code)
-	wantText(t, get("https://127.0.0.1:0", "", same), mistake.Unreachable.Code)
+	wantText(t, get(strings.Replace(other.URL, "http", "https", 1), "", same), errcode.TLSOnPlain.Code)
+	wantText(t, get("https://127.0.0.1:0", "", same), errcode.Unreachable.Code)
 }
 
 func TestSecured_StaysSecuredAfterARestart(t *testing.T) {
@@ -126,6 +126,6 @@ func TestSecured_StaysSecuredAfterARestart(t *testing.T) {
 	refused("start it with --secure")
 	refused("choose another DataDir", "--Setup.Mode=Secured", "--RunInMemory=true")
 	if runtime.GOOS != "windows" && os.Chmod(dir+"/certificates/node.pem", 0o644) == nil {
-		refused(mistake.FilePermissions.Code, "--Setup.Mode=Secured")
+		refused(errcode.FilePermissions.Code, "--Setup.Mode=Secured")
 	}
 }

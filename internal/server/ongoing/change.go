@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/base/redact"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 )
@@ -28,7 +28,7 @@ type Change struct {
 	Etag uint64
 
 	Definition       json.RawMessage   // see state.OngoingTask
-	Secrets          map[string]string // by property name; the value hidden.Mask keeps the stored secret
+	Secrets          map[string]string // by property name; the value redact.Mask keeps the stored secret
 	ConnectionString string
 	Disabled         bool
 	Mentor           string
@@ -188,11 +188,11 @@ func (c *Change) defaultName(d *state.Database, kind state.OngoingKind) string {
 func withStoredSecrets(sent, stored map[string]string) (map[string]string, error) {
 	secrets := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(sent)) {
-		if secrets[name] = sent[name]; sent[name] != hidden.Mask {
+		if secrets[name] = sent[name]; sent[name] != redact.Mask {
 			continue
 		}
 		if secrets[name] = stored[name]; stored[name] == "" {
-			return nil, &state.InvalidCommandError{Field: name, Why: fmt.Sprintf("is %s, which only stands for a stored secret: send the secret itself", hidden.Mask)}
+			return nil, &state.InvalidCommandError{Field: name, Why: fmt.Sprintf("is %s, which only stands for a stored secret: send the secret itself", redact.Mask)}
 		}
 	}
 	return secrets, nil

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
@@ -79,21 +79,21 @@ func checkETL(o boundTask, _ state.OngoingTask, change *Change) error {
 	err = etl.Validate(o.s.scripts, o.d.Name, task)
 	// a ParseError would become a server error, as clients expect for patches
 	if _, ok := errors.AsType[*script.ParseError](err); ok {
-		return &definition.Error{Reason: err.Error()}
+		return &etldef.Error{Reason: err.Error()}
 	}
 	return err
 }
 
 // withBroker returns the JSON of a definition with BrokerType set from its connection string,
 // because the meaning of the scripts depends on the broker.
-func (o boundTask) withBroker(d definition.Definition) ([]byte, error) {
+func (o boundTask) withBroker(d etldef.Definition) ([]byte, error) {
 	stored, ok := o.d.ConnectionString(o.def.ConnectionString)
 	broker := RedactedConnection(o.d, stored).BrokerType
 	switch {
 	case !ok || d.EtlType != connection.Queue || d.BrokerType == broker:
 		return o.def.Definition, nil
 	case d.BrokerType != "" && d.BrokerType != "None":
-		return nil, &definition.Error{Member: "BrokerType", Reason: "the connection string is for " + string(broker)}
+		return nil, &etldef.Error{Member: "BrokerType", Reason: "the connection string is for " + string(broker)}
 	}
 	m := propertiesOf(o.def.Definition)
 	m.set("BrokerType", broker)
@@ -174,7 +174,7 @@ func (s *Service) parseETL(ctx context.Context, database string, text []byte) (*
 }
 
 // ResetETL restarts a transform of a task from a point. The empty name means all transforms.
-// Errors: those of FindETL and Node.Propose, *definition.TransformMissingError and
+// Errors: those of FindETL and Node.Propose, *etldef.TransformMissingError and
 // *feed.StartError.
 func (s *Service) ResetETL(ctx context.Context, requestID, database, name, transform, from string) (cluster.Result, error) {
 	o, err := s.bindETL(ctx, database, name)

@@ -13,22 +13,22 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/access"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
-	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
 	"github.com/rookerydb/rookery/internal/tasks/replication/dial"
+	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )
 
 // InboundPeer is another cluster that has connected to replicate with a database.
 type InboundPeer struct {
 	Database        string
-	DatabaseID      string          // the database ID that the peer expects; empty matches any
-	Hub             string          // empty for an external replication, in which the peer only sends
-	Mode            definition.Mode // the mode that a sink requests
-	IgnorePreferred bool            // set if the peer cannot reach the hub's preferred node
+	DatabaseID      string       // the database ID that the peer expects; empty matches any
+	Hub             string       // empty for an external replication, in which the peer only sends
+	Mode            repldef.Mode // the mode that a sink requests
+	IgnorePreferred bool         // set if the peer cannot reach the hub's preferred node
 
 	Address string
 	TLS     bool
@@ -55,10 +55,10 @@ type sessionTerms struct {
 	record *state.Database
 	caller access.Caller
 	task   state.OngoingTask // the hub's task; zero for an external replication
-	hub    definition.Hub
+	hub    repldef.Hub
 	mentor string
-	rights definition.Rights
-	mode   definition.Mode
+	rights repldef.Rights
+	mode   repldef.Mode
 }
 
 func (t sessionTerms) equal(other sessionTerms) bool {
@@ -124,7 +124,7 @@ func (s *Service) termsFor(st *state.State, peer InboundPeer) (t sessionTerms, e
 		return t, &kindError{FaultKind: fault.Unavailable, Text: fmt.Sprintf("hub %q is disabled", t.task.Name)}
 	}
 	t.mentor = t.record.Task(t.task.Task()).Mentor
-	if t.hub, err = definition.ParseHub(t.task.Definition); err != nil {
+	if t.hub, err = repldef.ParseHub(t.task.Definition); err != nil {
 		return t, err
 	}
 	switch {
@@ -133,9 +133,9 @@ func (s *Service) termsFor(st *state.State, peer InboundPeer) (t sessionTerms, e
 	case t.hub.WithFiltering:
 		return t, errNoHubAccess(t.task.Name, "it filters")
 	case t.caller.May(access.WriteDatabase, peer.Database):
-		t.rights.Mode = definition.HubToSink | definition.SinkToHub
+		t.rights.Mode = repldef.HubToSink | repldef.SinkToHub
 	default:
-		t.rights.Mode = definition.HubToSink
+		t.rights.Mode = repldef.HubToSink
 	}
 	t.mode, err = t.hub.Grant(t.rights, peer.Mode)
 	return t, err
@@ -143,16 +143,16 @@ func (s *Service) termsFor(st *state.State, peer InboundPeer) (t sessionTerms, e
 
 // identifyPeer sets t.caller and checks its permission. A certificate that is registered for the
 // hub gets the rights of that registration, whatever other permissions it has.
-func (s *Service) identifyPeer(t *sessionTerms, peer InboundPeer) (paths definition.Paths, isRegistered bool, err error) {
+func (s *Service) identifyPeer(t *sessionTerms, peer InboundPeer) (paths repldef.Paths, isRegistered bool, err error) {
 	if t.task.Key != 0 && s.security != nil {
 		if found, ok, err := s.security.IdentifySink(hubID(t.record, t.task), peer.Chain); ok {
 			t.caller = access.Caller{Via: access.ViaCertificate, ID: found.Thumbprint, Name: found.Name}
-			return definition.Paths{HubToSink: found.HubToSink, SinkToHub: found.SinkToHub}, true, err
+			return repldef.Paths{HubToSink: found.HubToSink, SinkToHub: found.SinkToHub}, true, err
 		}
 	}
 	t.caller, err = peer.Caller()
 	switch {
-	case peer.Hub != "" && mistake.Of(err) == mistake.Unregistered:
+	case peer.Hub != "" && errcode.Of(err) == errcode.Unregistered:
 		return paths, false, errNoHubAccess(peer.Hub, "it does not exist, or this one is not registered or was revoked")
 	case err != nil:
 		return paths, false, err
@@ -236,8 +236,8 @@ func (a *Admission) session() (replication.Session, error) {
 		session.Receive = &replication.Flow{}
 		return session, nil
 	}
-	send, err1 := flowOf(t.mode, definition.HubToSink, t.rights.HubToSink)
-	receive, err2 := flowOf(t.mode, definition.SinkToHub, t.rights.SinkToHub)
+	send, err1 := flowOf(t.mode, repldef.HubToSink, t.rights.HubToSink)
+	receive, err2 := flowOf(t.mode, repldef.SinkToHub, t.rights.SinkToHub)
 	if receive != nil {
 		receive.PreventDeletions = t.hub.PreventsDeletions()
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/noderpc"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
-	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
+	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )
 
 // SinksService is the name of the service between nodes that lists the sinks connected to a node.
@@ -48,12 +48,12 @@ func (s *Service) HubAccesses(ctx context.Context, database, hub string) ([]secu
 }
 
 // PutHubAccess allows a certificate to connect to a hub, or changes its name and paths.
-func (s *Service) PutHubAccess(ctx context.Context, requestID, database, hub, name string, c *x509.Certificate, paths definition.Paths) error {
+func (s *Service) PutHubAccess(ctx context.Context, requestID, database, hub, name string, c *x509.Certificate, paths repldef.Paths) error {
 	d, def, err := s.findHub(ctx, database, hub)
 	if err != nil {
 		return err
 	}
-	parsed, err := definition.ParseHub(def.Definition)
+	parsed, err := repldef.ParseHub(def.Definition)
 	switch err = cmp.Or(err, paths.Check()); {
 	case err != nil:
 		return err
@@ -104,7 +104,7 @@ func (s *Service) NewSinkCertificate(name string, lifetime time.Duration) (*cert
 type ConnectedSink struct {
 	Node                      string // tag of the node in the hub's cluster to which the sink is connected
 	Access, Address, Database string
-	Mode                      definition.Mode
+	Mode                      repldef.Mode
 	Since                     time.Time
 	Lag, HeldTombstones       int64
 }
@@ -161,12 +161,12 @@ func (s *Service) localSinks(req sinksRequest) (list []ConnectedSink) {
 	return list
 }
 
-func sinkMode(p replication.PeerStatus) (m definition.Mode) {
+func sinkMode(p replication.PeerStatus) (m repldef.Mode) {
 	if p.Sends {
-		m |= definition.HubToSink
+		m |= repldef.HubToSink
 	}
 	if p.Receives {
-		m |= definition.SinkToHub
+		m |= repldef.SinkToHub
 	}
 	return m
 }

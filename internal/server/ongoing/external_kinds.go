@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/base/redact"
 	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
+	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 	"github.com/rookerydb/rookery/internal/tasks/taskdef"
 )
 
@@ -36,12 +36,12 @@ func sinkKind() kindHooks {
 }
 
 func checkExternal(o boundTask, _ state.OngoingTask, change *Change) error {
-	_, err := definition.ParseExternal(change.Definition)
+	_, err := repldef.ParseExternal(change.Definition)
 	return cmp.Or(err, o.checkTLS())
 }
 
 func checkHub(o boundTask, _ state.OngoingTask, change *Change) error {
-	hub, err := definition.ParseHub(change.Definition)
+	hub, err := repldef.ParseHub(change.Definition)
 	if err == nil && hub.WithFiltering && o.s.security == nil {
 		return errHubsUnsecured
 	}
@@ -51,7 +51,7 @@ func checkHub(o boundTask, _ state.OngoingTask, change *Change) error {
 // checkSink validates a sink. It keeps the stored certificate unless the change includes one; an
 // empty certificate removes the stored one.
 func checkSink(o boundTask, old state.OngoingTask, change *Change) error {
-	_, err := definition.ParseSink(change.Definition)
+	_, err := repldef.ParseSink(change.Definition)
 	if err := cmp.Or(err, o.checkTLS()); err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func checkSink(o boundTask, old state.OngoingTask, change *Change) error {
 	m := propertiesOf(change.Definition)
 	for _, name := range taskdef.SecretProperties {
 		if delete(m, name); change.Secrets[SinkCertificateProperty] != "" && change.Secrets[name] != "" {
-			m.set(name, hidden.Mask)
+			m.set(name, redact.Mask)
 		}
 	}
 	if change.Definition = state.MustMarshal(m); change.Secrets[SinkCertificateProperty] == "" {
@@ -108,7 +108,7 @@ func parseSinkCertificate(secrets map[string]string) (*cert.Pair, error) {
 // omits.
 func HubJSON(d *state.Database, def state.OngoingTask) []byte {
 	m := propertiesOf(TaskJSON(d, def))
-	hub, _ := definition.ParseHub(def.Definition) // validated when the task was put
+	hub, _ := repldef.ParseHub(def.Definition) // validated when the task was put
 	m.set("Mode", hub.Mode)
 	m.set("WithFiltering", hub.WithFiltering)
 	m.set("PreventDeletionsMode", cmp.Or(hub.PreventDeletionsMode, "None"))

@@ -18,8 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
-	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
 	"github.com/rookerydb/rookery/internal/tasks/replication/dial"
+	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )
 
 // linkDetails is stored as JSON in the progress of a task that connects to another cluster, so that
@@ -29,8 +29,8 @@ type linkDetails struct {
 	Known dial.Topology `json:",omitzero"`
 
 	// The remaining fields are set only while the task is connected to Topology.Last.
-	From, To string          `json:",omitempty"` // the tags of the local and the remote node
-	Mode     definition.Mode `json:",omitzero"`  // the mode that the hub has granted
+	From, To string       `json:",omitempty"` // the tags of the local and the remote node
+	Mode     repldef.Mode `json:",omitzero"`  // the mode that the hub has granted
 }
 
 func parseLinkDetails(text string) (details linkDetails) {
@@ -44,25 +44,25 @@ type outgoingLink struct {
 	handle  *job.Task
 	to      connection.String
 	query   url.Values
-	session func(granted definition.Mode) (replication.Session, error)
+	session func(granted repldef.Mode) (replication.Session, error)
 
 	dialer     *dial.Dialer
 	targetHash string
 }
 
 func runExternal(ctx context.Context, o boundTask, handle *job.Task) error {
-	def, err := definition.ParseExternal(o.def.Definition)
+	def, err := repldef.ParseExternal(o.def.Definition)
 	if err != nil {
 		return err
 	}
-	l := outgoingLink{boundTask: o, handle: handle, session: func(definition.Mode) (replication.Session, error) {
+	l := outgoingLink{boundTask: o, handle: handle, session: func(repldef.Mode) (replication.Session, error) {
 		return replication.Session{Send: &replication.Flow{}, Delay: def.Delay.Duration()}, nil
 	}}
 	return l.reconnectLoop(ctx, "")
 }
 
 func runSink(ctx context.Context, o boundTask, handle *job.Task) error {
-	def, err := definition.ParseSink(o.def.Definition)
+	def, err := repldef.ParseSink(o.def.Definition)
 	if err != nil {
 		return err
 	}
@@ -77,9 +77,9 @@ func runSink(ctx context.Context, o boundTask, handle *job.Task) error {
 		}
 	}
 	l := outgoingLink{boundTask: o, handle: handle, query: url.Values{"hub": {def.HubName}, "mode": {def.Mode.String()}}}
-	l.session = func(granted definition.Mode) (replication.Session, error) {
-		receive, err1 := flowOf(def.Mode&granted, definition.HubToSink, def.HubToSink)
-		send, err2 := flowOf(def.Mode&granted, definition.SinkToHub, def.SinkToHub)
+	l.session = func(granted repldef.Mode) (replication.Session, error) {
+		receive, err1 := flowOf(def.Mode&granted, repldef.HubToSink, def.HubToSink)
+		send, err2 := flowOf(def.Mode&granted, repldef.SinkToHub, def.SinkToHub)
 		return replication.Session{Send: send, Receive: receive}, cmp.Or(err1, err2)
 	}
 	return l.reconnectLoop(ctx, string(certPEM))

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
-	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
+	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )
 
 // externalSessions tracks the connections of one open database with other clusters. A session
@@ -196,18 +196,18 @@ func externalLink(def state.OngoingTask) (link replication.Link, ok bool) {
 	link = replication.Link{Name: linkName(def), Sends: true}
 	switch def.Kind {
 	case state.HubKind:
-		hub, err := definition.ParseHub(def.Definition)
-		link.IsHub, link.Sends = true, err != nil || hub.Mode.Has(definition.HubToSink)
+		hub, err := repldef.ParseHub(def.Definition)
+		link.IsHub, link.Sends = true, err != nil || hub.Mode.Has(repldef.HubToSink)
 	case state.SinkKind:
-		sink, err := definition.ParseSink(def.Definition)
-		link.Sends = err != nil || sink.Mode.Has(definition.SinkToHub)
+		sink, err := repldef.ParseSink(def.Definition)
+		link.Sends = err != nil || sink.Mode.Has(repldef.SinkToHub)
 	}
 	return link, isExternalKind(def.Kind)
 }
 
 // flowOf returns the flow that one side allows in a direction, or nil if mode does not include the
 // direction. Empty paths mean all documents.
-func flowOf(mode, direction definition.Mode, paths []string) (*replication.Flow, error) {
+func flowOf(mode, direction repldef.Mode, paths []string) (*replication.Flow, error) {
 	if !mode.Has(direction) {
 		return nil, nil
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
-	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
+	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )
 
 // peers returns this node's status of the remote databases with which the task has replicated.
@@ -64,7 +64,7 @@ func addLinkDetails(o boundTask, status job.TaskStatus, details *Details) {
 	switch link, ok := activeLink(status); {
 	case ok:
 		notes = append(notes, fmt.Sprintf("Connected to %s (node %s).", link.Known.Last, link.To))
-		if sink, err := definition.ParseSink(o.def.Definition); err == nil && link.Mode != 0 && link.Mode != sink.Mode {
+		if sink, err := repldef.ParseSink(o.def.Definition); err == nil && link.Mode != 0 && link.Mode != sink.Mode {
 			notes = append(notes, fmt.Sprintf("The hub allows only %s.", link.Mode))
 		}
 	case details.Status == Running:
@@ -124,13 +124,13 @@ func addLinkProperties(status job.TaskStatus, properties map[string]any) {
 
 func addExternalProperties(o boundTask, status job.TaskStatus, properties map[string]any) {
 	addLinkProperties(status, properties)
-	def, _ := definition.ParseExternal(o.def.Definition) // validated when the task was put
+	def, _ := repldef.ParseExternal(o.def.Definition) // validated when the task was put
 	properties["DelayReplicationFor"] = timeSpan(def.Delay.Duration())
 }
 
 func addSinkProperties(o boundTask, status job.TaskStatus, properties map[string]any) {
 	addLinkProperties(status, properties)
-	def, _ := definition.ParseSink(o.def.Definition) // validated when the task was put
+	def, _ := repldef.ParseSink(o.def.Definition) // validated when the task was put
 	properties["HubName"], properties["HubDefinitionName"], properties["Mode"], properties["AccessName"] = def.HubName, def.HubName, def.Mode, def.AccessName
 	properties["AllowedHubToSinkPaths"], properties["AllowedSinkToHubPaths"], properties["CertificatePublicKey"] = def.HubToSink, def.SinkToHub, nil
 	if pair, err := o.sinkCertificate(); err == nil {
@@ -139,6 +139,6 @@ func addSinkProperties(o boundTask, status job.TaskStatus, properties map[string
 }
 
 func addHubProperties(o boundTask, _ job.TaskStatus, properties map[string]any) {
-	def, _ := definition.ParseHub(o.def.Definition) // validated when the task was put
+	def, _ := repldef.ParseHub(o.def.Definition) // validated when the task was put
 	properties["Mode"], properties["DelayReplicationFor"], properties["DestinationUrl"], properties["DestinationDatabase"] = def.Mode, timeSpan(def.Delay.Duration()), nil, nil
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
@@ -44,9 +44,9 @@ type Options struct {
 	Cluster    *cluster.Cluster
 	Security   *security.Service // nil on a node without TLS
 	TaskConfig *taskconfig.Service
-	Targets    target.Options  // the targets that this node allows
-	Drivers    load.Drivers    // for the destinations of ETL tasks
-	Consumers  consume.Drivers // for the brokers of queue sinks
+	Targets    objstore.Options // the targets that this node allows
+	Drivers    load.Drivers     // for the destinations of ETL tasks
+	Consumers  consume.Drivers  // for the brokers of queue sinks
 	Scripts    *script.Engine
 	Profile    memory.Profile // sizes of caches and budgets
 	Events     *eventlog.Log
@@ -63,7 +63,7 @@ type Service struct {
 	cluster    *cluster.Cluster
 	security   *security.Service
 	taskConfig *taskconfig.Service
-	targets    target.Options
+	targets    objstore.Options
 	drivers    load.Drivers
 	consumers  consume.Drivers
 	scripts    *script.Engine

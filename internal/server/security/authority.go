@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 const authorityKind = "authority"
@@ -48,7 +48,7 @@ func (s *Service) canSign() bool {
 }
 
 func errNoAuthority() error {
-	return mistake.NotAMember.Errorf("the node is not in a secured cluster")
+	return errcode.NotAMember.Errorf("the node is not in a secured cluster")
 }
 
 // signer returns the certificate and key of the signing CA. Its Issuers are the cross-signed chain

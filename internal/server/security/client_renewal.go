@@ -6,7 +6,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // withIssuer records which of the candidates signed leaf, so that renewals by that issuer are
@@ -51,7 +51,7 @@ func (s *Service) latestWithKey(keyHash string) (Client, bool) {
 func (s *Service) findRenewed(leaf *x509.Certificate) (Client, error) {
 	old, ok := s.latestWithKey(cert.KeyHash(leaf))
 	if !ok || !leaf.NotAfter.After(old.NotAfter) {
-		return old, mistake.Unregistered.Errorf("certificate %.64q (%s) is not registered", leaf.Subject.CommonName, cert.Thumbprint(leaf))
+		return old, errcode.Unregistered.Errorf("certificate %.64q (%s) is not registered", leaf.Subject.CommonName, cert.Thumbprint(leaf))
 	}
 	verified := len(old.IssuerCertificate) > 0 && s.serving.verifyCache.check(cert.Fingerprint(leaf)+old.Thumbprint, s.o.Now(), func() bool {
 		issuer, err1 := x509.ParseCertificate(old.IssuerCertificate)
@@ -59,7 +59,7 @@ func (s *Service) findRenewed(leaf *x509.Certificate) (Client, error) {
 		return err1 == nil && err2 == nil && bytes.Equal(leaf.RawSubject, registered.RawSubject) && leaf.CheckSignatureFrom(issuer) == nil
 	})
 	if !verified {
-		return old, mistake.UnknownIssuer.Errorf("certificate %.64q (%s) is not registered, and does not count as a renewal of %s", leaf.Subject.CommonName, cert.Thumbprint(leaf), old.Thumbprint)
+		return old, errcode.UnknownIssuer.Errorf("certificate %.64q (%s) is not registered, and does not count as a renewal of %s", leaf.Subject.CommonName, cert.Thumbprint(leaf), old.Thumbprint)
 	}
 	return old, nil
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // Client is a registered client certificate.
@@ -30,13 +30,13 @@ func newClient(name string, c *x509.Certificate, g access.Grant) Client {
 }
 
 // Identify authenticates a client by the chain that it presented in a TLS handshake, which proved
-// that it has the key of the first certificate. Errors are of type *mistake.Error.
+// that it has the key of the first certificate. Errors are of type *errcode.Error.
 //
 // Identify is only for the HTTP API: the clearance ClusterNode does not make its holder a node of
 // the cluster.
 func (s *Service) Identify(chain []*x509.Certificate) (access.Caller, error) {
 	if len(chain) == 0 {
-		return access.Caller{}, mistake.NoCredentials.Errorf("this server requires authentication")
+		return access.Caller{}, errcode.NoCredentials.Errorf("this server requires authentication")
 	}
 	leaf := chain[0]
 	c, err := s.findClient(chain)
@@ -44,9 +44,9 @@ func (s *Service) Identify(chain []*x509.Certificate) (access.Caller, error) {
 	case err != nil:
 		return access.Caller{}, err
 	case now.After(leaf.NotAfter):
-		return access.Caller{}, mistake.Expired.Errorf("certificate %q (%s) expired at %s", c.Name, c.Thumbprint, leaf.NotAfter.Format(time.RFC3339))
+		return access.Caller{}, errcode.Expired.Errorf("certificate %q (%s) expired at %s", c.Name, c.Thumbprint, leaf.NotAfter.Format(time.RFC3339))
 	case now.Before(leaf.NotBefore):
-		return access.Caller{}, mistake.NotYetValid.Errorf("certificate %q (%s) is not valid before %s", c.Name, c.Thumbprint, leaf.NotBefore.Format(time.RFC3339))
+		return access.Caller{}, errcode.NotYetValid.Errorf("certificate %q (%s) is not valid before %s", c.Name, c.Thumbprint, leaf.NotBefore.Format(time.RFC3339))
 	}
 	return access.Caller{Grant: c.Grant, Via: access.ViaCertificate, ID: c.Thumbprint, Name: c.Name}, nil
 }

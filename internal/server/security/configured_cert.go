@@ -13,10 +13,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/program"
+	"github.com/rookerydb/rookery/internal/base/subprocess"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // passwordBytesMax limits the output of Password.Exec.
@@ -83,7 +83,7 @@ func (s *Service) reload(ctx context.Context, force bool) error {
 		return nil
 	}
 	if shared { // only a warning, because test drivers and container platforms provide such files
-		s.o.Logger.Warn("server certificate file is readable by other users", "err", mistake.FilePermissions.Errorf("other users can read %s", source))
+		s.o.Logger.Warn("server certificate file is readable by other users", "err", errcode.FilePermissions.Errorf("other users can read %s", source))
 	}
 	s.o.Logger.Info("server certificate loaded", "from", source, "thumbprint", cert.Thumbprint(pair.Leaf), "expires", pair.Leaf.NotAfter, "admin", allowsClientAuth(pair.Leaf))
 	return nil
@@ -97,13 +97,13 @@ func (s *Service) fetchConfigured(ctx context.Context) (data []byte, source stri
 	}
 	info, err := s.o.Disk.Stat(settings.Path)
 	if err == nil && info.SizeBytes > certificateBytesMax {
-		return nil, "", false, mistake.BadFile.Errorf("%s is larger than %d bytes", settings.Path, certificateBytesMax)
+		return nil, "", false, errcode.BadFile.Errorf("%s is larger than %d bytes", settings.Path, certificateBytesMax)
 	}
 	if err == nil {
 		data, err = vfs.ReadFile(s.o.Disk, settings.Path)
 	}
 	if err != nil {
-		err = mistake.NoCertificateFile.Errorf("cannot read Security.Certificate.Path (%v)", err)
+		err = errcode.NoCertificateFile.Errorf("cannot read Security.Certificate.Path (%v)", err)
 	}
 	return data, settings.Path, info.Shared, err
 }
@@ -113,7 +113,7 @@ func (s *Service) fetchConfigured(ctx context.Context) (data []byte, source stri
 func (s *Service) parseWithPassword(ctx context.Context, data []byte, source string) (*cert.Pair, error) {
 	pair, err := parseServerPair(data, s.password(), source)
 	passwordProgram := s.o.Config.Certificates.PasswordProgram
-	if e, ok := errors.AsType[*mistake.Error](err); !ok || e.Descriptor != mistake.BadPassword || passwordProgram.Path == "" {
+	if e, ok := errors.AsType[*errcode.Error](err); !ok || e.Descriptor != errcode.BadPassword || passwordProgram.Path == "" {
 		return pair, err
 	}
 	out, err := runProgram(ctx, passwordProgram, "LoadCertificatePassword", passwordBytesMax)
@@ -141,17 +141,17 @@ func parseServerPair(data []byte, password, source string) (*cert.Pair, error) {
 	}
 	pair, err := cert.ParsePair(data, password, source)
 	if err == nil && !hasUsage(pair.Leaf, x509.ExtKeyUsageServerAuth) {
-		return nil, mistake.NotForServers.Errorf("the certificate %.64q in %s is not for servers", pair.Leaf.Subject.CommonName, source)
+		return nil, errcode.NotForServers.Errorf("the certificate %.64q in %s is not for servers", pair.Leaf.Subject.CommonName, source)
 	}
 	return pair, err
 }
 
-func runProgram(ctx context.Context, p program.Program, operation string, bytesMax int) ([]byte, error) {
-	out, err := p.Call(ctx, program.Request{Operation: operation}, bytesMax)
+func runProgram(ctx context.Context, p subprocess.Program, operation string, bytesMax int) ([]byte, error) {
+	out, err := p.Call(ctx, subprocess.Request{Operation: operation}, bytesMax)
 	if err != nil {
-		return nil, mistake.ProgramFailed.Errorf("%s: %v", operation, err)
+		return nil, errcode.ProgramFailed.Errorf("%s: %v", operation, err)
 	}
 	return out, nil
 }
 
-func outputOf(p program.Program) string { return fmt.Sprintf("the output of %q", p.Path) }
+func outputOf(p subprocess.Program) string { return fmt.Sprintf("the output of %q", p.Path) }

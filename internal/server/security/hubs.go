@@ -11,7 +11,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // The certificates of replication sinks have their own table, which Identify never reads. They
@@ -103,7 +103,7 @@ func (s *Service) DeleteHubAccess(ctx context.Context, requestID string, h Hub, 
 }
 
 // IdentifySink returns the access to h for the chain that a sink presented in a TLS handshake. If
-// the hub has no access for that certificate, found is false. Errors are of type *mistake.Error.
+// the hub has no access for that certificate, found is false. Errors are of type *errcode.Error.
 func (s *Service) IdentifySink(h Hub, chain []*x509.Certificate) (a HubAccess, found bool, err error) {
 	if len(chain) == 0 {
 		return a, false, nil
@@ -113,9 +113,9 @@ func (s *Service) IdentifySink(h Hub, chain []*x509.Certificate) (a HubAccess, f
 	switch a, now := r.value, s.o.Now(); {
 	case !found:
 	case now.After(leaf.NotAfter):
-		err = mistake.Expired.Errorf("certificate %q (%s) expired at %s", a.Name, a.Thumbprint, leaf.NotAfter.Format(time.RFC3339))
+		err = errcode.Expired.Errorf("certificate %q (%s) expired at %s", a.Name, a.Thumbprint, leaf.NotAfter.Format(time.RFC3339))
 	case now.Before(leaf.NotBefore):
-		err = mistake.NotYetValid.Errorf("certificate %q (%s) is not valid before %s", a.Name, a.Thumbprint, leaf.NotBefore.Format(time.RFC3339))
+		err = errcode.NotYetValid.Errorf("certificate %q (%s) is not valid before %s", a.Name, a.Thumbprint, leaf.NotBefore.Format(time.RFC3339))
 	}
 	return r.value, found, err
 }

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/join"
-	"github.com/rookerydb/rookery/internal/server/mistake"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
@@ -32,16 +32,16 @@ func (s *Service) checkJoin() error {
 	}
 	switch n := s.state().DatabaseCount(); {
 	case n > 0:
-		return mistake.HasDatabases.Errorf("it is to join %s, and has databases (%d)", c.Join, n)
+		return errcode.HasDatabases.Errorf("it is to join %s, and has databases (%d)", c.Join, n)
 	case s.canSign():
-		return mistake.OwnAuthority.Errorf("it is to join %s, and has a certificate authority of its own", c.Join)
+		return errcode.OwnAuthority.Errorf("it is to join %s, and has a certificate authority of its own", c.Join)
 	}
 	return nil
 }
 
 func (s *Service) configuredToken() (join.Token, error) {
 	if c := s.o.Config.Cluster; c.Token == "" {
-		return join.Token{}, mistake.TokenMissing.Errorf("joining %s needs a token", c.Join)
+		return join.Token{}, errcode.TokenMissing.Errorf("joining %s needs a token", c.Join)
 	}
 	return join.ParseToken(s.o.Config.Cluster.Token)
 }
@@ -123,15 +123,15 @@ func (s *Service) verifyMember(conn net.Conn, address string, token join.Token) 
 	}
 	roots = slices.DeleteFunc(roots, func(ca *x509.Certificate) bool { return !token.MatchesAuthority(ca) })
 	if skew := s.o.Now().Sub(hello.Now); len(roots) > 0 && skew.Abs() > clockSkewMax {
-		return mistake.ClockSkew.Errorf("the clock of the new node differs from that of %s by %s", address, skew.Round(time.Minute))
+		return errcode.ClockSkew.Errorf("the clock of the new node differs from that of %s by %s", address, skew.Round(time.Minute))
 	}
 	chain := peerChain(conn)
 	member, isNode := cert.NodeOf(chain[0])
 	if !isNode || verifyChain(chain, roots, s.o.Now()) != nil {
-		return mistake.TokenOfOtherCluster.Errorf("the join token is not for the cluster at %s", address)
+		return errcode.TokenOfOtherCluster.Errorf("the join token is not for the cluster at %s", address)
 	}
 	if own := s.state().ClusterID; !s.NeedsToJoin() && member.ClusterID != own {
-		return mistake.OtherCluster.Errorf("the node that is to join belongs to cluster %s, and %s to cluster %s", own, address, member.ClusterID)
+		return errcode.OtherCluster.Errorf("the node that is to join belongs to cluster %s, and %s to cluster %s", own, address, member.ClusterID)
 	}
 	return nil
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/server/audit"
 	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/join"
-	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
 // JoinHooks holds the server functions that ServeJoins calls for a joining node.
@@ -126,7 +126,7 @@ func (s *Service) receiveJoinRequest(conn net.Conn) (request join.Request, j joi
 	}
 	chain := peerChain(conn)
 	if len(chain) == 0 {
-		return request, j, mistake.NotANode.Errorf("the new node has no certificate")
+		return request, j, errcode.NotANode.Errorf("the new node has no certificate")
 	}
 	j = joinCandidate{instance: request.Instance, keyHash: cert.KeyHash(chain[0])}
 	if j.token, err = join.ParseToken(request.Token); err != nil {
@@ -139,19 +139,19 @@ func (s *Service) receiveJoinRequest(conn net.Conn) (request join.Request, j joi
 // key answers there. It runs before the join consumes a use of the token.
 func (s *Service) checkReachable(ctx context.Context, from net.Conn, address, keyHash string) error {
 	if IsLoopback(hostOf(address)) && !IsLoopback(hostOf(from.RemoteAddr().String())) {
-		return mistake.UnreachableFromCluster.Errorf("the new node is on another machine, and announces %.100s", address)
+		return errcode.UnreachableFromCluster.Errorf("the new node is on another machine, and announces %.100s", address)
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialBackTimeout)
 	defer cancel()
 	conn, err := s.dial(ctx, address, join.Protocol)
-	if e, ok := errors.AsType[*mistake.Error](err); ok {
-		return mistake.UnreachableFromCluster.Errorf("the cluster cannot connect back to the new node (%s)", e.What)
+	if e, ok := errors.AsType[*errcode.Error](err); ok {
+		return errcode.UnreachableFromCluster.Errorf("the cluster cannot connect back to the new node (%s)", e.What)
 	} else if err != nil {
-		return mistake.UnreachableFromCluster.Errorf("the cluster cannot connect back to the new node at %.100s (%v)", address, err)
+		return errcode.UnreachableFromCluster.Errorf("the cluster cannot connect back to the new node at %.100s (%v)", address, err)
 	}
 	defer func() { _ = conn.Close() }()
 	if cert.KeyHash(peerChain(conn)[0]) != keyHash {
-		return mistake.UnreachableFromCluster.Errorf("the new node announces %.100s, and another server is there", address)
+		return errcode.UnreachableFromCluster.Errorf("the new node announces %.100s, and another server is there", address)
 	}
 	return nil
 }

@@ -13,8 +13,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/join"
-	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
 // tokenIDLength is the length of the hash prefix that serves as a token's ID.
@@ -110,11 +110,11 @@ func (s *Service) checkToken(j joinCandidate) (r row[JoinToken], isRetry bool, e
 	isRetry = slices.Contains(t.UsedBy, j.keyHash) && !slices.ContainsFunc(st.Removed, func(n state.Node) bool { return n.Instance == j.instance })
 	switch {
 	case !ok:
-		err = mistake.TokenUnknown.Errorf("the cluster does not know this join token")
+		err = errcode.TokenUnknown.Errorf("the cluster does not know this join token")
 	case !s.o.Now().Before(t.NotAfter):
-		err = mistake.TokenExpired.Errorf("join token %s expired at %s", t.ID, t.NotAfter.Format(time.RFC3339))
+		err = errcode.TokenExpired.Errorf("join token %s expired at %s", t.ID, t.NotAfter.Format(time.RFC3339))
 	case !isRetry && len(t.UsedBy) >= cmp.Or(t.MaxUses, tokenUsesMax):
-		err = mistake.TokenUsedUp.Errorf("join token %s was used %d of %[2]d times", t.ID, len(t.UsedBy))
+		err = errcode.TokenUsedUp.Errorf("join token %s was used %d of %[2]d times", t.ID, len(t.UsedBy))
 	}
 	return r, isRetry, err
 }

@@ -14,8 +14,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/login"
-	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
 // apiKeys holds a node's state for API keys. All tables are indexed by key ID. See ADR 0068.
@@ -164,7 +164,7 @@ func (k *Keys) mayManage(g access.Grant) error {
 	if k.caller.MayManage(g) {
 		return nil
 	}
-	return mistake.NotPermitted.Errorf("the clearance %s cannot manage API keys with the clearance %s", k.caller.Clearance, g.Clearance)
+	return errcode.NotPermitted.Errorf("the clearance %s cannot manage API keys with the clearance %s", k.caller.Clearance, g.Clearance)
 }
 
 func (k *APIKey) expired(now time.Time) bool { return !k.NotAfter.IsZero() && now.After(k.NotAfter) }

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/login"
-	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
 const (
@@ -29,7 +29,7 @@ var dummyKey = sync.OnceValue(func() *keyRecord { return &keyRecord{Public: logi
 
 // errKeyRefused is the single error for all callers that fail to prove possession of a key, so that
 // it does not reveal whether the key ID exists.
-var errKeyRefused = mistake.KeyRefused.Errorf("the API key is not valid")
+var errKeyRefused = errcode.KeyRefused.Errorf("the API key is not valid")
 
 // LoginKey returns the public key to which clients encrypt their logins at this node.
 func (s *Service) LoginKey() ([]byte, error) { return s.keys.server.PublicKey(s.o.Now()) }
@@ -64,11 +64,11 @@ func (s *Service) checkOrigin(origin string) error {
 	u, err := url.Parse(origin)
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https":
-		return mistake.KeyWrongHost.Errorf("the login is for %.100q, which is not a server URL", origin)
+		return errcode.KeyWrongHost.Errorf("the login is for %.100q, which is not a server URL", origin)
 	case u.Scheme == "http" && !s.o.Config.Security.KeysOverHTTP:
-		return mistake.KeyOverHTTP.Errorf("the client has connected to %.100q", origin)
+		return errcode.KeyOverHTTP.Errorf("the client has connected to %.100q", origin)
 	case u.Scheme == "https" && !s.hasName(u.Hostname()):
-		return mistake.KeyWrongHost.Errorf("the client has connected to %.100q, which is not this server", origin)
+		return errcode.KeyWrongHost.Errorf("the client has connected to %.100q, which is not this server", origin)
 	}
 	return nil
 }
@@ -138,7 +138,7 @@ func (s *Service) catchUp(ctx context.Context) error {
 func (s *Service) acceptKey(r *keyRecord, via access.Via) (*unsealedKey, access.Caller, error) {
 	now := s.o.Now()
 	if r.expired(now) {
-		return nil, access.Caller{}, mistake.KeyExpired.Errorf("API key %q (%s) expired at %s", r.fullName(), r.ID, r.NotAfter.Format(time.RFC3339))
+		return nil, access.Caller{}, errcode.KeyExpired.Errorf("API key %q (%s) expired at %s", r.fullName(), r.ID, r.NotAfter.Format(time.RFC3339))
 	}
 	key, err := s.unsealKey(r)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/login"
-	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
 const (
@@ -26,7 +26,7 @@ const (
 	signOutAttempts = 5
 )
 
-var errSessionEnded = mistake.SessionEnded.Errorf("the Studio session has ended")
+var errSessionEnded = errcode.SessionEnded.Errorf("the Studio session has ended")
 
 // signOuts records the sessions of one key that were ended before they expired.
 type signOuts struct {
@@ -64,7 +64,7 @@ func (s *Service) SessionCookie() string {
 func (s *Service) SignIn(ctx context.Context, source, text string) (cookie string, caller access.Caller, err error) {
 	key, ok := login.ParseKey(strings.TrimSpace(text))
 	if !ok {
-		return "", caller, s.failLogin(ctx, source, "", mistake.KeyFormat.Errorf("this is not an API key"))
+		return "", caller, s.failLogin(ctx, source, "", errcode.KeyFormat.Errorf("this is not an API key"))
 	}
 	public := key.Public()
 	secrets, caller, err := s.completeLogin(ctx, source, key.ID, access.ViaSession, func(r *keyRecord) bool { return subtle.ConstantTimeCompare(public, r.Public) == 1 })

@@ -7,24 +7,24 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/login"
-	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-var errBearerRefused = mistake.BearerRefused.Errorf("the bearer token is not valid")
+var errBearerRefused = errcode.BearerRefused.Errorf("the bearer token is not valid")
 
 // IdentifyBearer authenticates a bearer token that was sent from the peer address source. A
 // rejection may be delayed by throttling.
 func (s *Service) IdentifyBearer(ctx context.Context, source, text string) (access.Caller, error) {
 	if strings.HasPrefix(text, login.KeyPrefix) {
-		return access.Caller{}, mistake.KeyAsToken.Errorf("an API key is not a bearer token")
+		return access.Caller{}, errcode.KeyAsToken.Errorf("an API key is not a bearer token")
 	}
 	token, r, err := s.authenticateToken(ctx, source, text, login.Bearer, errBearerRefused)
 	if err != nil {
 		return access.Caller{}, err
 	}
 	if !s.o.Now().Before(token.Expires()) {
-		return access.Caller{}, mistake.BearerExpired.Errorf("the bearer token expired at %s", token.Expires().Format(time.RFC3339))
+		return access.Caller{}, errcode.BearerExpired.Errorf("the bearer token expired at %s", token.Expires().Format(time.RFC3339))
 	}
 	_, caller, err := s.acceptKey(r, access.ViaKey)
 	return caller, err

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 func (s *Service) loadNodeCert() error {
@@ -32,7 +32,7 @@ func readPair(disk vfs.FS, name, password string) (*cert.Pair, error) {
 		return nil, err
 	}
 	if info.Shared {
-		return nil, mistake.FilePermissions.Errorf("other users can read %s", name)
+		return nil, errcode.FilePermissions.Errorf("other users can read %s", name)
 	}
 	data, err := vfs.ReadFile(disk, name)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // NodeProtocol is the ALPN protocol name for connections between nodes.
@@ -57,7 +57,7 @@ func (p *Peers) Verify(conn net.Conn) error {
 func (p *Peers) Identify(conn net.Conn, peer transport.Identity) error {
 	n, err := p.s.verifyNode(peerChain(conn))
 	if err == nil && n.Instance != peer.Instance {
-		return mistake.NotANode.Errorf("node %.4s has the certificate of another node", peer.Tag)
+		return errcode.NotANode.Errorf("node %.4s has the certificate of another node", peer.Tag)
 	}
 	return err
 }
@@ -69,7 +69,7 @@ func (p *Peers) CheckRevoked(conn net.Conn) error {
 	st := p.s.state()
 	if r, known := p.s.admissions.rows(st)[admissionName(n)]; known {
 		if _, isMember := st.NodeByID(r.value.RaftID); !isMember {
-			return mistake.NodeRemoved.Errorf("the certificate belongs to node %s, which is no longer a member", n.Instance)
+			return errcode.NodeRemoved.Errorf("the certificate belongs to node %s, which is no longer a member", n.Instance)
 		}
 	}
 	return nil
@@ -80,16 +80,16 @@ func (p *Peers) CheckRevoked(conn net.Conn) error {
 func (s *Service) dial(ctx context.Context, address, protocol string) (net.Conn, error) {
 	raw, err := s.o.Peers.network.Dial(ctx, address)
 	if err != nil {
-		return nil, mistake.FromDialError(address, err)
+		return nil, errcode.FromDialError(address, err)
 	}
 	conn := tls.Client(raw, &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{protocol}, InsecureSkipVerify: true, DynamicRecordSizingDisabled: true,
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return s.nodeCert.Load().TLS(), nil },
 	})
 	if err = conn.HandshakeContext(ctx); err != nil {
-		err = mistake.FromDialError(address, err)
+		err = errcode.FromDialError(address, err)
 	} else if conn.ConnectionState().NegotiatedProtocol != protocol {
-		err = mistake.NotAMember.Errorf("%s is not a node, or a proxy ends its TLS connections", address)
+		err = errcode.NotAMember.Errorf("%s is not a node, or a proxy ends its TLS connections", address)
 	}
 	if err != nil {
 		_ = raw.Close() // err already has the cause

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // Registry manages client certificates on behalf of one caller, which cannot create, change or
@@ -122,7 +122,7 @@ func (r *Registry) mayManage(g access.Grant) error {
 	if r.caller.MayManage(g) {
 		return nil
 	}
-	return mistake.NotPermitted.Errorf("the clearance %s cannot manage certificates with the clearance %s", r.caller.Clearance, g.Clearance)
+	return errcode.NotPermitted.Errorf("the clearance %s cannot manage certificates with the clearance %s", r.caller.Clearance, g.Clearance)
 }
 
 // RequestError reports an invalid request to change credentials.

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 const (
@@ -177,7 +177,7 @@ func (s *Service) announceReplacement(ctx context.Context) error {
 		return err
 	}
 	if _, err := s.o.Config.Certificates.Change.Run(ctx, base64.StdEncoding.AppendEncode(nil, pfx), 0); err != nil {
-		return mistake.ProgramFailed.Errorf("%v", err)
+		return errcode.ProgramFailed.Errorf("%v", err)
 	}
 	if _, err := update(func(m *uploadMarker) { m.Announced = fingerprint }); err != nil {
 		return err

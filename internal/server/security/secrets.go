@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/hidden"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/base/redact"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 const (
@@ -21,7 +21,7 @@ const (
 )
 
 // Secrets is the cluster's store for cloud credentials, connection strings and passphrases. It
-// implements hidden.Source.
+// implements redact.Source.
 type Secrets struct {
 	s     *Service
 	table table[storedSecret] // by name
@@ -51,7 +51,7 @@ func secretLabel(name string) string { return "secret " + name }
 
 // Put creates or replaces a secret. The argument updatedBy is the caller's name, and requestID may
 // be empty.
-func (x *Secrets) Put(ctx context.Context, requestID, updatedBy, name string, value hidden.Value) error {
+func (x *Secrets) Put(ctx context.Context, requestID, updatedBy, name string, value redact.Value) error {
 	if err := CheckSecretName(name); err != nil {
 		return err
 	}
@@ -68,14 +68,14 @@ func (x *Secrets) Put(ctx context.Context, requestID, updatedBy, name string, va
 }
 
 // Secret returns the decrypted value of the named secret.
-func (x *Secrets) Secret(name string) (hidden.Value, error) {
+func (x *Secrets) Secret(name string) (redact.Value, error) {
 	r, err := x.find(name)
 	if err != nil {
-		return hidden.Value{}, err
+		return redact.Value{}, err
 	}
 	plain, err := x.s.unseal(secretLabel(name), r.value.Sealed)
 	defer clear(plain)
-	return hidden.New(string(plain)), err
+	return redact.New(string(plain)), err
 }
 
 // Delete deletes a secret. An unknown name is an error, so that a typo does not look like a
@@ -99,7 +99,7 @@ func (x *Secrets) List() (list []SecretInfo) {
 func (x *Secrets) find(name string) (row[storedSecret], error) {
 	r, ok := x.table.rows(x.s.state())[name]
 	if !ok {
-		return r, cmp.Or(CheckSecretName(name), mistake.UnknownSecret.Errorf("secret %q does not exist", name))
+		return r, cmp.Or(CheckSecretName(name), errcode.UnknownSecret.Errorf("secret %q does not exist", name))
 	}
 	return r, nil
 }

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 const (
@@ -132,7 +132,7 @@ func hasUsage(c *x509.Certificate, usage x509.ExtKeyUsage) bool {
 
 func checkValidityPeriod(c *x509.Certificate, now time.Time, source string) error {
 	if now.Before(c.NotBefore) || now.After(c.NotAfter) {
-		return mistake.NotCurrent.Errorf("the certificate in %s is valid from %s to %s", source, c.NotBefore.Format(time.RFC3339), c.NotAfter.Format(time.RFC3339))
+		return errcode.NotCurrent.Errorf("the certificate in %s is valid from %s to %s", source, c.NotBefore.Format(time.RFC3339), c.NotAfter.Format(time.RFC3339))
 	}
 	return nil
 }
@@ -205,7 +205,7 @@ func (s *Service) checkExpiry(context.Context) (err error) {
 	for _, c := range s.currentCerts().list {
 		left := c.Leaf.NotAfter.Sub(s.o.Now())
 		if left < min(c.Leaf.NotAfter.Sub(c.Leaf.NotBefore)/9, warnBeforeMax) && (left > 0 || c.Source != FromACME) {
-			err = errors.Join(err, mistake.NotCurrent.Errorf("the server certificate %s is only valid until %s", cert.Thumbprint(c.Leaf), c.Leaf.NotAfter.Format(time.RFC3339)))
+			err = errors.Join(err, errcode.NotCurrent.Errorf("the server certificate %s is only valid until %s", cert.Thumbprint(c.Leaf), c.Leaf.NotAfter.Format(time.RFC3339)))
 		}
 	}
 	return err

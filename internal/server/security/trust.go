@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // trustStore holds the CAs that are trusted for node certificates. It is valid for one version of
@@ -62,10 +62,10 @@ func (s *Service) issuerOf(st *state.State, leaf *x509.Certificate) (name string
 }
 
 // verifyNode verifies that chain belongs to a node of this cluster, and returns that node. Errors
-// are of type *mistake.Error.
+// are of type *errcode.Error.
 func (s *Service) verifyNode(chain []*x509.Certificate) (cert.Node, error) {
 	if len(chain) == 0 {
-		return cert.Node{}, mistake.NotANode.Errorf("the other node has no certificate")
+		return cert.Node{}, errcode.NotANode.Errorf("the other node has no certificate")
 	}
 	t, leaf, now := s.trusted(), chain[0], s.o.Now()
 	own, isMember := cert.NodeOf(t.own.Leaf)
@@ -74,11 +74,11 @@ func (s *Service) verifyNode(chain []*x509.Certificate) (cert.Node, error) {
 	case !isMember:
 		return n, errNoAuthority()
 	case !isNode:
-		return n, mistake.NotANode.Errorf("certificate %.64q is not that of a node", leaf.Subject.CommonName)
+		return n, errcode.NotANode.Errorf("certificate %.64q is not that of a node", leaf.Subject.CommonName)
 	case n.ClusterID != own.ClusterID:
-		return n, mistake.OtherCluster.Errorf("one node belongs to cluster %.36s, and the other to cluster %s", n.ClusterID, own.ClusterID)
+		return n, errcode.OtherCluster.Errorf("one node belongs to cluster %.36s, and the other to cluster %s", n.ClusterID, own.ClusterID)
 	case now.Before(leaf.NotBefore) || now.After(leaf.NotAfter):
-		return n, mistake.NodeExpired.Errorf("the certificate of node %.36s is only valid from %s to %s", n.Instance,
+		return n, errcode.NodeExpired.Errorf("the certificate of node %.36s is only valid from %s to %s", n.Instance,
 			leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339))
 	}
 	if _, ok := t.verified.Load(cert.Fingerprint(leaf)); ok {
@@ -86,9 +86,9 @@ func (s *Service) verifyNode(chain []*x509.Certificate) (cert.Node, error) {
 	}
 	if err := verifyChain(chain, t.authorities, now); err != nil {
 		if _, known := s.issuerOf(s.state(), leaf); known {
-			return n, mistake.NodeRetired.Errorf("the certificate of node %.36s is signed by an authority that was retired", n.Instance)
+			return n, errcode.NodeRetired.Errorf("the certificate of node %.36s is signed by an authority that was retired", n.Instance)
 		}
-		return n, mistake.NotANode.Errorf("the certificate of node %.36s is not signed by this cluster (%v)", n.Instance, err)
+		return n, errcode.NotANode.Errorf("the certificate of node %.36s is not signed by this cluster (%v)", n.Instance, err)
 	}
 	t.verified.Store(cert.Fingerprint(leaf), true)
 	return n, nil

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 const (
@@ -37,17 +37,17 @@ func (s *Service) loadWellKnown() error {
 		issuer, err := x509.ParseCertificate(data)
 		if err != nil {
 			if data, err = vfs.ReadFile(s.o.Disk, entry); err != nil {
-				return mistake.NoCertificateFile.Errorf("cannot read Security.WellKnownIssuers.Admin (%.300s)", err)
+				return errcode.NoCertificateFile.Errorf("cannot read Security.WellKnownIssuers.Admin (%.300s)", err)
 			}
 			if issuer, err = cert.Parse(data, "", entry); err != nil {
 				return err
 			}
 		}
 		if !issuer.IsCA {
-			return mistake.NotAnIssuer.Errorf("%q in Security.WellKnownIssuers.Admin is not a certificate authority", issuer.Subject.CommonName)
+			return errcode.NotAnIssuer.Errorf("%q in Security.WellKnownIssuers.Admin is not a certificate authority", issuer.Subject.CommonName)
 		}
 		if _, own := s.authorities.rows(s.state())[cert.KeyHash(issuer)]; own {
-			return mistake.NotAnIssuer.Errorf("Security.WellKnownIssuers.Admin has the cluster's own authority, which would make every user an administrator")
+			return errcode.NotAnIssuer.Errorf("Security.WellKnownIssuers.Admin has the cluster's own authority, which would make every user an administrator")
 		}
 		w.issuers = append(w.issuers, issuer)
 		w.roots.AddCert(issuer)

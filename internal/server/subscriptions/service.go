@@ -6,8 +6,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/hidden"
 	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/redact"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/config"
@@ -24,7 +24,7 @@ type Node interface {
 	// NewRand returns a generator that the caller owns.
 	NewRand() *rand.Rand
 	// Secret returns a named secret of the server.
-	Secret(name string) (hidden.Value, error)
+	Secret(name string) (redact.Value, error)
 }
 
 // Options holds the dependencies of a Service. All are required unless their comment says

@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // CheckPrivileges returns a *PrivilegeError if a definition needs privileges that its author lacks.
 // Only an operator may use the node's files, programs and secrets. The administrator of a database
 // may use folders below Backup.LocalRootPath, except the data directory.
-func (s *Service) CheckPrivileges(privileges []connection.Privilege, targets target.Settings, byOperator bool) error {
+func (s *Service) CheckPrivileges(privileges []connection.Privilege, targets objstore.Settings, byOperator bool) error {
 	for _, p := range privileges {
 		if !byOperator && !(p.IsFolder && s.config.Backup.LocalRoot != "" && !s.isInDataDir(targets.Local.FolderPath)) {
 			return &PrivilegeError{p}
@@ -38,13 +38,13 @@ func (s *Service) isInDataDir(folder string) bool {
 }
 
 // CheckTargets returns an error for targets that this node's settings do not allow.
-func (s *Service) CheckTargets(targets target.Settings) error {
+func (s *Service) CheckTargets(targets objstore.Settings) error {
 	for _, to := range targets.Enabled() {
 		if err := s.targets.Check(to); err != nil {
 			return err
 		}
 		if l := to.Local; l != nil && l.FolderPath != "" && s.config.Backup.LocalRoot == "" && !filepath.IsAbs(l.FolderPath) {
-			return target.Invalidf("LocalSettings.FolderPath is %q: use an absolute path on the server, or set Backup.LocalRootPath", l.FolderPath)
+			return objstore.Invalidf("LocalSettings.FolderPath is %q: use an absolute path on the server, or set Backup.LocalRootPath", l.FolderPath)
 		}
 	}
 	return nil

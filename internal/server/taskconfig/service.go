@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/storage/secret"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Node is the part of the server that the service depends on.
@@ -25,7 +25,7 @@ type Options struct {
 	Config   config.Config
 	Cluster  *cluster.Cluster
 	Security *security.Service // nil on a node without TLS
-	Targets  target.Options    // the targets that this node allows
+	Targets  objstore.Options  // the targets that this node allows
 	Random   io.Reader         // source of keys and nonces
 }
 
@@ -36,7 +36,7 @@ type Service struct {
 	config   config.Config
 	cluster  *cluster.Cluster
 	security *security.Service
-	targets  target.Options
+	targets  objstore.Options
 	random   io.Reader
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/audit"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // authorize rejects a connection that lacks write permission for database, which is required
@@ -30,7 +30,7 @@ func (n serverNode) authorize(ctx context.Context, conn net.Conn, database strin
 	chain := tlsState.PeerCertificates
 	check := func() (access.Caller, error) {
 		if len(chain) == 0 {
-			return access.Caller{}, mistake.WorkerWithoutCertificate.Errorf("this server requires authentication")
+			return access.Caller{}, errcode.WorkerWithoutCertificate.Errorf("this server requires authentication")
 		}
 		caller, err := sec.Identify(chain)
 		if err == nil {
@@ -42,7 +42,7 @@ func (n serverNode) authorize(ctx context.Context, conn net.Conn, database strin
 	if err == nil {
 		return sec.Watch(closerFunc(revoke), func() error { _, err := check(); return err }), nil
 	}
-	if mistake.Of(err) == mistake.Unregistered {
+	if errcode.Of(err) == errcode.Unregistered {
 		sec.DelayUnknown(ctx, conn.RemoteAddr().String(), chain[0])
 	}
 	n.Audit(refusalEntry(caller, conn, database, err))
@@ -57,7 +57,7 @@ func refusalEntry(caller access.Caller, conn net.Conn, database string, refusal 
 	if host, _, err := net.SplitHostPort(e.From); err == nil {
 		e.From = host // the audit log groups refusals by host
 	}
-	if m, ok := errors.AsType[*mistake.Error](refusal); ok {
+	if m, ok := errors.AsType[*errcode.Error](refusal); ok {
 		e.Reason = m.Descriptor.Code + ": " + m.What
 	}
 	return e

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/silence"
+	"github.com/rookerydb/rookery/internal/server/deadpeer"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
@@ -95,7 +95,7 @@ func (s *session) watch(ctx, connCtx context.Context, closeConn func()) {
 	for ctx.Err() == nil {
 		select {
 		case <-tick.C:
-			if silence.Detect(s.socket) {
+			if deadpeer.Detect(s.socket) {
 				s.abort(errPeerDead)
 			}
 		case <-ctx.Done():

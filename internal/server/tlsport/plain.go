@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // plainBytesMax limits how much of a request without TLS is read.
@@ -18,7 +18,7 @@ const plainBytesMax = 64 << 10
 // respondPlainHTTP responds to a client that sent plain HTTP to the TLS port. Browsers are
 // redirected to https, and other clients get an error response. It returns the error to log.
 func (p *Port) respondPlainHTTP(conn net.Conn) error {
-	cause := mistake.PlainOnTLS.Errorf("this port only accepts TLS")
+	cause := errcode.PlainOnTLS.Errorf("this port only accepts TLS")
 	in := bufio.NewReader(io.LimitReader(conn, plainBytesMax))
 	req, err := http.ReadRequest(in)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // The protocols that a client does not have to select with ALPN.
@@ -164,7 +164,7 @@ func (p *Port) dispatch(ctx context.Context, conn net.Conn) bool {
 	ready, protocol, err := p.handshake(ctx, conn)
 	if err != nil {
 		level := slog.LevelDebug // usually port scans and health checks of load balancers
-		if _, known := errors.AsType[*mistake.Error](err); known {
+		if _, known := errors.AsType[*errcode.Error](err); known {
 			level = slog.LevelWarn
 		}
 		// omit the port, so that the log can coalesce repeats
@@ -199,7 +199,7 @@ func (p *Port) handshake(ctx context.Context, conn net.Conn) (ready net.Conn, pr
 	}
 	tlsConn := tls.Server(in, p.config)
 	if err := tlsConn.Handshake(); err != nil {
-		return nil, "", mistake.FromHandshakeError(err)
+		return nil, "", errcode.FromHandshakeError(err)
 	}
 	if negotiated := tlsConn.ConnectionState().NegotiatedProtocol; negotiated != "" {
 		return tlsConn, negotiated, nil

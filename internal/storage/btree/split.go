@@ -3,8 +3,8 @@ package btree
 import (
 	"encoding/binary"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/storage/page"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // split distributes the entries of n, the page at the given level of t.path, and the new entry e
@@ -153,7 +153,7 @@ func (t *Tree) splitOff(s splitter, at int) (node, error) {
 		return nil, err
 	}
 	for j := at; j <= s.n.count(); j++ {
-		if planted.Is(planted.SplitLosesEntry) && j == s.n.count() && j > at && page.Number(right)%16 == 3 {
+		if mutation.Is(mutation.SplitLosesEntry) && j == s.n.count() && j > at && page.Number(right)%16 == 3 {
 			break
 		}
 		e, ok := s.entry(j)

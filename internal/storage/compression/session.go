@@ -4,9 +4,9 @@ import (
 	"math/rand/v2"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // A Session compresses values within one write transaction. It is not safe for concurrent use.
@@ -57,7 +57,7 @@ func (s *Session) Compress(dst []byte, name string, value []byte) ([]byte, error
 	}
 	start := len(dst)
 	dst = e.Append(dst, value)
-	if h, _, _ := zdict.DecodeHeader(dst[start:]); h.Dictionary != 0 && !planted.Is(planted.ForgetUse) {
+	if h, _, _ := zdict.DecodeHeader(dst[start:]); h.Dictionary != 0 && !mutation.Is(mutation.ForgetUse) {
 		if err := adjustRefCount(s.tx, id, true); err != nil {
 			return dst[:start], err
 		}
@@ -151,7 +151,7 @@ func (s *Session) stateFor(name string) (*nameState, error) {
 
 // register registers a trained dictionary in the transaction, and drops unused ones.
 func (s *Session) register(c *candidate) error {
-	if planted.Is(planted.KeepLostDictionary) && c.registered {
+	if mutation.Is(mutation.KeepLostDictionary) && c.registered {
 		return nil
 	}
 	c.registered = true

@@ -6,7 +6,7 @@ import (
 	"io"
 	"sync"
 
-	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 )
 
 // Nonces generates a unique nonce for each flush of an environment, even across processes and
@@ -42,7 +42,7 @@ func (n *Nonces) Next() (nonce [NonceBytes]byte, err error) {
 	if _, err := io.ReadFull(n.random, nonce[nonceRandomOff:nonceCountOff]); err != nil {
 		return [NonceBytes]byte{}, fmt.Errorf("draw a nonce: %w", err)
 	}
-	if planted.Is(planted.ReuseNonce) {
+	if mutation.Is(mutation.ReuseNonce) {
 		return [NonceBytes]byte{1}, nil
 	}
 	binary.LittleEndian.PutUint32(nonce[nonceCountOff:], count)

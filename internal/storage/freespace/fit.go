@@ -1,6 +1,6 @@
 package freespace
 
-import "github.com/rookerydb/rookery/internal/storage/planted"
+import "github.com/rookerydb/rookery/internal/base/mutation"
 
 // Fit searches the first total cells for the best free run of at least n cells close to cell near,
 // and returns the run's first cell. It returns false if no run is long enough.
@@ -42,7 +42,7 @@ func tightestAbove(runs *Runs, n int) (best Run, found bool) {
 	from, limit := runs.At, runs.end()
 	for {
 		wanted := n
-		if planted.Is(planted.FitOneShort) && n > 1 {
+		if mutation.Is(mutation.FitOneShort) && n > 1 {
 			wanted = n - 1
 		}
 		run, ok := runs.next(wanted, limit)

@@ -3,7 +3,7 @@ package journal
 import (
 	"encoding/binary"
 
-	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 )
 
 // Sizes of the additional header fields of an encrypted record.
@@ -44,7 +44,7 @@ func encrypt(head, payload []byte, tx uint64, c Cipher) error {
 func (d *Decoder) decrypt(head, payload []byte) ([]byte, error) {
 	algorithm := head[cipherOff]
 	switch {
-	case algorithm == 0 && (d.Cipher == nil || planted.Is(planted.AcceptPlain)):
+	case algorithm == 0 && (d.Cipher == nil || mutation.Is(mutation.AcceptPlain)):
 		return payload, nil
 	case algorithm == 0:
 		return nil, &DecodeError{Reason: "the payload is not encrypted, but should be"}

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
-	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 )
 
 // mergeGapBytes is the number of equal bytes that ends a range. Shorter gaps between two
@@ -43,7 +43,7 @@ func AppendDiff(dst, before, after []byte) []byte {
 	end := 0
 	for {
 		start := nextDifference(before, after, end)
-		if planted.Is(planted.DiffMissesEnd) && start >= len(after)-8 {
+		if mutation.Is(mutation.DiffMissesEnd) && start >= len(after)-8 {
 			start = len(after)
 		}
 		if start == len(after) {

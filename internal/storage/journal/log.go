@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"path"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // Position is a location in the journals of one environment.
@@ -98,7 +98,7 @@ func (l *Log) Append(h Header, payload []byte) (AppendResult, error) {
 	if err != nil {
 		return AppendResult{}, err
 	}
-	if planted.Is(planted.LoseRecord) && h.Tx%16 == 9 {
+	if mutation.Is(mutation.LoseRecord) && h.Tx%16 == 9 {
 		clear(record)
 	}
 	if _, err := l.current.WriteAt(record, l.off); err != nil {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/klauspost/compress/s2"
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/zeebo/xxh3"
 )
 
@@ -105,7 +105,7 @@ func ReadHeader(src []byte) (h Header, size int, err error) {
 		return Header{}, 0, &DecodeError{Reason: "fewer bytes than the record has"}
 	}
 	hash := binary.LittleEndian.Uint64(src[hashOff:])
-	if xxh3.Hash(src[versionOff:HeaderBytes+stored]) != hash && !planted.Is(planted.TrustTornRecord) {
+	if xxh3.Hash(src[versionOff:HeaderBytes+stored]) != hash && !mutation.Is(mutation.TrustTornRecord) {
 		return Header{}, 0, &DecodeError{Reason: "the hash does not agree"}
 	}
 	return decodeHeader(src), size, nil

@@ -7,8 +7,8 @@ import (
 	"io"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // Start is the point from which a log is replayed, as stored in the environment's header: every
@@ -199,7 +199,7 @@ func (o *Options) matchesHeader(head []byte, number uint64) bool {
 // checkEnd verifies that no valid record of a later transaction exists anywhere past the end of the
 // log.
 func (r *replayer) checkEnd() error {
-	if planted.Is(planted.AcceptGap) {
+	if mutation.Is(mutation.AcceptGap) {
 		return nil
 	}
 	off := r.end.Off

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/zeebo/xxh3"
 )
 
@@ -27,7 +27,7 @@ func Verify(run []byte, no No) error {
 	if len(run) < SizeBytes {
 		return &ChecksumError{No: no, Reason: BadSize}
 	}
-	if Number(run) != no && !planted.Is(planted.TrustPlace) {
+	if Number(run) != no && !mutation.Is(mutation.TrustPlace) {
 		return &ChecksumError{No: no, Want: uint64(no), Got: uint64(Number(run)), Reason: WrongNumber}
 	}
 	if OverflowBytes(run) > OverflowBytesMax || len(run) < RunLen(run)*SizeBytes {
@@ -35,7 +35,7 @@ func Verify(run []byte, no No) error {
 	}
 	run = run[:RunLen(run)*SizeBytes]
 	want, rest := StoredChecksum(run), binary.LittleEndian.Uint64(MAC(run)[checksumBytes:])
-	if got := checksum(run); (got != want || rest != 0) && !planted.Is(planted.TrustPages) {
+	if got := checksum(run); (got != want || rest != 0) && !mutation.Is(mutation.TrustPages) {
 		return &ChecksumError{No: no, Want: want, Got: got, Reason: BadChecksum}
 	}
 	return nil

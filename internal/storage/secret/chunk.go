@@ -4,7 +4,7 @@ import (
 	"unsafe"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
-	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 )
 
 // chunk is a region that an Arena has obtained from the system, with a record of which of its
@@ -69,7 +69,7 @@ func (c *chunk) freeRun(b []byte) int {
 
 // wipe overwrites memory that is being freed.
 func wipe(b []byte) {
-	if planted.Is(planted.KeepClear) {
+	if mutation.Is(mutation.KeepClear) {
 		return
 	}
 	clear(b)

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/storage/page"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // errStop ends an iteration early. It is never returned to callers.
@@ -101,7 +101,7 @@ func (s *Sections) freeRun(no page.No) (int, error) {
 	}
 	n := page.OverflowBytes(run)
 	s.state.OverflowPages -= uint64(page.RunPages(n))
-	if planted.Is(planted.LeakRun) {
+	if mutation.Is(mutation.LeakRun) {
 		return n, nil
 	}
 	return n, s.pages.Free(no)

@@ -21,8 +21,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/logical"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
 func put(t testing.TB, id, text string) *database.Put {
@@ -460,13 +460,13 @@ func TestSpool_ReadsWhatWasWritten(t *testing.T) {
 func TestYieldingTarget_PausesOnlyWhileClientsWrite(t *testing.T) {
 	withFixture(t, 14, 0, func(w *fixture) {
 		w.open()
-		folder, err := target.Options{FS: memfs.New()}.Open(w.t.Context(), target.InFolder("/backups"))
+		folder, err := objstore.Options{FS: memfs.New()}.Open(w.t.Context(), objstore.InFolder("/backups"))
 		must(w.t, err)
 		to := yieldingTarget{folder, w.db.Env()}
 		store := func(name string) time.Duration {
 			start := time.Now()
-			must(w.t, to.Put(w.t.Context(), name, target.Bytes(make([]byte, 2*yieldBytes-1)), time.Time{}))
-			_, err := target.ReadAll(w.t.Context(), to, name)
+			must(w.t, to.Put(w.t.Context(), name, objstore.Bytes(make([]byte, 2*yieldBytes-1)), time.Time{}))
+			_, err := objstore.ReadAll(w.t.Context(), to, name)
 			must(w.t, err)
 			return time.Since(start)
 		}

@@ -18,8 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
 // order returns a document of about 1.2 KB.
@@ -68,7 +68,7 @@ func BenchmarkThirtyDays(b *testing.B) {
 		runners, targets := map[string]*Runner{}, map[string]*targettest.Memory{}
 		for name, config := range configs {
 			targets[name] = targettest.New()
-			config.Destinations = []target.Destination{targets[name].Destination()}
+			config.Destinations = []objstore.Destination{targets[name].Destination()}
 			runner := New(Options{DB: db, Cluster: c, NodeTag: "A", Open: targettest.Opener(targets[name]), FS: disk, Dir: dbName}, config)
 			if runners[name] = runner; config.Continuous {
 				wg.Go(func() { _ = runner.Ship(ctx) })
@@ -95,7 +95,7 @@ func BenchmarkThirtyDays(b *testing.B) {
 	}
 }
 
-func storedMB(b *testing.B, t target.Target) (mb float64) {
+func storedMB(b *testing.B, t objstore.Target) (mb float64) {
 	b.Helper()
 	for o, err := range t.List(b.Context(), "") {
 		must(b, err)
@@ -111,8 +111,8 @@ func openOnDisk(b *testing.B) (db *database.DB, dir string, snapshot func(contex
 	dir = filepath.ToSlash(b.TempDir())
 	db = openOrders(b, vfs.OS(), dir+"/db", 150_000, rand.New(rand.NewPCG(1, 2)))
 	return db, dir, func(ctx context.Context) error {
-		r := New(Options{DB: db, NodeTag: "A", Open: target.Options{}.Open, FS: vfs.OS(), Dir: dir + "/db"},
-			Config{Kind: archive.Snapshot, Destinations: []target.Destination{target.InFolder(dir + "/backups")}})
+		r := New(Options{DB: db, NodeTag: "A", Open: objstore.Options{}.Open, FS: vfs.OS(), Dir: dir + "/db"},
+			Config{Kind: archive.Snapshot, Destinations: []objstore.Destination{objstore.InFolder(dir + "/backups")}})
 		defer r.Close()
 		_, err := r.Backup(ctx, true, nil)
 		return err

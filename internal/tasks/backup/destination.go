@@ -12,17 +12,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // destination is one target of the task, together with the Runner's state for it.
 type destination struct {
-	target.Destination
+	objstore.Destination
 	hold string // name of the hold that retains journals or tombstones for this target
 	sent atomic.Int64
 
 	openMu ctxMutex // guards opened
-	opened target.Target
+	opened objstore.Target
 
 	// Guarded by Runner.mu.
 	state       *targetState
@@ -50,7 +50,7 @@ func baseOf(m *archive.Manifest, chainStart time.Time) *baseBackup {
 	return b
 }
 
-func newDestination(d target.Destination, task uint64) *destination {
+func newDestination(d objstore.Destination, task uint64) *destination {
 	sum := sha256.Sum256([]byte(d.Location()))
 	return &destination{Destination: d, hold: fmt.Sprintf("%d/%s-%x", task, d.Kind(), sum[:4]), openMu: newCtxMutex()}
 }
@@ -62,7 +62,7 @@ func (d *destination) setBase(b *baseBackup) {
 
 // open returns the target, opening it on first use. The target is wrapped in the task's rate limit
 // and a watchdog.
-func (r *Runner) open(ctx context.Context, d *destination) (target.Target, error) {
+func (r *Runner) open(ctx context.Context, d *destination) (objstore.Target, error) {
 	if err := d.openMu.lock(ctx); err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func (r *Runner) open(ctx context.Context, d *destination) (target.Target, error
 		if err != nil {
 			return nil, err
 		}
-		d.opened = target.Throttle(&watchdogTarget{Target: t}, r.limiter)
+		d.opened = objstore.Throttle(&watchdogTarget{Target: t}, r.limiter)
 	}
 	return d.opened, nil
 }
@@ -87,7 +87,7 @@ func (d *destination) close() error {
 
 // put stores a file and reads it back. If the file appears damaged, put tries once more, to
 // distinguish a bad download from a bad file.
-func (d *destination) put(ctx context.Context, t target.Target, o archive.Object, content io.ReaderAt, keepUntil time.Time) error {
+func (d *destination) put(ctx context.Context, t objstore.Target, o archive.Object, content io.ReaderAt, keepUntil time.Time) error {
 	err := archive.PutVerified(ctx, t, o, content, keepUntil)
 	if is[*archive.DamagedError](err) {
 		if retryErr := archive.PutVerified(ctx, t, o, content, keepUntil); !isBadUpload(err) || !isBadUpload(retryErr) {
@@ -100,6 +100,6 @@ func (d *destination) put(ctx context.Context, t target.Target, o archive.Object
 	return err
 }
 
-func (d *destination) putBytes(ctx context.Context, t target.Target, o archive.Object, b []byte, keepUntil time.Time) error {
+func (d *destination) putBytes(ctx context.Context, t objstore.Target, o archive.Object, b []byte, keepUntil time.Time) error {
 	return d.put(ctx, t, o, bytes.NewReader(b), keepUntil)
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // TargetError reports a failure in one target. Runner.Backup joins one for each target that failed.
@@ -43,7 +43,7 @@ func isBadUpload(err error) bool {
 	if damage, ok := errors.AsType[*archive.DamagedError](err); ok {
 		return damage.Damage != archive.Missing
 	}
-	return is[*target.ExistsError](err)
+	return is[*objstore.ExistsError](err)
 }
 
 func is[E error](err error) bool {

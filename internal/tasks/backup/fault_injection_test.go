@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
 // faultInjector injects faults into random calls of the targets, and cuts the power during one of

@@ -22,7 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
 const dbName = "shop"

@@ -7,16 +7,16 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // targetListing is the task's files in a target, as seen by one listing.
 type targetListing struct {
-	target  target.Target
+	target  objstore.Target
 	catalog *archive.Catalog
 
 	// The fields below describe one timeline.
@@ -157,7 +157,7 @@ func (s *targetListing) analyzeLog(log *archive.LogFolder, damaged []string) {
 // from the database's.
 func (r *Runner) contradicts(s *targetListing) bool {
 	last := r.env.LastCommit()
-	if planted.Is(planted.KeepTimeline) {
+	if mutation.Is(mutation.KeepTimeline) {
 		return false
 	}
 	if s.newest != nil && s.newest.Documents != nil {

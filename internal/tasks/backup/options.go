@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Options holds the resources that a Runner needs from its node. DB, NodeTag, Open, FS and Dir are
@@ -22,7 +22,7 @@ type Options struct {
 	DB      *database.DB
 	Cluster *cluster.Cluster // if nil, snapshots have no cluster data and logical backups are refused
 	NodeTag string
-	Open    target.Opener
+	Open    objstore.Opener
 
 	// DatabaseKey and Keys are set for an encrypted database. Snapshots store DatabaseKey wrapped
 	// with Config.Key. Keys returns the keys of the database's values in the cluster, for a single
@@ -69,7 +69,7 @@ type Config struct {
 	Key            *archive.Key // nil means no encryption
 	AllowClearText bool         // allows backing up an encrypted database without Key
 
-	Destinations   []target.Destination
+	Destinations   []objstore.Destination
 	BytesPerSecond int64 // limit for all uploads together; 0 means no limit
 	Retention      plan.Rule
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // pacer throttles long-running work. The work runs at full speed while the database is idle. While
@@ -55,7 +55,7 @@ func (p *pacer) step(ctx context.Context) error {
 // yieldingTarget is a target that pauses between the chunks of an upload or a download while
 // clients write.
 type yieldingTarget struct {
-	target.Target
+	objstore.Target
 	env *storage.Env
 }
 
@@ -72,7 +72,7 @@ func (t yieldingTarget) yieldFunc(ctx context.Context) func() bool {
 	}
 }
 
-func (t yieldingTarget) Put(ctx context.Context, name string, c target.Content, keepUntil time.Time) error {
+func (t yieldingTarget) Put(ctx context.Context, name string, c objstore.Content, keepUntil time.Time) error {
 	c.Yield = t.yieldFunc(ctx)
 	return t.Target.Put(ctx, name, c, keepUntil)
 }

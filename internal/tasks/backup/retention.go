@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // applyRetention applies the retention rule in a target whose backup succeeded. Errors go into the
@@ -39,7 +39,7 @@ func (u *backupRun) removeExpired(ctx context.Context, up *targetUpload) error {
 		own.Keep = append(own.Keep, up.base.id)
 	}
 	u.mu.Unlock()
-	if u.c.Drill && m.LastDrill != nil && m.LastDrill.Error != "" && !m.NoRoom && !planted.Is(planted.RetainUnproven) {
+	if u.c.Drill && m.LastDrill != nil && m.LastDrill.Error != "" && !m.NoRoom && !mutation.Is(mutation.RetainUnproven) {
 		return errors.New("nothing is removed until a restore drill passes")
 	}
 	if m.Proven != "" {
@@ -146,7 +146,7 @@ func markDamage(c *archive.Catalog, damaged []string) {
 func (u *backupRun) remove(ctx context.Context, up *targetUpload, removal plan.Removal) error {
 	for i, name := range removal.Files {
 		err := up.target.Remove(ctx, name)
-		if is[*target.RefusedError](err) {
+		if is[*objstore.RefusedError](err) {
 			if up.result.RefusedCount += len(removal.Files) - i; len(up.result.Refused) < reportedNamesMax {
 				up.result.Refused = append(up.result.Refused, fmt.Sprintf("%s: %v", removal.What, err))
 			}

@@ -18,7 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/logical"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Runner does the work of one backup task on one open database. Its methods are safe for concurrent
@@ -29,7 +29,7 @@ type Runner struct {
 	env          *storage.Env
 	owner        archive.Owner
 	packing      archive.Packing
-	limiter      *target.Limiter
+	limiter      *objstore.Limiter
 	destinations []*destination
 	created      time.Time
 	tuning       tuning
@@ -57,7 +57,7 @@ func New(o Options, c Config) *Runner {
 	c.FullEvery = cmp.Or(c.FullEvery, c.LockFor)
 	r := &Runner{
 		o: o, c: c, env: o.DB.Env(), owner: archive.Owner{DatabaseID: o.DB.GroupID(), Task: c.TaskID}, created: o.Now(), runMu: newCtxMutex(), tuning: defaultTuning,
-		packing: archive.Packing{Compression: c.Compression, Key: c.Key}, limiter: target.NewLimiter(c.BytesPerSecond),
+		packing: archive.Packing{Compression: c.Compression, Key: c.Key}, limiter: objstore.NewLimiter(c.BytesPerSecond),
 	}
 	for _, d := range c.Destinations {
 		r.destinations = append(r.destinations, newDestination(d, c.TaskID))

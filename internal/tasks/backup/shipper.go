@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Reasons for gaps, other than the start of a new timeline.
@@ -31,7 +31,7 @@ type shipper struct {
 	d *destination
 
 	shipMu     ctxMutex // guards the fields below, up to auditedTx
-	target     target.Target
+	target     objstore.Target
 	writer     *archive.LogWriter
 	pending    *packedLog // retried unchanged, so that a lost response does not leave a second file
 	cluster    clusterLog
@@ -419,7 +419,7 @@ func (s *shipper) sendPending(ctx context.Context, hold *storage.LogHold) error 
 		r.recordDamage(s.d, p.Name)
 		err = r.writeState() // Persist the damage now, because after a restart only the last file is read again.
 	}
-	if err != nil && !planted.Is(planted.ShipUnconfirmed) {
+	if err != nil && !mutation.Is(mutation.ShipUnconfirmed) {
 		return err
 	}
 	r.mu.Lock()

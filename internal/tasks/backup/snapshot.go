@@ -10,9 +10,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
@@ -101,7 +101,7 @@ func (s *snapshot) write(ctx context.Context) error {
 		m.DatabaseKey = s.c.Key.Wrap(key.Open())
 		key.Close()
 	}
-	if !planted.Is(planted.ManifestEarly) {
+	if !mutation.Is(mutation.ManifestEarly) {
 		s.awaitUploads(0)
 	}
 	m.Finished = s.o.Now()
@@ -217,7 +217,7 @@ func (s *snapshot) copyPages(ctx context.Context, x *storage.Export) error {
 	var at storage.PageNo
 	s.pacer.resetWork()
 	for _, r := range ranges {
-		if planted.Is(planted.ResumeBlind) && r.End != noEnd {
+		if mutation.Is(mutation.ResumeBlind) && r.End != noEnd {
 			at = r.End
 		}
 		for x.Seek(at); at < r.End; {

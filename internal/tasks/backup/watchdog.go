@@ -9,14 +9,14 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // watchdogTarget wraps a target so that its calls always return: when they transfer no byte for
 // stallMax, and soon after their context is done. A call that ignores its context is abandoned, and
 // loses access to the caller's memory. Until it returns, further calls fail immediately.
 type watchdogTarget struct {
-	target.Target
+	objstore.Target
 	abandoned atomic.Int32
 }
 
@@ -28,7 +28,7 @@ type watchdog struct {
 }
 
 func (t *watchdogTarget) stallError() error {
-	return &target.UnavailableError{Location: t.Location(), Err: fmt.Errorf("it has not responded for %v", stallMax)}
+	return &objstore.UnavailableError{Location: t.Location(), Err: fmt.Errorf("it has not responded for %v", stallMax)}
 }
 
 // begin returns the context and the watchdog for a call. The caller must call the watchdog's
@@ -88,7 +88,7 @@ func (t *watchdogTarget) do(ctx context.Context, call func(context.Context, *wat
 }
 
 // Put stores a file. Each read of c counts as progress, and c is not read after Put returns.
-func (t *watchdogTarget) Put(ctx context.Context, name string, c target.Content, keepUntil time.Time) error {
+func (t *watchdogTarget) Put(ctx context.Context, name string, c objstore.Content, keepUntil time.Time) error {
 	lease := &readLease{}
 	defer lease.end()
 	return t.do(ctx, func(ctx context.Context, w *watchdog) error {
@@ -148,7 +148,7 @@ func (t *watchdogTarget) Get(ctx context.Context, name string, from, length int6
 		n, failed = await(ctx, w, func() (int, error) { return r.Read(into) })
 		return copy(p, into[:n]), failed
 	}
-	return target.ReadCloser(read, func() error {
+	return objstore.ReadCloser(read, func() error {
 		defer w.cancel(nil)
 		_, err := await(ctx, w, func() (struct{}, error) { return struct{}{}, r.Close() })
 		return err
@@ -156,8 +156,8 @@ func (t *watchdogTarget) Get(ctx context.Context, name string, from, length int6
 }
 
 // List lists files. Time spent in the caller's loop body does not count as a stall.
-func (t *watchdogTarget) List(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
-	return func(yield func(target.Object, error) bool) {
+func (t *watchdogTarget) List(ctx context.Context, prefix string) iter.Seq2[objstore.Object, error] {
+	return func(yield func(objstore.Object, error) bool) {
 		lease, wanted := &readLease{}, true
 		err := t.do(ctx, func(ctx context.Context, w *watchdog) error {
 			for o, err := range t.Target.List(ctx, prefix) {
@@ -180,7 +180,7 @@ func (t *watchdogTarget) List(ctx context.Context, prefix string) iter.Seq2[targ
 			return nil
 		})
 		if lease.end(); err != nil && wanted {
-			yield(target.Object{}, err)
+			yield(objstore.Object{}, err)
 		}
 	}
 }

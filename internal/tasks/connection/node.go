@@ -6,15 +6,15 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/base/egress"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Node holds the resources and restrictions of the local node for a task that connects to another
 // system.
 type Node struct {
 	// Policy makes every outgoing connection.
-	Policy outgoing.Policy
+	Policy egress.Policy
 	// RootCAs verifies the certificates of other systems. Nil means the roots of the operating
 	// system.
 	RootCAs *x509.CertPool
@@ -22,7 +22,7 @@ type Node struct {
 	// no operator has approved its use.
 	Certificate func() *tls.Certificate
 	// Files configures the targets that files are written to.
-	Files target.Options
+	Files objstore.Options
 	// RequireTLS refuses connections without TLS. It is set for encrypted databases.
 	RequireTLS bool
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/base/hidden"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/base/redact"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Types lists all types of connection strings.
@@ -85,7 +85,7 @@ func (c String) JSON() json.RawMessage {
 		Type Type
 		*RavenSettings
 		*SQLSettings
-		*target.Settings
+		*objstore.Settings
 		*ElasticSettings
 		*QueueSettings
 	}{Name: c.Name, Type: c.Type}
@@ -157,7 +157,7 @@ func (s SQLSettings) validate() error {
 		return Invalidf("ConnectionString is missing")
 	case s.FactoryName == "":
 		return Invalidf("FactoryName is missing: use %s", factoryNames)
-	case s.driver() == "" || isURL(s.ConnectionString) || s.ConnectionString == hidden.Mask:
+	case s.driver() == "" || isURL(s.ConnectionString) || s.ConnectionString == redact.Mask:
 		return nil
 	}
 	_, err := Pairs(s.ConnectionString)

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Privilege describes a setting of a connection string or backup task that reaches beyond its
@@ -54,7 +54,7 @@ func (c String) Privileges() (list []Privilege) {
 		list = append(list, privilegesIn("RabbitMqConnectionSettings.ConnectionString", c.RabbitMQ.ConnectionString)...)
 	}
 	list = append(list, privilegesIn("ConnectionString", c.ConnectionString)...)
-	return append(list, TargetPrivileges(c.Settings, target.Settings{})...)
+	return append(list, TargetPrivileges(c.Settings, objstore.Settings{})...)
 }
 
 func privilegesIn(property, text string) (list []Privilege) {

@@ -10,7 +10,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/base/redact"
 )
 
 // shortSecretBytesMax is the length up to which a secret is masked only where it is a whole word.
@@ -42,7 +42,7 @@ func (e *redactedError) Unwrap() error { return e.cause }
 func (c String) RedactText(text string) string {
 	for _, secret := range c.secretEncodings() {
 		if len(secret) > shortSecretBytesMax {
-			text = strings.ReplaceAll(text, secret, hidden.Mask)
+			text = strings.ReplaceAll(text, secret, redact.Mask)
 		} else {
 			text = maskWord(text, secret)
 		}
@@ -89,7 +89,7 @@ func maskWord(text, word string) string {
 		if isInWord(utf8.DecodeLastRuneInString(text[:from])) || isInWord(utf8.DecodeRuneInString(text[to:])) {
 			out.WriteString(text[at:to])
 		} else {
-			out.WriteString(text[at:from] + hidden.Mask)
+			out.WriteString(text[at:from] + redact.Mask)
 		}
 		at = to
 	}

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/hidden"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/base/redact"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Secrets holds the secrets of a connection string, exactly as written in it, keyed by property
@@ -19,12 +19,12 @@ type Secrets = map[string]string
 // A visitor returns the replacement for a secret.
 type visitor func(property, value string) string
 
-// Split returns a copy of c in which each secret is replaced by hidden.Mask, and the secrets.
+// Split returns a copy of c in which each secret is replaced by redact.Mask, and the secrets.
 func (c String) Split() (String, Secrets) {
 	secrets := Secrets{}
 	return c.mapSecrets(func(property, value string) string {
 		secrets[property] = value
-		return hidden.Mask
+		return redact.Mask
 	}), secrets
 }
 
@@ -46,10 +46,10 @@ func (c String) HasMasks() bool {
 }
 
 func isMask(value string) bool {
-	return value == hidden.Mask || value == `"`+hidden.Mask+`"` || value == "'"+hidden.Mask+"'"
+	return value == redact.Mask || value == `"`+redact.Mask+`"` || value == "'"+redact.Mask+"'"
 }
 
-// WithSecretsOf returns c with each hidden.Mask replaced by the secret of the stored string old. It
+// WithSecretsOf returns c with each redact.Mask replaced by the secret of the stored string old. It
 // is for a string that a client has read, changed and sent back. A secret is restored only for the
 // same server and account, so that a user who may edit a string cannot send its password elsewhere.
 func (c String) WithSecretsOf(old String, secrets Secrets) (complete String, err error) {
@@ -64,9 +64,9 @@ func (c String) WithSecretsOf(old String, secrets Secrets) (complete String, err
 		case !isMask(value):
 			return value
 		case secrets[property] == "":
-			err = cmp.Or(err, Invalidf("%s is %s, which only stands for a stored secret: send the secret itself", property, hidden.Mask))
+			err = cmp.Or(err, Invalidf("%s is %s, which only stands for a stored secret: send the secret itself", property, redact.Mask))
 		case !isSame:
-			err = cmp.Or(err, Invalidf("%s is %s, but the server, the account or the TLS settings have changed: send the secret itself", property, hidden.Mask))
+			err = cmp.Or(err, Invalidf("%s is %s, but the server, the account or the TLS settings have changed: send the secret itself", property, redact.Mask))
 		}
 		return secrets[property]
 	})
@@ -150,7 +150,7 @@ func (c String) mapSecrets(f visitor) String {
 	return c
 }
 
-func mapTargets(s target.Settings, f visitor) target.Settings {
+func mapTargets(s objstore.Settings, f visitor) objstore.Settings {
 	s, _ = s.MapSecrets(func(property, value string) (string, error) { return f(property, value), nil })
 	return s
 }
@@ -217,7 +217,7 @@ func (s QueueSettings) mapSecrets(f visitor) QueueSettings {
 		s.Kafka = new(*s.Kafka)
 		options := maps.Clone(s.Kafka.ConnectionOptions)
 		for _, key := range slices.Sorted(maps.Keys(options)) {
-			if isSecretName(key) || options[key] == hidden.Mask || strings.Contains(options[key], "PRIVATE KEY") {
+			if isSecretName(key) || options[key] == redact.Mask || strings.Contains(options[key], "PRIVATE KEY") {
 				options[key] = f("KafkaConnectionSettings.ConnectionOptions."+key, options[key])
 			}
 		}

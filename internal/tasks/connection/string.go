@@ -1,6 +1,6 @@
 package connection
 
-import "github.com/rookerydb/rookery/internal/tasks/backup/target"
+import "github.com/rookerydb/rookery/internal/tasks/objstore"
 
 // Type is the type of a connection string. It determines which fields of a String apply.
 type Type string
@@ -30,7 +30,7 @@ type String struct {
 
 	RavenSettings
 	SQLSettings
-	target.Settings // for Olap
+	objstore.Settings // for Olap
 	ElasticSettings
 	QueueSettings
 }

@@ -3,13 +3,13 @@ package connection
 import (
 	"encoding/json"
 
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // TargetPrivileges returns the privileges that the file targets in settings need: to write to a
 // folder, run a program or use a secret of the server. It skips targets that are unchanged from
 // old, because those were approved when they were defined.
-func TargetPrivileges(settings, old target.Settings) (list []Privilege) {
+func TargetPrivileges(settings, old objstore.Settings) (list []Privilege) {
 	previous := summarizeTargets(old)
 	for i, t := range summarizeTargets(settings) {
 		if t.identity == "" || t.identity == previous[i].identity {
@@ -25,7 +25,7 @@ func TargetPrivileges(settings, old target.Settings) (list []Privilege) {
 		if t.secretName != "" {
 			list = append(list, Privilege{Property: prefix + "SecretName", Action: "use a secret of the server"})
 		}
-		if t.name == string(target.Local) && settings.Local.FolderPath != "" {
+		if t.name == string(objstore.Local) && settings.Local.FolderPath != "" {
 			list = append(list, Privilege{
 				Property: prefix + "FolderPath",
 				Action:   "write to a folder of the server, unless the setting Backup.LocalRootPath says where",
@@ -40,13 +40,13 @@ func TargetPrivileges(settings, old target.Settings) (list []Privilege) {
 type targetSummary struct {
 	name       string
 	identity   string // all settings except Disabled, as JSON; empty if the target is not configured
-	script     *target.Script
+	script     *objstore.Script
 	secretName string
 }
 
 // summarizeTargets returns one summary for each kind of target. It includes disabled targets,
 // because a later request could enable them.
-func summarizeTargets(settings target.Settings) (all [4]targetSummary) {
+func summarizeTargets(settings objstore.Settings) (all [4]targetSummary) {
 	identity := func(v any) string {
 		text, _ := json.Marshal(v) // Strings, numbers and booleans always encode.
 		return string(text)
@@ -54,22 +54,22 @@ func summarizeTargets(settings target.Settings) (all [4]targetSummary) {
 	if settings.Local != nil {
 		s := *settings.Local
 		s.Disabled = false
-		all[0] = targetSummary{string(target.Local), identity(s), s.Script, ""}
+		all[0] = targetSummary{string(objstore.Local), identity(s), s.Script, ""}
 	}
 	if settings.S3 != nil {
 		s := *settings.S3
 		s.Disabled = false
-		all[1] = targetSummary{string(target.S3), identity(s), s.Script, s.SecretName}
+		all[1] = targetSummary{string(objstore.S3), identity(s), s.Script, s.SecretName}
 	}
 	if settings.Azure != nil {
 		s := *settings.Azure
 		s.Disabled = false
-		all[2] = targetSummary{string(target.Azure), identity(s), s.Script, s.SecretName}
+		all[2] = targetSummary{string(objstore.Azure), identity(s), s.Script, s.SecretName}
 	}
 	if settings.SFTP != nil {
 		s := *settings.SFTP
 		s.Disabled = false
-		all[3] = targetSummary{string(target.SFTP), identity(s), s.Script, s.SecretName}
+		all[3] = targetSummary{string(objstore.SFTP), identity(s), s.Script, s.SecretName}
 	}
 	return all
 }

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
@@ -120,9 +120,9 @@ func (e *Entry) encode() (jsondoc.Doc, error) {
 	text = appendText(text, `,"State":`, string(e.State()))
 	text = strconv.AppendInt(append(text, `,"Tries":`...), int64(e.Tries), 10)
 	text = appendText(text, `,"Error":`, truncateError(e.Error))
-	text = append(instant.Append(append(text, `,"FailedAt":"`...), e.FailedAt), '"')
+	text = append(timestamp.Append(append(text, `,"FailedAt":"`...), e.FailedAt), '"')
 	if !e.Dead {
-		text = append(instant.Append(append(text, `,"NextTry":"`...), e.NextTry), '"')
+		text = append(timestamp.Append(append(text, `,"NextTry":"`...), e.NextTry), '"')
 	}
 	return jsondoc.Parse(append(text, `,"@metadata":{"@collection":"`+Collection+`"}}`...))
 }
@@ -191,9 +191,9 @@ func decode(task uint64, d *docstore.Document) (Entry, bool) {
 		case "Error":
 			e.Error = v.Str()
 		case "FailedAt":
-			e.FailedAt, _ = instant.Parse(v.Str()) // an invalid time becomes zero
+			e.FailedAt, _ = timestamp.Parse(v.Str()) // an invalid time becomes zero
 		case "NextTry":
-			e.NextTry, _ = instant.Parse(v.Str()) // an invalid time becomes zero, which means due now
+			e.NextTry, _ = timestamp.Parse(v.Str()) // an invalid time becomes zero, which means due now
 		}
 	}
 	return e, strings.EqualFold(d.ID, storedID(task, e.Key()))

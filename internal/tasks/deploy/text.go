@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/hidden"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/redact"
 )
 
 // Object is a decoded definition, or a part of one. Numbers are json.Number, which preserves their
@@ -45,7 +45,7 @@ func strip(v any) {
 	switch v := v.(type) {
 	case Object:
 		for name, value := range v {
-			if strip(value); value == nil || value == hidden.Mask {
+			if strip(value); value == nil || value == redact.Mask {
 				delete(v, name)
 			}
 		}
@@ -74,7 +74,7 @@ func secretIn(given, normal Object) string {
 			if !strings.EqualFold(name, other) { // routes match property names case-insensitively
 				continue
 			}
-			if text, ok := given[name].(string); ok && v == hidden.Mask && text != hidden.Mask {
+			if text, ok := given[name].(string); ok && v == redact.Mask && text != redact.Mask {
 				return name
 			}
 			inner, _ := given[name].(Object)
@@ -107,7 +107,7 @@ func keepMasks(o, old Object) {
 		if inner, ok := o[name].(Object); ok {
 			oldInner, _ := v.(Object)
 			keepMasks(inner, oldInner)
-		} else if v == hidden.Mask && o[name] == nil {
+		} else if v == redact.Mask && o[name] == nil {
 			o[name] = v
 		}
 	}

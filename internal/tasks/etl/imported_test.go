@@ -7,7 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 )
 
 // An import stores a definition without checking it.
@@ -17,7 +17,7 @@ func TestRun_RejectsInvalidImportedDefinition(t *testing.T) {
 		n.def.EtlType, n.def.RunFrequency, n.def.Transforms[0].Disabled = connection.Olap, "now and then", true
 		n.start()
 		advance(time.Second)
-		if _, ok := errors.AsType[*definition.Error](n.end()); !ok {
+		if _, ok := errors.AsType[*etldef.Error](n.end()); !ok {
 			t.Error("Run accepted an invalid definition")
 		}
 	})

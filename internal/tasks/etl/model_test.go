@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 	"github.com/rookerydb/rookery/internal/tasks/etl"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load/loadtest"
 )
@@ -56,7 +56,7 @@ type model struct {
 }
 
 func (m *model) run(faults, confirmFaults *rand.Rand) {
-	m.def.Transforms = append(m.def.Transforms, definition.Transform{Name: "plain", Collections: []string{"Orders"}})
+	m.def.Transforms = append(m.def.Transforms, etldef.Transform{Name: "plain", Collections: []string{"Orders"}})
 	m.store.Configure(func(b *loadtest.Behavior) {
 		b.Fenced, b.IdentifiesRefused = m.fenced, m.rand.IntN(2) == 0
 		b.LoadsOthers = !m.fenced && m.rand.IntN(2) == 0
@@ -127,7 +127,7 @@ func (m *model) step() {
 func (m *model) edit() {
 	_ = m.end()
 	advance(loadtest.LateBy)
-	m.def.Transforms = []definition.Transform{m.def.Transforms[1], m.def.Transforms[0]}
+	m.def.Transforms = []etldef.Transform{m.def.Transforms[1], m.def.Transforms[0]}
 	m.start()
 }
 

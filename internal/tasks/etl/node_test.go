@@ -22,7 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 	"github.com/rookerydb/rookery/internal/tasks/etl"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load/loadtest"
 )
@@ -40,7 +40,7 @@ type node struct {
 	store     *loadtest.Store
 	o         etl.Options
 	runner    *etl.Runner
-	def       definition.Definition
+	def       etldef.Definition
 	ownership *fakeOwnership
 	stop      func() error // stops the current Run; nil if there is none
 	etag      uint64
@@ -63,8 +63,8 @@ func withNode(t *testing.T, s etl.Settings, test func(n *node)) {
 			DB: n.db.DB, DatabaseID: "id", Scripts: engine, Budget: memory.NewBudget(64 << 20), Settings: s, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
 			OnEvent: func(e etl.Event) { n.locked(func() { n.events = append(n.events, e) }) },
 		}
-		n.def = definition.Definition{Name: "sales", ConnectionStringName: "dw", EtlType: connection.Queue, Transforms: []definition.Transform{{Name: "main", Collections: []string{"Orders"}, Script: throwingScript}}}
-		n.def.Queues = []definition.Queue{{Name: "Orders", SendDeletes: true}}
+		n.def = etldef.Definition{Name: "sales", ConnectionStringName: "dw", EtlType: connection.Queue, Transforms: []etldef.Transform{{Name: "main", Collections: []string{"Orders"}, Script: throwingScript}}}
+		n.def.Queues = []etldef.Queue{{Name: "Orders", SendDeletes: true}}
 		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = isLong })
 		n.takeOver()
 		defer func() {

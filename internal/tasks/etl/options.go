@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/transform"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
@@ -64,7 +64,7 @@ type Event struct {
 // Task is an ETL task with everything that is needed to reach its destination.
 type Task struct {
 	Key        uint64 // Key of the state.OngoingTask
-	Definition definition.Definition
+	Definition etldef.Definition
 	Connection connection.String // including its secrets
 	Driver     load.Driver
 	Node       connection.Node
@@ -100,7 +100,7 @@ func (o *Options) sourceDB() sourceDB {
 	return sourceDB{scripts: o.Scripts, name: o.DB.Name(), id: o.DatabaseID, replica: o.DB.ID()}
 }
 
-func (o sourceDB) newPipeline(task *Task, t definition.Transform) (*pipeline, error) {
+func (o sourceDB) newPipeline(task *Task, t etldef.Transform) (*pipeline, error) {
 	transformer, err := transform.Compile(o.scripts, task.Definition, t)
 	if err != nil {
 		return nil, err

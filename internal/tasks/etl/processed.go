@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
@@ -20,7 +20,7 @@ func (s *session) deleteProcessed(ctx context.Context, items []*item) error {
 		return nil
 	}
 	deletes := func(row load.Row) bool {
-		return slices.ContainsFunc(queues, func(q definition.Queue) bool {
+		return slices.ContainsFunc(queues, func(q etldef.Queue) bool {
 			return q.DeleteProcessedDocuments && strings.EqualFold(q.Name, row.Target)
 		})
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
@@ -110,7 +110,7 @@ func (p Progress) HasPaused() bool {
 
 // Reset returns a copy of p in which the given transforms start a new epoch at from. It accepts the
 // same points, and returns the same errors, as feed.Start.
-func (p Progress) Reset(db *database.DB, transforms []definition.Transform, from string) (Progress, error) {
+func (p Progress) Reset(db *database.DB, transforms []etldef.Transform, from string) (Progress, error) {
 	p = slices.Clone(p)
 	for _, t := range transforms {
 		position, err := feed.Start(db, from)

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 	"github.com/rookerydb/rookery/internal/tasks/etl"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load/loadtest"
 	"github.com/rookerydb/rookery/internal/tasks/job"
@@ -57,7 +57,7 @@ func TestRun_KeepsFailedDocumentsAsDeadLetters(t *testing.T) {
 		}
 		n.put("orders/3", `"Bad":true`)
 		n.wantCounts(39, 1)
-		n.def.Transforms = []definition.Transform{{Name: "other", Collections: []string{"Users"}}}
+		n.def.Transforms = []etldef.Transform{{Name: "other", Collections: []string{"Users"}}}
 		n.start()
 		n.wantCounts(39, 0)
 	})
@@ -226,7 +226,7 @@ func TestRun_BatchesATrickleOfWrites(t *testing.T) {
 func TestRun_ResetOverridesDestinationCheckpoint(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.store.Configure(func(b *loadtest.Behavior) { b.Fenced = true })
-		n.def.Transforms = append(n.def.Transforms, definition.Transform{Name: "plain", Collections: []string{"Orders"}})
+		n.def.Transforms = append(n.def.Transforms, etldef.Transform{Name: "plain", Collections: []string{"Orders"}})
 		n.putMany(0, 5, good)
 		n.start()
 		n.wantCounts(10, 0)
@@ -265,7 +265,7 @@ func TestRun_FollowsOlapSchedule(t *testing.T) {
 
 func TestRun_DeletesOnlyTheVersionThatWasSent(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
-		n.def.Queues = []definition.Queue{{Name: "orders", DeleteProcessedDocuments: true}}
+		n.def.Queues = []etldef.Queue{{Name: "orders", DeleteProcessedDocuments: true}}
 		n.putMany(0, 3, good)
 		n.failWith(loadtest.Late, true)
 		n.start()
@@ -284,11 +284,11 @@ func TestRun_DeletesOnlyTheVersionThatWasSent(t *testing.T) {
 func TestProgress_FitsTheClusterState(t *testing.T) {
 	hostile := strings.Repeat(`"`, 4096)
 	var p etl.Progress
-	for range definition.TransformsMax {
+	for range etldef.TransformsMax {
 		now := time.Now()
 		p = append(p, etl.TransformProgress{
-			Name: hostile[:definition.NameBytesMax], Guarantee: load.ExactlyOnce, Note: etl.Message(hostile), RanAt: now, NextTry: now, Loaded: 1 << 60, Outage: true, Paused: true, Overdue: true, LastError: etl.Failure{At: now, Message: etl.Message(hostile)},
-			Mark: etl.Mark{Epoch: "0123456789abcdef", Sequence: 1 << 60, Processed: 1 << 60, Position: strings.Repeat("x", etl.PositionsBytesMax/definition.TransformsMax)},
+			Name: hostile[:etldef.NameBytesMax], Guarantee: load.ExactlyOnce, Note: etl.Message(hostile), RanAt: now, NextTry: now, Loaded: 1 << 60, Outage: true, Paused: true, Overdue: true, LastError: etl.Failure{At: now, Message: etl.Message(hostile)},
+			Mark: etl.Mark{Epoch: "0123456789abcdef", Sequence: 1 << 60, Processed: 1 << 60, Position: strings.Repeat("x", etl.PositionsBytesMax/etldef.TransformsMax)},
 		})
 	}
 	if size := len(state.MustMarshal(job.Progress{Position: p.String(), LastError: job.Failure{Message: hostile[:1024]}})); size > state.TaskProgressBytesMax-256 {

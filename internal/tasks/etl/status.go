@@ -8,7 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
@@ -66,7 +66,7 @@ func SavedStatus(t state.OngoingTask, position string, paused bool, now time.Tim
 	return statusOf(d, ReadProgress(position), paused, now), err
 }
 
-func statusOf(d definition.Definition, progress Progress, paused bool, now time.Time) []Status {
+func statusOf(d etldef.Definition, progress Progress, paused bool, now time.Time) []Status {
 	list := make([]Status, len(d.Transforms))
 	for i, tr := range d.Transforms {
 		s := &list[i]

@@ -5,7 +5,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/transform"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
@@ -20,9 +20,9 @@ const kindSuffix = "Etl"
 func IsKind(kind string) bool { return strings.HasSuffix(kind, kindSuffix) }
 
 // DefinitionOf returns the definition of a task in the cluster state. It returns the same errors as
-// definition.Parse.
-func DefinitionOf(t state.OngoingTask) (definition.Definition, error) {
-	d, err := definition.Parse(t.Definition)
+// etldef.Parse.
+func DefinitionOf(t state.OngoingTask) (etldef.Definition, error) {
+	d, err := etldef.Parse(t.Definition)
 	d.Name, d.EtlType, d.ConnectionStringName = t.Name, connection.Type(strings.TrimSuffix(t.Kind, kindSuffix)), t.ConnectionString.Name
 	return d, err
 }
@@ -31,7 +31,7 @@ func DefinitionOf(t state.OngoingTask) (definition.Definition, error) {
 // immutable.
 type taskInfo struct {
 	etag       uint64
-	definition definition.Definition
+	definition etldef.Definition
 	sources    []feed.Source // one for each transform
 }
 

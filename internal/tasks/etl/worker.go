@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/cron"
 	"github.com/rookerydb/rookery/internal/base/retry"
-	"github.com/rookerydb/rookery/internal/tasks/backup/cron"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // This file handles a new owner that lacks versions which the previous owner handled.
@@ -58,7 +58,7 @@ func AwaitHandled(ctx context.Context, db *database.DB, source Source, text stri
 func (p *position) awaitReach(ctx context.Context, db *database.DB, idleTimeout, timeout time.Duration) (known vector, isBehind bool, err error) {
 	start := time.Now()
 	lastProgress, progress := start, int64(-1)
-	for len(p.reach) > 0 && !planted.Is(planted.TrustBehind) && ctx.Err() == nil {
+	for len(p.reach) > 0 && !mutation.Is(mutation.TrustBehind) && ctx.Err() == nil {
 		var received int64
 		if err := db.View(func(tx *storage.ReadTx) (err error) {
 			if known, err = knownIn(tx, db.Store()); err == nil {

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // Cursor reads the changes of a Source on one replica. Each row that it yields stays open until the
@@ -298,7 +298,7 @@ func (c *Cursor) sweep() {
 		switch r := &c.rows[i]; {
 		case r.state == rowOpen:
 			kept = append(kept, *r)
-		case r.state == rowDropped && !planted.Is(planted.TrustDropped), len(r.vector) == 0:
+		case r.state == rowDropped && !mutation.Is(mutation.TrustDropped), len(r.vector) == 0:
 		case len(c.beyond) < limit:
 			c.beyond = append(c.beyond, handledVersion{version: r.version, etag: r.etag, at: now})
 		default:

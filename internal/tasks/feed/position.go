@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // position describes the versions that need not be delivered again. Each cut and each listed
@@ -104,7 +104,7 @@ func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (bookmar
 	if isAhead(p.read) || isAhead(p.reach) || isAhead(p.parts) || slices.ContainsFunc(p.cuts, func(c cut) bool { return isAhead(c.done) }) {
 		*p = position{since: p.since} // older files were restored, so etags are being reused
 	}
-	if read = p.read.Etag(tag, id); planted.Is(planted.ForeignEtag) && len(p.read) > 0 {
+	if read = p.read.Etag(tag, id); mutation.Is(mutation.ForeignEtag) && len(p.read) > 0 {
 		read = min(last, p.read[0].Etag)
 	}
 	if p.epoch != 0 {

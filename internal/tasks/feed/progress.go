@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // progress is the state from which a cursor builds its next position.
@@ -93,7 +93,7 @@ func (c *Cursor) position(etags []int64, bytesMax int) string {
 	}
 	p.reach = withoutZeros(restrictTo(p.reach, c.writers))
 	c.mu.Unlock()
-	if planted.Is(planted.ForgetBeyond) {
+	if mutation.Is(mutation.ForgetBeyond) {
 		beyond = nil
 	}
 	replaced := func(e changevector.Entry) bool { return e.Tag == tag }
@@ -166,7 +166,7 @@ func (c *Cursor) addPendingCut(found cut, known, writers vector, snapshotEtag in
 	replicated, _, _ := c.replicas.Replicated()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if planted.Is(planted.MergeSent) {
+	if mutation.Is(mutation.MergeSent) {
 		found = cut{done: slices.Clone(c.limiter.top), departures: true}
 	}
 	c.promoteCuts(replicated)
@@ -177,11 +177,11 @@ func (c *Cursor) addPendingCut(found cut, known, writers vector, snapshotEtag in
 // promoteCuts moves the pending cuts whose snapshots another replica has to c.cuts, and removes the
 // cuts that they supersede.
 func (c *progress) promoteCuts(replicated int64) {
-	for len(c.pendingCuts) > 0 && (c.pendingCuts[0].snapshotEtag <= replicated || planted.Is(planted.ClaimUncopied)) {
+	for len(c.pendingCuts) > 0 && (c.pendingCuts[0].snapshotEtag <= replicated || mutation.Is(mutation.ClaimUncopied)) {
 		next := c.pendingCuts[0].cut
 		c.pendingCuts = c.pendingCuts[1:]
 		for i := len(c.cuts) - 1; i >= 0; i-- {
-			if planted.Is(planted.MergeCuts) {
+			if mutation.Is(mutation.MergeCuts) {
 				next.done = changevector.Merge(next.done, c.cuts[i].done)
 			}
 			if next.supersedes(&c.cuts[i]) {

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // This file computes cuts. A scan starts with the replica's known vector in one snapshot. For each
@@ -171,7 +171,7 @@ func (c *Cursor) scanUnread(tx storage.Tx, w *cutConstraints, upto, last int64) 
 		w.departures = w.departures || c.source.Deletes && upto < last
 		return err == nil, err
 	}
-	if planted.Is(planted.ClaimKnown) {
+	if mutation.Is(mutation.ClaimKnown) {
 		return true, nil
 	}
 	rows := 0
@@ -235,6 +235,6 @@ func (w *cutConstraints) cut(known vector) cut {
 	for _, limit := range w.limits {
 		done = done.Lower(limit)
 	}
-	owed := slices.DeleteFunc(w.owed, func(v vector) bool { return !docstore.Contains(done, v) || planted.Is(planted.ForgetOwed) })
+	owed := slices.DeleteFunc(w.owed, func(v vector) bool { return !docstore.Contains(done, v) || mutation.Is(mutation.ForgetOwed) })
 	return cut{done: withoutZeros(done), owed: newVersionSet(owed), departures: !w.departures}
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -30,7 +30,7 @@ func Start(db *database.DB, from string) (text string, err error) {
 		return "", nil
 	}
 	p := position{epoch: newEpoch()}
-	if at, err := instant.ParseDate(from); err == nil {
+	if at, err := timestamp.ParseDate(from); err == nil {
 		if at.After(time.Unix(0, 0)) {
 			p.since = at
 		}

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -96,7 +96,7 @@ func argsOf(m *consume.Message) (jsondoc.Doc, error) {
 		fields["Headers"] = m.Headers
 	}
 	if !m.Time.IsZero() {
-		fields["Time"] = string(instant.Append(nil, m.Time))
+		fields["Time"] = string(timestamp.Append(nil, m.Time))
 	}
 	if m.Place != nil {
 		fields["Partition"], fields["Offset"] = m.Place.Partition, m.Place.Offset

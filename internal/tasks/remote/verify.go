@@ -6,11 +6,11 @@ import (
 	"crypto/x509"
 	"net"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
 )
 
 // dialTLS connects like net/http, but checks the server's certificate with verify.
-func dialTLS(ctx context.Context, policy outgoing.Policy, settings *tls.Config, network, address string) (net.Conn, error) {
+func dialTLS(ctx context.Context, policy egress.Policy, settings *tls.Config, network, address string) (net.Conn, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err

@@ -11,12 +11,12 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // importer is the receiving half of an exchange.
@@ -103,7 +103,7 @@ func (m *importer) recordStored() error {
 // moved. Until then the sender must be able to resend the changes, because this replica may be
 // lost.
 func (m *importer) advanceSafe(replicated int64) (advanced bool) {
-	for len(m.unreplicated) > 0 && (m.unreplicated[0].localEtag <= replicated || planted.Is(planted.ConfirmUncopied)) {
+	for len(m.unreplicated) > 0 && (m.unreplicated[0].localEtag <= replicated || mutation.Is(mutation.ConfirmUncopied)) {
 		m.ack.Safe, m.unreplicated, advanced = m.unreplicated[0].stored, m.unreplicated[1:], true
 	}
 	return advanced
@@ -235,7 +235,7 @@ func (m *importer) missingContents(list []bundle.ValidatedItem) (wanted []bundle
 			var attached map[blob.Hash]bool
 			for _, a := range list[i].Attachments {
 				here, err := store.HasContent(tx, a.Hash)
-				if err == nil && here && m.isRestricted && !m.proven[a.Hash] && !planted.Is(planted.TrustHash) {
+				if err == nil && here && m.isRestricted && !m.proven[a.Hash] && !mutation.Is(mutation.TrustHash) {
 					if attached == nil {
 						attached, err = store.ContentsOf(tx, list[i].DocumentID)
 					}

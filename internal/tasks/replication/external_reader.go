@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // externalReader reads the change feed for a database outside the group. It makes a single pass
@@ -183,7 +183,7 @@ func (r *externalReader) addCheckpoint(tx *storage.ReadTx, last int64) error {
 		if err != nil {
 			return err
 		}
-		if m.others[replica] = min(at.Own, at.Relayed); planted.Is(planted.HoldOnSender) {
+		if m.others[replica] = min(at.Own, at.Relayed); mutation.Is(mutation.HoldOnSender) {
 			m.others[replica] = last
 		}
 	}

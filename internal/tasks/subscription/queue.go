@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 )
 
@@ -223,7 +223,7 @@ func (q *queue) insert(r row) *entry {
 	e := &entry{row: r}
 	e.groups[0] = joinGroup(q.docs, folded(r.id))
 	e.groups[0].newest = e
-	if r.key != "" && !planted.Is(planted.IgnoreKey) {
+	if r.key != "" && !mutation.Is(mutation.IgnoreKey) {
 		e.groups[1] = joinGroup(q.keys, r.key)
 	}
 	if n := len(q.entries); n > 0 && q.entries[n-1].etag > r.etag {

@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 )
 
 // selection chooses the entries of one batch: first waiting entries, oldest first, and then new
@@ -69,7 +69,7 @@ func (p *selection) admits(e *entry) bool {
 		inThisBatch := l.sentRound == p.round
 		ok = ok && (inThisBatch || l.inFlight == 0 && (i == 0 || p.keysLeft > 0))
 	}
-	if !ok && !planted.Is(planted.ForgetWaiting) {
+	if !ok && !mutation.Is(mutation.ForgetWaiting) {
 		e.block(p.round)
 	}
 	return ok

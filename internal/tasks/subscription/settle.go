@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/retry"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 )
 
@@ -47,7 +47,7 @@ func (q *queue) settle(batch []*entry, r result, now time.Time) (handled int64) 
 		switch {
 		case e.stale:
 			q.outdate(e)
-		case planted.Is(planted.DropLost):
+		case mutation.Is(mutation.DropLost):
 			q.complete(e)
 		case r.outcome != released:
 			q.suspect(e, len(batch), r, now)
@@ -63,7 +63,7 @@ func (q *queue) acknowledge(batch []*entry, failed map[string]Failure, now time.
 	q.rounds++
 	for _, e := range batch {
 		f, hasFailed := failed[e.groups[0].name]
-		follows := e.isBlocked(q.rounds) && !planted.Is(planted.PassFailed)
+		follows := e.isBlocked(q.rounds) && !mutation.Is(mutation.PassFailed)
 		if !hasFailed && !follows {
 			q.complete(e)
 			handled++
@@ -125,7 +125,7 @@ func (q *queue) store(e *entry, now time.Time, message string) *deadletter.Entry
 		ID: e.id, ChangeVector: e.vector, Revision: q.revisions, Deleted: e.deleted, OrderingKey: e.key,
 		Tries: e.tries, Error: message, FailedAt: now, NextTry: e.due,
 	}
-	if !planted.Is(planted.ForgetRetry) {
+	if !mutation.Is(mutation.ForgetRetry) {
 		q.write(key, record)
 	}
 	if e.open {

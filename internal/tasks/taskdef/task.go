@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/base/redact"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
@@ -45,7 +45,7 @@ func Parse(kind string, text []byte) (Task, error) {
 		var secret string
 		if err = errors.Join(err, m.Take(name, &secret)); secret != "" {
 			c.Secrets[name] = secret
-			m.Set(name, hidden.Mask)
+			m.Set(name, redact.Mask)
 		}
 	}
 	if known.IsEtl {

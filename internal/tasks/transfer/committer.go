@@ -5,10 +5,10 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/dump"
-	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
 // committer writes batches in its own goroutine, one at a time and in order.
@@ -79,7 +79,7 @@ func (c *committer) currentReport(message string) Report {
 func (c *committer) commit(ctx context.Context, b *batch) error {
 	c.tally.merge(b)
 	c.file = b.file
-	if planted.Is(planted.MarkEarly) {
+	if mutation.Is(mutation.MarkEarly) {
 		c.mark = b.mark
 		c.importer.report(c.currentReport("Importing."))
 	}

@@ -1,8 +1,8 @@
 package transfer
 
 import (
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -193,6 +193,6 @@ func appendTombstone(dst []byte, t *docstore.Tombstone) []byte {
 	dst = jsondoc.AppendString(append(dst, `{"Id":`...), t.ID)
 	dst = jsondoc.AppendString(append(dst, `,"Collection":`...), t.Collection)
 	dst = jsondoc.AppendString(append(dst, `,"ChangeVector":`...), t.ChangeVector)
-	dst = instant.Append(append(dst, `,"LastModified":"`...), t.DeletedAt)
+	dst = timestamp.Append(append(dst, `,"LastModified":"`...), t.DeletedAt)
 	return append(dst, `"}`...)
 }

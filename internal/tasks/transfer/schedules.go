@@ -8,23 +8,23 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/dump"
-	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 )
 
 // schedulesOf returns the database's own backup tasks in the clients' format, with their secrets
 // masked, or nil if it has none. It omits any opaque record field of the same name, which never
 // runs and may contain plaintext credentials.
 func schedulesOf(d *state.Database) ([]byte, error) {
-	var list []definition.Task
+	var list []backupdef.Task
 	for _, b := range d.Backups {
 		if b.ServerWide {
 			continue
 		}
-		stored, err := definition.Parse(b.Definition)
+		stored, err := backupdef.Parse(b.Definition)
 		if err != nil {
 			return nil, fmt.Errorf("backup task %q: %w", b.Name, err)
 		}
-		task := definition.Task{TaskID: b.ID, Name: b.Name, Disabled: d.Task(b.Task()).Paused}
+		task := backupdef.Task{TaskID: b.ID, Name: b.Name, Disabled: d.Task(b.Task()).Paused}
 		task.Definition, _ = stored.Split()
 		list = append(list, task)
 	}
@@ -55,7 +55,7 @@ func (m *importer) importSchedules(ctx context.Context, list jsondoc.Value, note
 }
 
 func (m *importer) putSchedule(ctx context.Context, item jsondoc.Value) (name string, err error) {
-	task, err := definition.Parse(item.Raw())
+	task, err := backupdef.Parse(item.Raw())
 	if err == nil {
 		err = task.Validate()
 	}

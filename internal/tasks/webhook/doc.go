@@ -8,7 +8,7 @@
 // does not use up any document's retries.
 //
 // A user who defines a webhook must not be able to read other services through it. Connections are
-// therefore made only through outgoing.Policy, redirects are not followed, and errors quote nothing
+// therefore made only through egress.Policy, redirects are not followed, and errors quote nothing
 // from a response except a property that is meant for that purpose. Errors name the receiver only
 // by its host, because the rest of a URL is often a credential.
 //

@@ -1,6 +1,6 @@
 package webhook
 
-import "github.com/rookerydb/rookery/internal/base/hidden"
+import "github.com/rookerydb/rookery/internal/base/redact"
 
 var (
 	RetryAfter = retryAfter
@@ -8,7 +8,7 @@ var (
 	ReasonIn   = reasonIn
 )
 
-func Sign(secrets hidden.Source, id, timestamp, body string, names ...string) (string, error) {
+func Sign(secrets redact.Source, id, timestamp, body string, names ...string) (string, error) {
 	keys, err := keysOf(secrets, names...)
 	return signature(keys, id, timestamp, []byte(body)), err
 }

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
@@ -28,7 +28,7 @@ func (s *sender) newMessage(batch *subscription.Batch, items []subscription.Item
 		fmt.Fprintf(sum, "%q%q", items[i].ID, items[i].ChangeVector)
 		size += len(items[i].Data) + 32
 	}
-	body := instant.Append(append(make([]byte, 0, size), `{"type":"rookery.documents","timestamp":"`...), time.Now())
+	body := timestamp.Append(append(make([]byte, 0, size), `{"type":"rookery.documents","timestamp":"`...), time.Now())
 	body = jsondoc.AppendString(append(body, `","data":{"Subscription":`...), s.def.Name)
 	body = jsondoc.AppendString(append(body, `,"Database":`...), s.Database)
 	body = append(body, `,"Items":[`...)

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/hidden"
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
+	"github.com/rookerydb/rookery/internal/base/redact"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
@@ -73,7 +73,7 @@ func (s *sender) post(ctx context.Context, m *message) outcome {
 var errTimeout = errors.New("timeout")
 
 func (s *sender) classifyError(ctx context.Context, m *message, err error) outcome {
-	if policy, ok := errors.AsType[*outgoing.RefusedError](err); ok {
+	if policy, ok := errors.AsType[*egress.RefusedError](err); ok {
 		return outcome{kind: resultNotSent, err: fmt.Errorf("cannot call the webhook: %w", policy)}
 	}
 	reason := err.Error()
@@ -120,7 +120,7 @@ func maskURLSecrets(text string, address *url.URL) string {
 	}
 	for _, part := range parts {
 		if len(part) > 3 { // shorter parts are not secrets, and would match ordinary text
-			text = strings.ReplaceAll(text, part, hidden.Mask)
+			text = strings.ReplaceAll(text, part, redact.Mask)
 		}
 	}
 	if len(text) > reasonBytesMax {

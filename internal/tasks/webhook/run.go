@@ -5,8 +5,8 @@ import (
 	"context"
 	"net/url"
 
-	"github.com/rookerydb/rookery/internal/base/hidden"
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
+	"github.com/rookerydb/rookery/internal/base/redact"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
@@ -15,8 +15,8 @@ import (
 type Options struct {
 	Database   string // the database name, sent to the receiver
 	DatabaseID string // the same on all nodes
-	Policy     outgoing.Policy
-	Secrets    hidden.Source
+	Policy     egress.Policy
+	Secrets    redact.Source
 	// Jitter returns a random number in [0, 1).
 	Jitter func() float64
 }

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/base/redact"
 )
 
 // secretPrefix marks a secret as intended for webhooks. No other secret is used as a key, because a
@@ -16,7 +16,7 @@ const secretPrefix = "whsec_"
 
 // keysOf returns the keys of the named secrets, ignoring empty names. Secrets are read for each
 // request, so a new value takes effect without a restart.
-func keysOf(secrets hidden.Source, names ...string) (keys [][]byte, err error) {
+func keysOf(secrets redact.Source, names ...string) (keys [][]byte, err error) {
 	for _, name := range names {
 		if name == "" {
 			continue

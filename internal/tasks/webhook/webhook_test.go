@@ -18,8 +18,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/hidden"
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
+	"github.com/rookerydb/rookery/internal/base/redact"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 	"github.com/rookerydb/rookery/internal/tasks/webhook"
@@ -30,11 +30,11 @@ const secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
 
 type secrets map[string]string
 
-func (s secrets) Secret(name string) (hidden.Value, error) {
+func (s secrets) Secret(name string) (redact.Value, error) {
 	if value, ok := s[name]; ok {
-		return hidden.New(value), nil
+		return redact.New(value), nil
 	}
-	return hidden.Value{}, fmt.Errorf("secret %q does not exist", name)
+	return redact.Value{}, fmt.Errorf("secret %q does not exist", name)
 }
 
 // fixture runs a webhook with a fake worker and a fake receiver, in a synctest bubble and without a
@@ -62,7 +62,7 @@ func newFixture(batches ...[]string) *fixture {
 	b.options = webhook.Options{
 		Database: "Shop", DatabaseID: "id", Jitter: func() float64 { return 0 },
 		Secrets: secrets{"new": secret + "\n", "old": "whsec_" + base64.StdEncoding.EncodeToString(make([]byte, 32)), "password": secret[len("whsec_"):], "short": "whsec_c2hvcnQ="},
-		Policy: outgoing.Policy{
+		Policy: egress.Policy{
 			Resolve: func(_ context.Context, host string) ([]netip.Addr, error) {
 				return []netip.Addr{netip.MustParseAddr(cmp.Or(map[string]string{"local.test": "127.0.0.1", "link.test": "169.254.7.7"}[host], "192.0.2.1"))}, nil
 			},

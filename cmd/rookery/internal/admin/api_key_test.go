@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 func TestAPIKey_FromCreationToRevocation(t *testing.T) {
@@ -59,12 +59,12 @@ func TestAPIKey_FromCreationToRevocation(t *testing.T) {
 	id := strings.Split(key, "-")[1]
 	f(id, "list", secure, withKey)
 	f("needs an API key", "token", secure)
-	f(mistake.KeyFormat.Code, "list", secure, "--key-file="+os.Getenv("ROOKERY_CA"))
+	f(errcode.KeyFormat.Code, "list", secure, "--key-file="+os.Getenv("ROOKERY_CA"))
 	if got := f("not the key", "list", secure, "--key-file="+key) + f("32 hexadecimal", "revoke", secure, key, asAdmin); strings.Contains(got, id) {
 		t.Errorf("an error repeats the key: %s", got)
 	}
 
-	f(mistake.NoBearer.Code, "list", plain)
+	f(errcode.NoBearer.Code, "list", plain)
 	t.Setenv("ROOKERY_API_KEY", key)
 	f(id, "list", plain)
 	f("https address", "create", plain, "other")
@@ -83,6 +83,6 @@ func TestAPIKey_FromCreationToRevocation(t *testing.T) {
 	f("", "edit", secure, id, "--name=renamed", "--access=Shop=Read")
 	f("Operator   Shop=Read", "list", secure)
 	f("", "revoke", secure, id, asAdmin)
-	f(mistake.KeyRefused.Code, "token", secure)
+	f(errcode.KeyRefused.Code, "token", secure)
 	send(403, "GET", plain+"/databases", token)
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/acme"
@@ -77,7 +77,7 @@ func orderCertificate(cmd *cobra.Command, settings config.ACME, dir string) (err
 	defer stop()
 	disk := vfs.OS()
 	// Loopback is allowed because the user typed the URL.
-	transport, err := acme.NewTransport(outgoing.Policy{AllowLoopback: true}, disk, settings.CAPath)
+	transport, err := acme.NewTransport(egress.Policy{AllowLoopback: true}, disk, settings.CAPath)
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 	"github.com/rookerydb/rookery/internal/server/access"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 func newDatabaseCommand() *cobra.Command {
@@ -193,7 +193,7 @@ func storeEncryptionKey(cmd *cobra.Command, d cli.Remote, file string) error {
 	}
 	// The server would also reject the key, but only after it has crossed the network.
 	if !strings.HasPrefix(d.BaseURL, "https:") && !cli.IsLoopbackURL(d.BaseURL) {
-		return mistake.SecretWithoutTLS.Errorf("%s has no TLS", d.Server().BaseURL)
+		return errcode.SecretWithoutTLS.Errorf("%s has no TLS", d.Server().BaseURL)
 	}
 	key, err := cli.ReadKeyFile(cmd, file)
 	if err != nil {

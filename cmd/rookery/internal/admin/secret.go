@@ -11,7 +11,7 @@ import (
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 	"github.com/rookerydb/rookery/internal/server/access"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 func newSecretCommand() *cobra.Command {
@@ -45,7 +45,7 @@ func newSecretCommand() *cobra.Command {
 	// The server would also reject the secret, but only after it has crossed the network.
 	set.PreRunE = func(_ *cobra.Command, args []string) error {
 		if !strings.HasPrefix(strings.ToLower(args[0]), "https://") {
-			return mistake.SecretWithoutTLS.Errorf("%s has no TLS", args[0])
+			return errcode.SecretWithoutTLS.Errorf("%s has no TLS", args[0])
 		}
 		return nil
 	}

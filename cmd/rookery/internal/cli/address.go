@@ -175,7 +175,7 @@ func DatabaseCommand(use, short string, args cobra.PositionalArgs, do func(cmd *
 }
 
 // ServerCommand is like [DatabaseCommand] for a first argument of URL or URL[/DATABASE]. If the
-// user names no database, target.Name is empty.
+// user names no database, objstore.Name is empty.
 func ServerCommand(use, short string, args cobra.PositionalArgs, do func(cmd *cobra.Command, target Remote, args []string) error) *cobra.Command {
 	return &cobra.Command{Use: use, Short: short, Args: args, RunE: func(cmd *cobra.Command, args []string) (err error) {
 		target := Remote{BaseURL: args[0]}

@@ -16,7 +16,7 @@ import (
 
 	"github.com/rookerydb/rookery/client"
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // Credentials authenticate a command to a secured server, and name the certificate authority that
@@ -94,7 +94,7 @@ func (c Credentials) withKey(base http.RoundTripper) (http.RoundTripper, error) 
 	}
 	transport, err := client.NewKeyTransport(c.key, base)
 	if err != nil {
-		return nil, mistake.KeyFormat.Errorf("%s does not contain an API key", source)
+		return nil, errcode.KeyFormat.Errorf("%s does not contain an API key", source)
 	}
 	return transport, nil
 }
@@ -155,7 +155,7 @@ func ExplainConnectionError(address string, err error) error {
 	if serverErr, ok := errors.AsType[*client.ServerError](err); ok && serverErr.Message != "" {
 		return errors.New(serverErr.Message)
 	}
-	if err = mistake.FromDialError(address, err); mistake.Of(err) == mistake.Unreachable && IsLoopbackURL(address) {
+	if err = errcode.FromDialError(address, err); errcode.Of(err) == errcode.Unreachable && IsLoopbackURL(address) {
 		return fmt.Errorf("%w\n%s", err, "Start a server with 'rookery serve', or one with sample data with 'rookery demo'.")
 	}
 	return err

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 	"github.com/rookerydb/rookery/cmd/rookery/internal/launch"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/logbuffer"
 	"github.com/rookerydb/rookery/internal/server/node"
 )
 
@@ -59,7 +59,7 @@ func StartSample(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n, err := launch.Start(launch.Options{Config: cfg, Logs: logbook.New(slog.DiscardHandler, slog.LevelError)})
+	n, err := launch.Start(launch.Options{Config: cfg, Logs: logbuffer.New(slog.DiscardHandler, slog.LevelError)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/launch"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/logbuffer"
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
@@ -53,7 +53,7 @@ type demoNode struct {
 type clusterDemo struct {
 	version string
 	out     io.Writer
-	logs    *logbook.Handler
+	logs    *logbuffer.Handler
 	links   transport.Switch
 	client  demoClient
 

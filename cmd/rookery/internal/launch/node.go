@@ -15,12 +15,12 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/release"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/listen"
-	"github.com/rookerydb/rookery/internal/server/logbook"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/logbuffer"
 	"github.com/rookerydb/rookery/internal/server/node"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/remote"
 	"github.com/rookerydb/rookery/internal/tasks/etl/drivers"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/remote"
 	"github.com/rookerydb/rookery/studio"
 )
 
@@ -33,7 +33,7 @@ type Node struct {
 // Options configure [Start].
 type Options struct {
 	Config config.Config
-	Logs   *logbook.Handler
+	Logs   *logbuffer.Handler
 
 	// Version is the version that the node reports. The default is release.Version().
 	Version string
@@ -100,7 +100,7 @@ func listenAll(cfg config.Config, log *slog.Logger) ([]net.Listener, error) {
 	for _, e := range cfg.ServerURLs {
 		l, err := listen.TCP(e.Address())
 		if listen.IsAddrInUse(err) {
-			err = mistake.PortInUse.Errorf("address already in use")
+			err = errcode.PortInUse.Errorf("address already in use")
 		}
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("bind %s: %w", e, err), node.CloseAll(listeners))
@@ -183,9 +183,9 @@ func advertisedURL(cfg config.Config, bound net.Addr) string {
 
 // NewLogs returns a log that writes text lines to w. Its level starts at Logs.Mode, and can change
 // while the node runs.
-func NewLogs(w io.Writer, cfg config.Config) *logbook.Handler {
-	level, _ := logbook.LevelOf(cfg.Logs.Mode.String()) // Package config accepts only valid modes.
-	return logbook.New(slog.NewTextHandler(w, nil), level)
+func NewLogs(w io.Writer, cfg config.Config) *logbuffer.Handler {
+	level, _ := logbuffer.LevelOf(cfg.Logs.Mode.String()) // Package config accepts only valid modes.
+	return logbuffer.New(slog.NewTextHandler(w, nil), level)
 }
 
 // TokenSetting is the prefix of the argument that "--token" abbreviates.

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/launch"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/logbuffer"
 	"github.com/rookerydb/rookery/internal/server/node"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -30,7 +30,7 @@ func createIndexedDataDir(t *testing.T, encrypted bool) (dataDir, indexDir strin
 	args := []string{"--ServerUrl=http://127.0.0.1:0", "--DataDir=" + dataDir, "--Security.UnsecuredEncryption.Allowed=true"}
 	cfg, _, err := config.Parse(args, nil, os.ReadFile)
 	clitest.Must(t, err)
-	n, err := launch.Start(launch.Options{Config: cfg, Logs: logbook.New(slog.DiscardHandler, slog.LevelError)})
+	n, err := launch.Start(launch.Options{Config: cfg, Logs: logbuffer.New(slog.DiscardHandler, slog.LevelError)})
 	clitest.Must(t, err)
 	defer func() { clitest.Must(t, n.Stop()) }()
 	send := func(method, route, body string) {

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 const targetHelp = `
@@ -31,8 +31,8 @@ func (f *targetFlags) register(cmd *cobra.Command) {
 }
 
 // destination parses a target location for use by the server at address, and adds the credentials.
-func (f *targetFlags) destination(address, location string) (target.Destination, error) {
-	d, err := target.ParseURL(location)
+func (f *targetFlags) destination(address, location string) (objstore.Destination, error) {
+	d, err := objstore.ParseURL(location)
 	switch {
 	case err != nil:
 	case d.Local != nil && cli.IsLoopbackURL(address) && !strings.HasPrefix(location, "/"):
@@ -58,7 +58,7 @@ func (f *targetFlags) destination(address, location string) (target.Destination,
 	return d, err
 }
 
-func (f *targetFlags) addSFTP(s *target.SFTPSettings) error {
+func (f *targetFlags) addSFTP(s *objstore.SFTPSettings) error {
 	s.HostKeyFingerprint = f.hostKey
 	password := os.Getenv("ROOKERY_SFTP_PASSWORD")
 	switch {
@@ -76,8 +76,8 @@ func (f *targetFlags) addSFTP(s *target.SFTPSettings) error {
 }
 
 // settingsOf returns the settings of d for its kind of target.
-func settingsOf(d target.Destination) any {
-	return map[target.Kind]any{target.Local: d.Local, target.S3: d.S3, target.Azure: d.Azure, target.SFTP: d.SFTP}[d.Kind()]
+func settingsOf(d objstore.Destination) any {
+	return map[objstore.Kind]any{objstore.Local: d.Local, objstore.S3: d.S3, objstore.Azure: d.Azure, objstore.SFTP: d.SFTP}[d.Kind()]
 }
 
 // definition returns the properties of a backup definition that specify its targets and its

@@ -14,8 +14,8 @@ import (
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 	"github.com/rookerydb/rookery/internal/server/access"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 const (
@@ -253,7 +253,7 @@ func (f *connectionFlags) elasticsearch(_ *cobra.Command, _ cli.Remote, nodes st
 
 func (f *connectionFlags) parquet(_ *cobra.Command, db cli.Remote, location string) (connection.String, error) {
 	dest, err := f.targets.destination(db.BaseURL, location)
-	return connection.String{Type: connection.Olap, Settings: target.Settings{Local: dest.Local, S3: dest.S3, Azure: dest.Azure, SFTP: dest.SFTP}}, err
+	return connection.String{Type: connection.Olap, Settings: objstore.Settings{Local: dest.Local, S3: dest.S3, Azure: dest.Azure, SFTP: dest.SFTP}}, err
 }
 
 func (f *connectionFlags) file(cmd *cobra.Command, _ cli.Remote, name string) (connection.String, error) {

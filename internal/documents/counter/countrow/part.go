@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/base/mutation"
 )
 
 // Part records what one replica has added to a counter, and how much of that was removed by
@@ -129,7 +129,7 @@ func (c Parts) Merge(other Parts) Parts {
 // addition in that sum.
 func mergePart(a, b Part) Part {
 	newer, removed := a, a
-	if b.Last > a.Last && !planted.Is(planted.LoseMerged) {
+	if b.Last > a.Last && !mutation.Is(mutation.LoseMerged) {
 		newer = b
 	}
 	if b.Removed > a.Removed {

@@ -3,7 +3,7 @@ package docrow
 import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
 
 // AppendJSON appends the document as clients read it: the stored text, with the server's metadata
@@ -75,7 +75,7 @@ func (d Document) appendMetadata(dst []byte, clientMeta jsondoc.Value, extra []b
 	dst = append(dst, `","@id":`...)
 	dst = jsondoc.AppendString(dst, d.ID)
 	dst = append(dst, `,"@last-modified":"`...)
-	dst = instant.Append(dst, d.LastModified)
+	dst = timestamp.Append(dst, d.LastModified)
 	dst = append(append(dst, '"'), extra...)
 	return append(dst, '}')
 }

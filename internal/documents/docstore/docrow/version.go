@@ -3,7 +3,7 @@ package docrow
 import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
 
 // Version is one of the conflicting versions of a document. It is stored as a document row whose
@@ -19,7 +19,7 @@ type Version struct {
 func (v *Version) AppendJSON(dst []byte) []byte {
 	dst = jsondoc.AppendString(append(dst, `{"Id":`...), v.ID)
 	dst = jsondoc.AppendString(append(dst, `,"Collection":`...), v.Collection)
-	dst = instant.Append(append(dst, `,"LastModified":"`...), v.LastModified)
+	dst = timestamp.Append(append(dst, `,"LastModified":"`...), v.LastModified)
 	dst = jsondoc.AppendString(append(dst, `","ChangeVector":`...), v.ChangeVector)
 	dst = append(dst, `,"Doc":`...)
 	if v.Deleted {

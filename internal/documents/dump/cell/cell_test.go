@@ -3,8 +3,8 @@ package cell_test
 import (
 	"testing"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
@@ -39,7 +39,7 @@ func FuzzCell(f *testing.F) {
 			t.Fatal("an array is not converted")
 		}
 		if date := converted(cell.AppendDate(nil, text, cell.MonthFirst)); date != nil && kind != cell.ISODate {
-			if _, err := instant.ParseDate(date.Root().Str()); err != nil {
+			if _, err := timestamp.ParseDate(date.Root().Str()); err != nil {
 				t.Fatal(err)
 			}
 		}

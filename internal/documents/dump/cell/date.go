@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
 
 // date is a parsed date cell. If kind is EitherFirst, day holds the first number.
@@ -45,7 +45,7 @@ func AppendDate(dst, cell []byte, first Kinds) (_ []byte, ok bool) {
 		if d.fraction == nil {
 			dst = append(dst, '.')
 		}
-		for len(dst)-start < instant.TextBytes-1 {
+		for len(dst)-start < timestamp.TextBytes-1 {
 			dst = append(dst, '0')
 		}
 		dst = append(dst, 'Z')

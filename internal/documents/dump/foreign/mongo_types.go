@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
 
 // unwrap appends the value that an Extended JSON type wrapper represents.
@@ -106,7 +106,7 @@ func (c *Converter) appendTime(at time.Time) bool {
 		c.Log.Count(Finding{"dates outside the years 0 to 9999 converted to milliseconds since 1970", "queries treat them as numbers"})
 		return true
 	}
-	c.text = append(instant.Append(append(c.text, '"'), at), '"')
+	c.text = append(timestamp.Append(append(c.text, '"'), at), '"')
 	c.Log.Count(Finding{What: "dates converted to ISO 8601 strings in UTC"})
 	return true
 }

@@ -5,9 +5,9 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/sortkey"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
 
 // A term is the form in which a value is indexed: a marker (see format.go) followed by the encoded
@@ -34,8 +34,8 @@ func appendTerm(dst []byte, v jsondoc.Value, exact bool) []byte {
 
 // appendTextTerm appends the term of a string. A date is first converted to its canonical form.
 func appendTextTerm(dst, text []byte, exact bool) []byte {
-	var buf [instant.TextBytes]byte
-	if at, ok := instant.AppendCanonical(buf[:0], text); ok {
+	var buf [timestamp.TextBytes]byte
+	if at, ok := timestamp.AppendCanonical(buf[:0], text); ok {
 		text = at
 	}
 	return appendPlainTerm(dst, text, exact)

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/program"
+	"github.com/rookerydb/rookery/internal/base/subprocess"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/config"
 )
@@ -36,7 +36,7 @@ type Pebble struct {
 	Directory, CAPath string
 	Resolver          string
 	HTTPAddress       string // where Pebble sends HTTP-01 challenge requests
-	Hook              program.Program
+	Hook              subprocess.Program
 
 	tb                 testing.TB
 	dir, admin, dnsAPI string
@@ -52,7 +52,7 @@ func Start(tb testing.TB) *Pebble {
 	}
 	addrs := freeAddresses(tb, 6)
 	p := &Pebble{tb: tb, dir: tb.TempDir(), Directory: "https://" + addrs[0] + "/dir", admin: "https://" + addrs[1], Resolver: addrs[2], dnsAPI: "http://" + addrs[3], HTTPAddress: addrs[4]}
-	p.Hook = program.Program{Path: p.writeFile("hook", []byte(hookScript)), Arguments: p.dnsAPI, Timeout: time.Minute}
+	p.Hook = subprocess.Program{Path: p.writeFile("hook", []byte(hookScript)), Arguments: p.dnsAPI, Timeout: time.Minute}
 	ca, err := cert.NewAuthority(time.Now())
 	must(tb, err)
 	serverCert := &cert.Pair{}

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/logbuffer"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -75,7 +75,7 @@ func StartWithOptions(t testing.TB, newHandler func(api.Options) *api.Handler, o
 	if err != nil {
 		t.Fatal(err)
 	}
-	logBuffer := logbook.New(slog.DiscardHandler, slog.LevelWarn)
+	logBuffer := logbuffer.New(slog.DiscardHandler, slog.LevelWarn)
 	n.Log = slog.New(logBuffer)
 	handler := newHandler(api.Options{Server: s, Now: now, Logger: n.Log, Logs: logBuffer})
 	listener.Config.Handler = handler

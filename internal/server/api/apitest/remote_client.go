@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/login/logintest"
-	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
 // Paths, an origin and permissions for tests of API keys.
@@ -93,7 +93,7 @@ func (v RemoteClient) Want(status int, method, path, body string) Response {
 
 // WantRefused checks that a request is refused with the error code m and the exception class, from
 // which clients decide whether to log in again.
-func (v RemoteClient) WantRefused(class string, m *mistake.Descriptor, method, path, body string) Response {
+func (v RemoteClient) WantRefused(class string, m *errcode.Descriptor, method, path, body string) Response {
 	v.t.Helper()
 	a := v.Want(http.StatusForbidden, method, path, body)
 	a.WantError(v.t, class+"Exception", "["+m.Code+"]")
@@ -101,7 +101,7 @@ func (v RemoteClient) WantRefused(class string, m *mistake.Descriptor, method, p
 }
 
 // WantUnauthenticated checks that authentication fails with the error code m.
-func (v RemoteClient) WantUnauthenticated(m *mistake.Descriptor) {
+func (v RemoteClient) WantUnauthenticated(m *errcode.Descriptor) {
 	v.t.Helper()
 	v.WantRefused("Authentication", m, "GET", WhoAmIPath, "")
 }
@@ -126,7 +126,7 @@ func (v RemoteClient) Token(key string) string {
 }
 
 // WantLoginFailure checks that a login with key fails with the error code m.
-func (v RemoteClient) WantLoginFailure(m *mistake.Descriptor, key string) Response {
+func (v RemoteClient) WantLoginFailure(m *errcode.Descriptor, key string) Response {
 	v.t.Helper()
 	path, body, _ := v.LoginRequest(key)
 	return v.WantRefused("Authentication", m, "POST", path, body)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster"
-	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
@@ -38,7 +38,7 @@ type clusterNode struct {
 	Error     *string // why the node does not respond, or its report cannot be decoded
 	Started   *time.Time
 	Version   string
-	Problems  []peers.Problem
+	Problems  []gossip.Problem
 	Unreached []string // tags of the nodes that this node cannot connect to
 	Load      nodeLoad
 }
@@ -92,7 +92,7 @@ func (h *handler) getClusterStatus(r *web.Request) error {
 	for _, n := range o.Nodes {
 		node := clusterNode{
 			Tag: n.Tag, URL: h.nodeURL(r, o.State, n.Tag), Role: roleName(o.State, n.Tag), Responds: n.Responsive, LastHeard: web.NilIfZero(n.LastReport),
-			Started: web.NilIfZero(n.Record.Started), Version: n.Record.Version, Problems: append([]peers.Problem{}, n.Record.Problems...),
+			Started: web.NilIfZero(n.Record.Started), Version: n.Record.Version, Problems: append([]gossip.Problem{}, n.Record.Problems...),
 			Load: nodeLoad{
 				CPU: n.Record.Load.CPU, MachineCPU: n.Record.Load.MachineCPU, Memory: n.Record.Load.MemoryBytes, AvailableMemory: n.Record.Load.AvailableBytes,
 				RequestsPerSecond: n.Record.Load.RequestsPerSecond, PendingWrites: n.Record.Load.PendingWrites,
@@ -146,7 +146,7 @@ func databaseStatus(o *monitor.ClusterOverview, d *state.Database) clusterDataba
 	}
 	for _, tag := range d.Topology.Nodes() {
 		n, _ := o.Node(tag)
-		i := slices.IndexFunc(n.Record.Databases, func(r peers.Database) bool { return r.Name == d.Name })
+		i := slices.IndexFunc(n.Record.Databases, func(r gossip.Database) bool { return r.Name == d.Name })
 		if i < 0 {
 			continue // The node has not reported, or does not have the database open.
 		}
@@ -165,7 +165,7 @@ func databaseStatus(o *monitor.ClusterOverview, d *state.Database) clusterDataba
 
 // lagReason explains why the target of link l lags behind the replica on node from. It returns ""
 // if the target is up to date or is only waiting for its turn.
-func lagReason(o *monitor.ClusterOverview, d *state.Database, from monitor.NodeOverview, l peers.Link) string {
+func lagReason(o *monitor.ClusterOverview, d *state.Database, from monitor.NodeOverview, l gossip.Link) string {
 	to, _ := o.Node(l.To)
 	switch {
 	case !from.Responsive:
@@ -176,7 +176,7 @@ func lagReason(o *monitor.ClusterOverview, d *state.Database, from monitor.NodeO
 		return ""
 	}
 	for _, p := range to.Record.Problems {
-		if p.Database == d.Name && !p.IsBackupProblem() || p.Database == "" && p.Kind == peers.SlowDisk {
+		if p.Database == d.Name && !p.IsBackupProblem() || p.Database == "" && p.Kind == gossip.SlowDisk {
 			return fmt.Sprintf("Node %s: %s", to.Tag, p.Text)
 		}
 	}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/membership"
-	"github.com/rookerydb/rookery/internal/server/mistake"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
 )
@@ -33,7 +33,7 @@ func (h *handler) getRemoteTaskTCP(r *web.Request) error {
 		return err
 	}
 	if h.server.Security() != nil && r.HTTP.TLS == nil {
-		return mistake.WorkerWithoutCertificate.Errorf("this server accepts TCP workers only with TLS")
+		return errcode.WorkerWithoutCertificate.Errorf("this server accepts TCP workers only with TLS")
 	}
 	owner, err := h.subscriptions.Owner(r.HTTP.Context(), database, r.Params.Get("remote-task"))
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/logbuffer"
 )
 
 // A node without a leader responds with a status that makes clients fail over.
@@ -32,7 +32,7 @@ func TestCluster_WithoutALeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = s.Close() }()
-	logBuffer := logbook.New(slog.DiscardHandler, slog.LevelWarn)
+	logBuffer := logbuffer.New(slog.DiscardHandler, slog.LevelWarn)
 	handler, got := apitest.NewHandler(apitest.Options{Server: s, Now: time.Now, Logger: slog.New(logBuffer), Logs: logBuffer}), httptest.NewRecorder()
 	handler.ServeHTTP(got, httptest.NewRequest(http.MethodPut, "/admin/databases?name=db", strings.NewReader(`{"DatabaseName":"db"}`)))
 	if got.Code != http.StatusServiceUnavailable || !strings.Contains(got.Body.String(), "Cluster.NoLeaderException") {

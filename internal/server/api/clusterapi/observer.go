@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/observer"
-	"github.com/rookerydb/rookery/internal/cluster/peers"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/monitor"
@@ -107,7 +107,7 @@ func (h *handler) getMaintenanceStats(r *web.Request) error {
 			}
 			status, problem := replicaStatus(&o, d, n.Tag)
 			rep := replica{Role: replicaRole(d, n.Tag), Status: status, Error: web.NilIfEmpty(problem)}
-			if j := slices.IndexFunc(n.Record.Databases, func(reported peers.Database) bool { return reported.Name == d.Name }); j >= 0 {
+			if j := slices.IndexFunc(n.Record.Databases, func(reported gossip.Database) bool { return reported.Name == d.Name }); j >= 0 {
 				rep.LastEtag, rep.Documents = n.Record.Databases[j].Etag, n.Record.Databases[j].Documents
 			}
 			entry.Databases[d.Name] = rep

@@ -3,8 +3,8 @@ package docapi
 import (
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -125,7 +125,7 @@ func writeVersion(r *web.Response, w *database.PutResult) {
 	r.Str(`,"@change-vector":`)
 	r.Quote(w.ChangeVector)
 	r.Str(`,"@last-modified":"`)
-	r.Buf = instant.Append(r.Buf, w.LastModified)
+	r.Buf = timestamp.Append(r.Buf, w.LastModified)
 	r.Str(`"`)
 	if w.Flags != 0 {
 		r.Str(`,"@flags":`)

@@ -3,7 +3,7 @@ package docapi
 import (
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/operation"
@@ -99,7 +99,7 @@ func (f *changesFeed) appendBound(t time.Time) {
 		return
 	}
 	f.message.Str(`"`)
-	f.message.Buf = instant.Append(f.message.Buf, t)
+	f.message.Buf = timestamp.Append(f.message.Buf, t)
 	f.message.Str(`"`)
 }
 

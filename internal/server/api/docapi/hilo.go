@@ -1,7 +1,7 @@
 package docapi
 
 import (
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -25,7 +25,7 @@ func (h *handler) getNextHiLo(r *web.Request) error {
 	if separator == "" {
 		separator = "/"
 	}
-	lastRangeAt, _ := instant.Parse(r.Params.Get("lastRangeAt")) // zero if absent or invalid
+	lastRangeAt, _ := timestamp.Parse(r.Params.Get("lastRangeAt")) // zero if absent or invalid
 	// Get the tag before taking the range, because HiLoTag may wait for the HiLo documents of other
 	// replicas.
 	serverTag, err := h.server.HiLoTag(r.HTTP.Context(), r.DB.Name())
@@ -46,7 +46,7 @@ func (h *handler) getNextHiLo(r *web.Request) error {
 	r.Str(`,"ServerTag":`)
 	r.Quote(serverTag)
 	r.Str(`,"LastRangeAt":"`)
-	r.Buf = instant.Append(r.Buf, cmd.Out.At)
+	r.Buf = timestamp.Append(r.Buf, cmd.Out.At)
 	r.Str(`"}`)
 	return nil
 }

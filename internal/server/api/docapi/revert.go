@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -149,7 +149,7 @@ func dateField(v jsondoc.Value, name string, fallback time.Time) (time.Time, err
 	if err != nil || text == "" {
 		return fallback, err
 	}
-	at, err := instant.ParseDate(text)
+	at, err := timestamp.ParseDate(text)
 	if err != nil {
 		return at, &web.InvalidError{What: "property " + name, Value: text, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
 	}

@@ -1,8 +1,8 @@
 package docapi
 
 import (
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -51,7 +51,7 @@ func revisionsAsOf(tx storage.Tx, store *docstore.Store, found []render.LoadedDo
 	if before == "" {
 		return nil, nil
 	}
-	at, err := instant.ParseDate(before)
+	at, err := timestamp.ParseDate(before)
 	if err != nil {
 		return nil, &web.InvalidError{What: "parameter revisionsBefore", Value: before, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
 	}

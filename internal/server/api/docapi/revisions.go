@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"strconv"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/render"
@@ -62,7 +62,7 @@ func loadRevisionsByChangeVector(r *web.Request, vectors []string, metadataOnly 
 
 // loadRevisionBefore responds with the newest revision that was written at or before a date.
 func loadRevisionBefore(r *web.Request, id, before string, metadataOnly bool) error {
-	at, err := instant.ParseDate(before)
+	at, err := timestamp.ParseDate(before)
 	if err != nil {
 		return &web.InvalidError{What: "parameter before", Value: before, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
 	}

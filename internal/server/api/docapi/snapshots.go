@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
@@ -74,7 +74,7 @@ func writeSnapshot(r *web.Request, l database.Lease) {
 	r.Str(`{"Token":`)
 	r.Quote(l.Token)
 	r.Str(`,"Expires":"`)
-	r.Buf = instant.Append(r.Buf, l.Expires)
+	r.Buf = timestamp.Append(r.Buf, l.Expires)
 	r.Str(`","State":`)
 	r.Quote(formatState(r.DB, l.State.Etag))
 	r.Str(`,"ChangeVector":`)

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
@@ -182,7 +182,7 @@ func parseInstant(what, text string, fallback timeseries.Instant) (timeseries.In
 		return fallback, nil
 	}
 	// Some clients do not escape the "+" of a UTC offset.
-	at, err := instant.ParseDate(strings.ReplaceAll(text, " ", "+"))
+	at, err := timestamp.ParseDate(strings.ReplaceAll(text, " ", "+"))
 	if err != nil {
 		return 0, &web.InvalidError{What: what, Value: text, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/logbuffer"
 )
 
 // TestJobs_ReportRuns runs in a synctest bubble, without a network, so that the time of each run is
@@ -38,7 +38,7 @@ func TestJobs_ReportRuns(t *testing.T) {
 				t.Error(err)
 			}
 		}()
-		h := apitest.NewHandler(apitest.Options{Server: s, Now: time.Now, Logger: quiet, Logs: logbook.New(slog.DiscardHandler, slog.LevelWarn)})
+		h := apitest.NewHandler(apitest.Options{Server: s, Now: time.Now, Logger: quiet, Logs: logbuffer.New(slog.DiscardHandler, slog.LevelWarn)})
 		do := func(method, path, body string) string {
 			t.Helper()
 			w := httptest.NewRecorder()

@@ -5,9 +5,9 @@ import (
 	"io"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/logbuffer"
 )
 
 // logConfiguration is the log configuration that clients read and write. Logs go to standard error,
@@ -29,7 +29,7 @@ func (h *handler) getLogConfiguration(r *web.Request) error {
 	if stored := h.logging.Load(); stored != nil {
 		c = *stored
 	}
-	for _, mode := range logbook.Modes() {
+	for _, mode := range logbuffer.Modes() {
 		if h.logs.Level() <= mode.Level {
 			c.CurrentMode = mode.Name
 		}
@@ -56,7 +56,7 @@ func (h *handler) postLogConfiguration(r *web.Request) error {
 	if in.Persist {
 		return &web.UnsupportedError{What: "Persist", Hint: "set Logs.Mode in the settings to keep it"}
 	}
-	level, ok := logbook.LevelOf(in.Mode)
+	level, ok := logbuffer.LevelOf(in.Mode)
 	if !ok {
 		return &web.InvalidError{What: "property Mode", Value: in.Mode, Want: "None, Operations or Information"}
 	}
@@ -81,7 +81,7 @@ type logLine struct {
 // the log level.
 func (h *handler) getLogWatch(r *web.Request) error {
 	_, seen := h.logs.Lines().Since(0, 0, nil) // Start at the oldest buffered line.
-	var list []logbook.Line
+	var list []logbuffer.Line
 	return h.env.ServeFeed(r, &web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing, Poll: func(send web.SendFunc) error {
 		for {
 			var lost uint64
@@ -152,7 +152,7 @@ func timeParam(r *web.Request, name string, fallback time.Time) (time.Time, erro
 	if text == "" {
 		return fallback, nil
 	}
-	t, err := instant.ParseDate(text)
+	t, err := timestamp.ParseDate(text)
 	if err != nil {
 		return t, &web.InvalidError{What: "parameter " + name, Value: text, Want: "a time such as 2026-01-31T12:00:00Z"}
 	}

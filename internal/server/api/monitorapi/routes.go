@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/backups"
-	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/logbuffer"
 	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/server/openapi"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
@@ -18,7 +18,7 @@ import (
 // Options holds the sources that the routes report on.
 type Options struct {
 	Traffic        *Traffic
-	Logs           *logbook.Handler
+	Logs           *logbuffer.Handler
 	ProcessorTimes monitor.CPUTimes // the baseline for the first reading of CPU usage
 }
 
@@ -34,7 +34,7 @@ type handler struct {
 	traffic   *Traffic
 	metrics   metricsCache
 	startedAt time.Time
-	logs      *logbook.Handler
+	logs      *logbuffer.Handler
 	logging   atomic.Pointer[logConfiguration] // nil until a client sets it
 }
 

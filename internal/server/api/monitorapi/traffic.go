@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/hidden"
-	"github.com/rookerydb/rookery/internal/base/tail"
+	"github.com/rookerydb/rookery/internal/base/redact"
+	"github.com/rookerydb/rookery/internal/base/ringbuffer"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
@@ -21,7 +21,7 @@ type Traffic struct {
 	running   atomic.Int64
 	watchers  atomic.Int64
 	Unsecured atomic.Uint64 // requests that reached a secured node without TLS
-	recent    *tail.Log[requestRecord]
+	recent    *ringbuffer.Log[requestRecord]
 
 	mu        sync.Mutex // guards the fields below
 	totals    requestTotals
@@ -55,7 +55,7 @@ type requestRecord struct {
 
 // NewTraffic returns a Traffic with all counters at zero.
 func NewTraffic() *Traffic {
-	return &Traffic{recent: tail.New[requestRecord](watchedRequestsMax), perSecond: newRequestHistory()}
+	return &Traffic{recent: ringbuffer.New[requestRecord](watchedRequestsMax), perSecond: newRequestHistory()}
 }
 
 // Watchers returns the number of clients that are watching requests.
@@ -95,7 +95,7 @@ func redactQuery(query string) string {
 	for i, part := range parts {
 		name, value, _ := strings.Cut(part, "=")
 		if config.Redact(web.Unescape(name), value) != value || name == "options" && strings.Contains(value, "EncryptionKey") {
-			parts[i] = name + "=" + hidden.Mask
+			parts[i] = name + "=" + redact.Mask
 		}
 	}
 	return strings.Join(parts, "&")

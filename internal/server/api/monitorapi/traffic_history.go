@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/tail"
+	"github.com/rookerydb/rookery/internal/base/ringbuffer"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
@@ -30,11 +30,11 @@ type requestHistory struct {
 	second       int64
 	current      []requestSum         // sums of the current second
 	indexByGroup map[requestGroup]int // index into current
-	past         *tail.Log[requestSum]
+	past         *ringbuffer.Log[requestSum]
 }
 
 func newRequestHistory() requestHistory {
-	return requestHistory{indexByGroup: map[requestGroup]int{}, past: tail.New[requestSum](requestSumsMax)}
+	return requestHistory{indexByGroup: map[requestGroup]int{}, past: ringbuffer.New[requestSum](requestSumsMax)}
 }
 
 // add counts a finished request.

@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/query/running"
 	"github.com/rookerydb/rookery/internal/query/schema"
@@ -278,7 +278,7 @@ func (h *handler) writeQueryResult(r *web.Request, tx *storage.ReadTx, result *q
 // zone designator.
 func writeIndexTime(r *web.Response, t time.Time) {
 	r.Str(`"`)
-	r.Buf = instant.Append(r.Buf, t)
+	r.Buf = timestamp.Append(r.Buf, t)
 	r.Buf[len(r.Buf)-1] = '"' // overwrite the Z
 }
 

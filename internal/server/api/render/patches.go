@@ -1,7 +1,7 @@
 package render
 
 import (
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
@@ -21,7 +21,7 @@ func PatchOutcome(r *web.Response, out *patch.Outcome, debug bool) {
 		r.Str(`,"ChangeVector":`)
 		r.Quote(out.ChangeVector)
 		r.Str(`,"LastModified":"`)
-		r.Buf = instant.Append(r.Buf, out.LastModified)
+		r.Buf = timestamp.Append(r.Buf, out.LastModified)
 		r.Str(`","Collection":`)
 		r.Quote(out.Collection)
 	} else {

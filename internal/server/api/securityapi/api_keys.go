@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/security"
@@ -39,7 +39,7 @@ func newAPIKeyDefinition(k security.APIKey, text string) apiKeyDefinition {
 		if t.IsZero() {
 			return nil
 		}
-		return new(string(instant.Append(nil, t)))
+		return new(string(timestamp.Append(nil, t)))
 	}
 	return apiKeyDefinition{
 		ID: k.ID, Key: text, Account: k.Account, Name: k.Name, SecurityClearance: k.Clearance, Permissions: permissionsOf(k.Grant),

@@ -14,8 +14,8 @@ import (
 
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/login"
-	"github.com/rookerydb/rookery/internal/server/mistake"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
@@ -63,7 +63,7 @@ func testKeyLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // a tes
 	me := app.Want(200, "GET", apitest.WhoAmIPath, "")
 	me.WantField(t, "shop/old", "Name")
 	me.WantField(t, "key", "Via")
-	app.WantRefused("Authorization", mistake.NotPermitted, "PUT", apitest.DocsPath+"?id=a", "{}")
+	app.WantRefused("Authorization", errcode.NotPermitted, "PUT", apitest.DocsPath+"?id=a", "{}")
 	n.Want(204, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+id+`","SecurityClearance":"ValidUser","Permissions":{"db1":"ReadWrite"}}`)
 	app.Want(201, "PUT", apitest.DocsPath+"?id=a", "{}")
 
@@ -81,8 +81,8 @@ func testKeyLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // a tes
 		t.Error("the state has the secret")
 	}
 	n.Want(204, "DELETE", apitest.APIKeysPath+"?id="+id, "")
-	app.WantUnauthenticated(mistake.BearerRefused)
-	client.WantLoginFailure(mistake.KeyRefused, key)
+	app.WantUnauthenticated(errcode.BearerRefused)
+	client.WantLoginFailure(errcode.KeyRefused, key)
 	other.Want(200, "GET", apitest.DocsPath+"?id=a", "")
 	if stored() {
 		t.Error("the record of the key's use remains after the key was deleted")
@@ -97,13 +97,13 @@ func testKeyExpiry(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	second := client.WithToken(client.Token(key))
 	first.Want(200, "GET", apitest.WhoAmIPath, "")
 	n.AdvanceClock(5 * time.Minute)
-	first.WantUnauthenticated(mistake.BearerExpired)
+	first.WantUnauthenticated(errcode.BearerExpired)
 	second.Want(200, "GET", apitest.WhoAmIPath, "")
 	n.AdvanceClock(16 * time.Minute)
-	second.WantUnauthenticated(mistake.KeyExpired)
-	client.WantLoginFailure(mistake.KeyExpired, key)
+	second.WantUnauthenticated(errcode.KeyExpired)
+	client.WantLoginFailure(errcode.KeyExpired, key)
 	// only a caller with the real key learns that it has expired
-	client.WantLoginFailure(mistake.KeyRefused, forgeKey(strings.Split(key, "-")[1]))
+	client.WantLoginFailure(errcode.KeyRefused, forgeKey(strings.Split(key, "-")[1]))
 
 	path, body, _ := client.LoginRequest(key)
 	n.AdvanceClock(24 * time.Hour)
@@ -115,8 +115,8 @@ func testUniformRejection(t *testing.T, n *apitest.Node) { //nolint:thelper // a
 	client := n.NewRemoteClient(t)
 	path, body, open := client.LoginRequest(key)
 	token := open([]byte(client.Want(200, "POST", path, body).Body))
-	replayed := client.WantRefused("Authentication", mistake.KeyRefused, "POST", path, body)
-	for _, a := range []apitest.Response{client.WantLoginFailure(mistake.KeyRefused, forgeKey(id)), client.WantLoginFailure(mistake.KeyRefused, login.NewKey().Text()), client.Want(403, "POST", path, "short")} {
+	replayed := client.WantRefused("Authentication", errcode.KeyRefused, "POST", path, body)
+	for _, a := range []apitest.Response{client.WantLoginFailure(errcode.KeyRefused, forgeKey(id)), client.WantLoginFailure(errcode.KeyRefused, login.NewKey().Text()), client.Want(403, "POST", path, "short")} {
 		if a.Body != replayed.Body {
 			t.Errorf("refusals differ:\n%s\n%s", a.Body, replayed.Body)
 		}
@@ -124,13 +124,13 @@ func testUniformRejection(t *testing.T, n *apitest.Node) { //nolint:thelper // a
 	client = n.NewRemoteClient(t)
 	keyID, _ := login.ParseID(id)
 	for _, bad := range []string{"", token[1:], login.NewToken(login.Bearer, keyID, time.Now().Add(time.Hour), nil).Text()} {
-		client.WithToken(bad).WantUnauthenticated(mistake.BearerRefused)
+		client.WithToken(bad).WantUnauthenticated(errcode.BearerRefused)
 	}
-	client.WithToken(key).WantUnauthenticated(mistake.KeyAsToken)
+	client.WithToken(key).WantUnauthenticated(errcode.KeyAsToken)
 	client.WithToken("bad").Want(200, "GET", "/build/version", "")
 	client.Origin = "https://relay.example"
 	path, body, _ = client.LoginRequest(key)
-	client.WantRefused("Authorization", mistake.KeyWrongHost, "POST", path, body)
+	client.WantRefused("Authorization", errcode.KeyWrongHost, "POST", path, body)
 }
 
 func testNoPrivilegeEscalation(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
@@ -171,21 +171,21 @@ func testStudioSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // a t
 	studio.WithHeaders("Sec-Fetch-Site", "", "Origin", apitest.OwnOrigin).Want(200, "GET", apitest.WhoAmIPath, "")
 	for _, from := range [][2]string{{"same-site", apitest.OwnOrigin + ":1"}, {"cross-site", "https://other"}, {"", "http://node"}, {"", ""}} {
 		page := studio.WithHeaders("Sec-Fetch-Site", from[0], "Origin", from[1])
-		page.WantRefused("Authorization", mistake.NoCredentials, "GET", apitest.WhoAmIPath, "")
+		page.WantRefused("Authorization", errcode.NoCredentials, "GET", apitest.WhoAmIPath, "")
 		if from[1] != "" {
 			page.Want(403, "POST", "/studio-session", `{"Key":"`+key+`"}`)
 		}
 	}
-	client.WithToken(cookie.Value).WantUnauthenticated(mistake.BearerRefused)
-	studio.WithHeaders("Cookie", cookie.Name+"="+client.Token(key)).WantUnauthenticated(mistake.SessionEnded)
-	client.WantRefused("Authentication", mistake.KeyFormat, "POST", "/studio-session", `{"Key":"`+key[:100]+`"}`)
-	client.WantRefused("Authentication", mistake.KeyRefused, "POST", "/studio-session", `{"Key":"`+forgeKey(id)+`"}`)
+	client.WithToken(cookie.Value).WantUnauthenticated(errcode.BearerRefused)
+	studio.WithHeaders("Cookie", cookie.Name+"="+client.Token(key)).WantUnauthenticated(errcode.SessionEnded)
+	client.WantRefused("Authentication", errcode.KeyFormat, "POST", "/studio-session", `{"Key":"`+key[:100]+`"}`)
+	client.WantRefused("Authentication", errcode.KeyRefused, "POST", "/studio-session", `{"Key":"`+forgeKey(id)+`"}`)
 
 	colleague, _ := client.SignIn(key)
 	if got := studio.Want(204, "DELETE", "/studio-session", "").Header.Get("Set-Cookie"); !strings.Contains(got, "Max-Age=0") {
 		t.Errorf("signing out sets %q", got)
 	}
-	studio.WantUnauthenticated(mistake.SessionEnded)
+	studio.WantUnauthenticated(errcode.SessionEnded)
 	colleague.Want(200, "GET", apitest.WhoAmIPath, "")
 	studio.Cert = n.RegisterCertificate(0, "Operator", "")
 	studio.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "certificate", "Via")
@@ -195,13 +195,13 @@ func testStudioSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // a t
 		other, _ := client.SignIn(key)
 		other.Want(204, "DELETE", "/studio-session", "")
 	}
-	studio.WantUnauthenticated(mistake.SessionEnded)
+	studio.WantUnauthenticated(errcode.SessionEnded)
 
 	studio, _ = client.SignIn(key)
 	n.AdvanceClock(11 * time.Hour)
 	studio.Want(200, "GET", apitest.WhoAmIPath, "")
 	n.AdvanceClock(time.Hour)
-	studio.WantUnauthenticated(mistake.SessionEnded)
+	studio.WantUnauthenticated(errcode.SessionEnded)
 }
 
 // The node's http address is unsecured, and does not accept API keys.
@@ -210,9 +210,9 @@ func testKeysRequireTLS(t *testing.T, n *apitest.Node) { //nolint:thelper // a t
 	token := n.NewRemoteClient(t).Token(key)
 	plain := n.NewRemoteClient(t, "X-Forwarded-Proto", "https", "Forwarded", "proto=https")
 	plain.Origin = "http://node"
-	plain.WithToken(token).WantRefused("Authorization", mistake.KeyOverHTTP, "GET", apitest.WhoAmIPath, "")
-	plain.WantRefused("Authorization", mistake.KeyOverHTTP, "GET", apitest.LoginKeyPath, "")
-	plain.WantRefused("Authorization", mistake.KeyOverHTTP, "POST", "/login?origin="+apitest.OwnOrigin, "")
+	plain.WithToken(token).WantRefused("Authorization", errcode.KeyOverHTTP, "GET", apitest.WhoAmIPath, "")
+	plain.WantRefused("Authorization", errcode.KeyOverHTTP, "GET", apitest.LoginKeyPath, "")
+	plain.WantRefused("Authorization", errcode.KeyOverHTTP, "POST", "/login?origin="+apitest.OwnOrigin, "")
 	plain.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "unsecured", "Via")
 }
 
@@ -292,7 +292,7 @@ func testRevocationEndsStreams(t *testing.T, n *apitest.Node) { //nolint:thelper
 	app := client.WithToken(client.Token(key))
 	feed := dial(app)
 	n.AdvanceClock(time.Hour)
-	app.WantUnauthenticated(mistake.BearerExpired)
+	app.WantUnauthenticated(errcode.BearerExpired)
 	for range 2 { // Once the second feed has ended, a complete recheck has run since the token expired.
 		studio, _ := client.SignIn(key)
 		sessionFeed := dial(studio)

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/audit"
 )
@@ -44,7 +44,7 @@ func (h *handler) getAudit(r *web.Request) error {
 	results := make([]auditResult, len(list))
 	for i, e := range list {
 		results[i] = auditResult{
-			Number: e.Number, Time: string(instant.Append(nil, e.Time)), Caller: e.Caller, Credential: e.Credential, Via: e.Via, From: e.From,
+			Number: e.Number, Time: string(timestamp.Append(nil, e.Time)), Caller: e.Caller, Credential: e.Credential, Via: e.Via, From: e.From,
 			Action: e.Action, Target: e.Target, Outcome: e.Outcome, Status: e.Status, Reason: e.Reason, Count: max(e.Count, 1),
 		}
 	}

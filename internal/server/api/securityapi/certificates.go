@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/cert"
@@ -191,7 +191,7 @@ func (h *handler) getCertificates(r *web.Request) error {
 		pin := sha256.Sum256(c.RawSubjectPublicKeyInfo)
 		results[i] = certificateDefinition{
 			Name: list[i].Name, Thumbprint: list[i].Thumbprint, SecurityClearance: list[i].Clearance, Permissions: permissionsOf(list[i].Grant),
-			NotBefore: string(instant.Append(nil, c.NotBefore)), NotAfter: string(instant.Append(nil, c.NotAfter)), PublicKeyPinningHash: pin[:],
+			NotBefore: string(timestamp.Append(nil, c.NotBefore)), NotAfter: string(timestamp.Append(nil, c.NotAfter)), PublicKeyPinningHash: pin[:],
 		}
 		if !metadataOnly {
 			results[i].Certificate = c.Raw

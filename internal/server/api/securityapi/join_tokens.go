@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/security"
 )
@@ -23,7 +23,7 @@ func describeToken(t security.JoinToken) map[string]any {
 		role = watcherRole
 	}
 	return map[string]any{
-		"Id": t.ID, "Name": t.Name, "Role": role, "CreatedBy": t.CreatedBy, "NotAfter": string(instant.Append(nil, t.NotAfter)), "MaxUses": t.MaxUses, "Uses": len(t.UsedBy),
+		"Id": t.ID, "Name": t.Name, "Role": role, "CreatedBy": t.CreatedBy, "NotAfter": string(timestamp.Append(nil, t.NotAfter)), "MaxUses": t.MaxUses, "Uses": len(t.UsedBy),
 	}
 }
 
@@ -88,12 +88,12 @@ func (h *handler) getAuthority(r *web.Request) error {
 	}
 	authorities, nodes := []any{}, []any{}
 	for _, a := range sec.Authorities() {
-		authorities = append(authorities, map[string]any{"Id": a.ID, "State": a.State, "NotAfter": string(instant.Append(nil, a.Certificate.NotAfter)), "Certificate": a.Certificate.Raw})
+		authorities = append(authorities, map[string]any{"Id": a.ID, "State": a.State, "NotAfter": string(timestamp.Append(nil, a.Certificate.NotAfter)), "Certificate": a.Certificate.Raw})
 	}
 	for _, n := range sec.Nodes() {
 		node := map[string]any{"NodeTag": n.Tag, "Authority": n.Authority, "NotAfter": nil, "Current": n.Current}
 		if !n.NotAfter.IsZero() {
-			node["NotAfter"] = string(instant.Append(nil, n.NotAfter))
+			node["NotAfter"] = string(timestamp.Append(nil, n.NotAfter))
 		}
 		nodes = append(nodes, node)
 	}

@@ -1,10 +1,10 @@
 package securityapi
 
 import (
-	"github.com/rookerydb/rookery/internal/base/hidden"
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/redact"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // This file has the routes of the secret store. None of them returns the value of a secret.
@@ -16,7 +16,7 @@ func (h *handler) putStoredSecret(r *web.Request) error {
 		return err
 	}
 	if r.HTTP.TLS == nil {
-		return mistake.SecretWithoutTLS.Errorf("the secret store takes secrets only over TLS")
+		return errcode.SecretWithoutTLS.Errorf("the secret store takes secrets only over TLS")
 	}
 	value, err := r.ReadBody()
 	defer clear(value)
@@ -24,7 +24,7 @@ func (h *handler) putStoredSecret(r *web.Request) error {
 		return err
 	}
 	r.NoContent()
-	return store.Put(r.HTTP.Context(), r.RaftRequestID(), r.Caller.Name, r.Params.Get("name"), hidden.New(string(value)))
+	return store.Put(r.HTTP.Context(), r.RaftRequestID(), r.Caller.Name, r.Params.Get("name"), redact.New(string(value)))
 }
 
 func (h *handler) deleteStoredSecret(r *web.Request) error {
@@ -44,7 +44,7 @@ func (h *handler) getStoredSecrets(r *web.Request) error {
 	type result struct{ Name, UpdatedAt, UpdatedBy string }
 	results := []result{}
 	for _, s := range store.List() {
-		results = append(results, result{s.Name, string(instant.Append(nil, s.UpdatedAt)), s.UpdatedBy})
+		results = append(results, result{s.Name, string(timestamp.Append(nil, s.UpdatedAt)), s.UpdatedBy})
 	}
 	return r.JSON(map[string]any{"Results": results})
 }

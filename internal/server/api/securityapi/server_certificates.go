@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/security"
@@ -55,7 +55,7 @@ func (h *handler) getServerCertificates(r *web.Request) error {
 		if t.IsZero() {
 			return nil
 		}
-		return string(instant.Append(nil, t.UTC()))
+		return string(timestamp.Append(nil, t.UTC()))
 	}
 	var results []map[string]any
 	for _, c := range sec.Served() {

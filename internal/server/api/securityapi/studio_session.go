@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // postStudioSession exchanges an API key for a session cookie. The body contains the key itself, so
@@ -15,7 +15,7 @@ func (h *handler) postStudioSession(r *web.Request) error {
 		return err
 	}
 	if r.HTTP.TLS == nil {
-		return mistake.KeyOverHTTP.Errorf("signing in to the Studio requires TLS")
+		return errcode.KeyOverHTTP.Errorf("signing in to the Studio requires TLS")
 	}
 	if origin := web.FirstValue(r.Header["Origin"]); origin != "" && !web.IsSameOrigin(r.HTTP) {
 		return &web.OriginError{What: "sign in to", Origin: origin, Host: r.HTTP.Host}

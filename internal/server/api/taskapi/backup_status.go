@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/backups"
-	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
@@ -22,7 +22,7 @@ type backupMetrics struct {
 	State                                          job.TaskState
 	Owner                                          *string
 	Why                                            string
-	Definition                                     definition.Task
+	Definition                                     backupdef.Task
 	NextFull, NextIncremental, RetryAt, DelayUntil *time.Time
 	LastFull, LastIncremental, LastProven          *time.Time
 	LastError                                      *schedule.Failure
@@ -133,8 +133,8 @@ func periodicTargetStatus(t schedule.Target) map[string]any {
 	return status
 }
 
-func isEncrypted(d *state.Database, t definition.Task) bool {
-	return t.EncryptionMode(d.Encrypted) != definition.NoEncryption
+func isEncrypted(d *state.Database, t backupdef.Task) bool {
+	return t.EncryptionMode(d.Encrypted) != backupdef.NoEncryption
 }
 
 // backupAsOngoingTask returns a backup task in the format of the ongoing task routes.

@@ -13,9 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/server/operation"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
-	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // This file has the routes that define and run backups. The status routes are in backup_status.go.
@@ -26,16 +26,16 @@ const backupDefinitionBytesMax = 1 << 20
 
 // readBackupTask reads the backup definition in the body. Its errors never quote the body, which
 // contains credentials.
-func readBackupTask(r *web.Request) (definition.Task, error) {
+func readBackupTask(r *web.Request) (backupdef.Task, error) {
 	text, err := r.ReadBody()
 	defer clear(text)
 	switch {
 	case err != nil:
-		return definition.Task{}, err
+		return backupdef.Task{}, err
 	case len(text) == 0 || len(text) > backupDefinitionBytesMax:
-		return definition.Task{}, &web.InvalidError{What: "the request body", Want: "a backup definition of at most 1 MiB"}
+		return backupdef.Task{}, &web.InvalidError{What: "the request body", Want: "a backup definition of at most 1 MiB"}
 	}
-	task, err := definition.Parse(text)
+	task, err := backupdef.Parse(text)
 	if err == nil && r.Audit != nil {
 		for _, dest := range task.Enabled() { // the audit log must show where the data goes
 			r.Audit.Target = strings.TrimSpace(r.Audit.Target + " Target=" + strconv.Quote(web.Truncate(dest.Location())))
@@ -120,9 +120,9 @@ func (h *handler) namedBackup(r *web.Request, permission access.Permission) (all
 func (h *handler) getBackupLimits(r *web.Request) error {
 	return r.JSON(struct {
 		LocalRootPath       *string
-		AllowedDestinations []target.Kind
+		AllowedDestinations []objstore.Kind
 		AllowedAwsRegions   []string
-	}{web.NilIfEmpty(h.server.Config().Backup.LocalRoot), []target.Kind{target.Local, target.S3, target.Azure, target.SFTP}, nil})
+	}{web.NilIfEmpty(h.server.Config().Backup.LocalRoot), []objstore.Kind{objstore.Local, objstore.S3, objstore.Azure, objstore.SFTP}, nil})
 }
 
 // startBackup runs a backup task immediately. The backup is full unless isFullBackup is false.
@@ -246,7 +246,7 @@ func (h *handler) getServerWideBackups(r *web.Request) error {
 	if err := checkServerWideType(r); err != nil {
 		return err
 	}
-	resp := struct{ Results []definition.Task }{[]definition.Task{}}
+	resp := struct{ Results []backupdef.Task }{[]backupdef.Task{}}
 	for _, b := range h.backups.ListServerWide(r.HTTP.Context(), taskconfig.Ref{Name: r.Params.Get("name")}) {
 		resp.Results = append(resp.Results, backups.RedactedServerWideBackup(b))
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
-	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 	"github.com/rookerydb/rookery/internal/tasks/deploy"
 )
 
@@ -138,7 +138,7 @@ func (d deployment) backupKind() *deploy.Kind {
 			_, err = d.backups.Delete(d.r.HTTP.Context(), d.record.Name, taskconfig.Ref{Name: c.Name}, by)
 			return err
 		}
-		task, _ := definition.Parse(c.Text()) // Normal has already parsed this text
+		task, _ := backupdef.Parse(c.Text()) // Normal has already parsed this text
 		_, err = d.backups.Put(d.r.HTTP.Context(), d.record.Name, task, by)
 		return err
 	}
@@ -153,7 +153,7 @@ func (d deployment) backupKind() *deploy.Kind {
 			return list, nil
 		},
 		Normalize: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) {
-			task, err := definition.Parse(text)
+			task, err := backupdef.Parse(text)
 			if err != nil {
 				return nil, err
 			}

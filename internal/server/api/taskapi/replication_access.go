@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
+	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )
 
 // sinkCertificateDaysMax limits the validity of a generated sink certificate to a hundred years.
@@ -38,7 +38,7 @@ func (h *handler) putHubAccess(r *web.Request) error {
 	var in struct {
 		Name        string
 		Certificate []byte `json:"CertificateBase64"`
-		definition.Paths
+		repldef.Paths
 	}
 	if json.Unmarshal(text, &in) != nil || len(in.Certificate) == 0 {
 		return &web.InvalidError{What: "the request body", Want: "an object with Name, a certificate in CertificateBase64, and lists of paths"}
@@ -67,7 +67,7 @@ type hubAccess struct {
 	Name, Thumbprint                     string
 	Certificate                          []byte
 	NotBefore, NotAfter, Subject, Issuer string
-	definition.Paths
+	repldef.Paths
 }
 
 func (h *handler) getHubAccesses(r *web.Request) error {
@@ -89,8 +89,8 @@ func (h *handler) getHubAccesses(r *web.Request) error {
 		}
 		results = append(results, hubAccess{
 			Name: a.Name, Thumbprint: a.Thumbprint, Certificate: a.Certificate, Subject: c.Subject.String(), Issuer: c.Issuer.String(),
-			NotBefore: string(instant.Append(nil, c.NotBefore)), NotAfter: string(instant.Append(nil, c.NotAfter)),
-			Paths: definition.Paths{HubToSink: append([]string{}, a.HubToSink...), SinkToHub: append([]string{}, a.SinkToHub...)},
+			NotBefore: string(timestamp.Append(nil, c.NotBefore)), NotAfter: string(timestamp.Append(nil, c.NotAfter)),
+			Paths: repldef.Paths{HubToSink: append([]string{}, a.HubToSink...), SinkToHub: append([]string{}, a.SinkToHub...)},
 		})
 	}
 	return r.JSON(map[string]any{"Results": results, "TotalResults": len(all)})

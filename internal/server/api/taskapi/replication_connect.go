@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/audit"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
-	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
 	"github.com/rookerydb/rookery/internal/tasks/replication/dial"
+	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )
 
 // connectReplication upgrades the request to the WebSocket of another cluster's external
@@ -62,7 +62,7 @@ func (h *handler) readInboundPeer(r *web.Request) (peer ongoing.InboundPeer, err
 		return peer, err
 	}
 	if peer.Hub != "" {
-		if peer.Mode, err = definition.ParseMode(r.Params.Get("mode")); err != nil {
+		if peer.Mode, err = repldef.ParseMode(r.Params.Get("mode")); err != nil {
 			return peer, err
 		}
 	}

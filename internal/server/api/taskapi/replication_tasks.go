@@ -6,13 +6,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/timespan"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
-	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
+	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )
 
 // This file has the routes that define replication between clusters. The routes for the
@@ -90,7 +90,7 @@ type connectedSink struct {
 	DestinationURL                                      string `json:"DestinationUrl"`
 	DestinationDatabase                                 string
 	DelayReplicationFor                                 timespan.Span
-	Mode                                                definition.Mode
+	Mode                                                repldef.Mode
 	AccessName                                          *string
 	From, Since                                         string
 	Lag, HeldTombstones                                 int64
@@ -106,7 +106,7 @@ func (h *handler) getHub(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	hub, err := definition.ParseHub(def.Definition)
+	hub, err := repldef.ParseHub(def.Definition)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (h *handler) getHub(r *web.Request) error {
 			TaskID: def.ID, TaskType: def.Kind, TaskName: def.Name, TaskState: "Enabled", TaskConnectionStatus: "Active",
 			ResponsibleNode: responsibleNode{NodeTag: web.NilIfEmpty(s.Node), NodeURL: web.NilIfEmpty(node.URL), ResponsibleNode: web.NilIfEmpty(s.Node)},
 			DestinationURL:  s.Address, DestinationDatabase: s.Database, DelayReplicationFor: timespan.Span(hub.Delay.Duration()), Mode: s.Mode,
-			AccessName: web.NilIfEmpty(s.Access), From: s.Address, Since: string(instant.Append(nil, s.Since)), Lag: s.Lag, HeldTombstones: s.HeldTombstones,
+			AccessName: web.NilIfEmpty(s.Access), From: s.Address, Since: string(timestamp.Append(nil, s.Since)), Lag: s.Lag, HeldTombstones: s.HeldTombstones,
 		})
 	}
 	return r.JSON(struct {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/silence"
+	"github.com/rookerydb/rookery/internal/server/deadpeer"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
@@ -204,7 +204,7 @@ func (s *workerStream) watch(ctx context.Context, cancel context.CancelCauseFunc
 	for {
 		select {
 		case <-ticker.C:
-			if !silence.Detect(s.conn) {
+			if !deadpeer.Detect(s.conn) {
 				continue
 			}
 			cancel(errWorkerGone)

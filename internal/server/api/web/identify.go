@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/server/access"
-	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
 // A caller's identity and address come only from the connection and the credentials. Headers such
@@ -35,7 +35,7 @@ func (env *Env) Identify(r *http.Request, permission access.Permission) (access.
 		return sec.IdentifyBearer(r.Context(), r.RemoteAddr, token)
 	}
 	if r.TLS == nil {
-		return access.Caller{}, mistake.NoBearer.Errorf("this server requires authentication")
+		return access.Caller{}, errcode.NoBearer.Errorf("this server requires authentication")
 	}
 	cookie, hasCookie := env.SessionCookie(r)
 	if hasCookie {
@@ -48,7 +48,7 @@ func (env *Env) Identify(r *http.Request, permission access.Permission) (access.
 	case err == nil || permission == access.Anyone: // an expired cookie must not lock out a valid certificate
 	case hasCookie:
 		return sec.IdentifySession(r.Context(), r.RemoteAddr, cookie)
-	case mistake.Of(err) == mistake.Unregistered && r.Context().Value(http.LocalAddrContextKey) != nil:
+	case errcode.Of(err) == errcode.Unregistered && r.Context().Value(http.LocalAddrContextKey) != nil:
 		// a request without a socket comes from this process
 		sec.DelayUnknown(r.Context(), r.RemoteAddr, r.TLS.PeerCertificates[0])
 	}
@@ -71,7 +71,7 @@ func (env *Env) Reidentify(r *http.Request, via access.Via, id string) (access.C
 // CheckKeysAllowed refuses logins and tokens without TLS, unless the settings allow them.
 func (env *Env) CheckKeysAllowed(r *http.Request) error {
 	if r.TLS == nil && !env.Server.Config().Security.KeysOverHTTP {
-		return mistake.KeyOverHTTP.Errorf("this server does not accept API keys without TLS")
+		return errcode.KeyOverHTTP.Errorf("this server does not accept API keys without TLS")
 	}
 	return nil
 }

@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
 
 // NilIfEmpty returns a pointer to text, or nil if text is empty.
@@ -37,7 +37,7 @@ func (r *Response) TimeField(name string, t time.Time) {
 		return
 	}
 	r.Str(`"`)
-	r.Buf = instant.Append(r.Buf, t)
+	r.Buf = timestamp.Append(r.Buf, t)
 	r.Str(`"`)
 }
 

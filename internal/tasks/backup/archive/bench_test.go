@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
 // BenchmarkPart measures single-core throughput for writing and reading pages, including the file's

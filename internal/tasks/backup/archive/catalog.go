@@ -11,7 +11,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Catalog describes the contents of a target, as far as its listing and its manifests show them.
@@ -20,7 +20,7 @@ type Catalog struct {
 	Logs       []*LogFolder // oldest first
 	Unreadable []Unreadable
 	Loose      []Loose
-	Other      []target.Object // all other files: each chain's README.txt, and files that Rookery did not write
+	Other      []objstore.Object // all other files: each chain's README.txt, and files that Rookery did not write
 }
 
 // Backup is a backup whose manifest was read.
@@ -55,20 +55,20 @@ type Unreadable struct {
 type Loose struct {
 	ID     ID
 	Folder string
-	Files  []target.Object
+	Files  []objstore.Object
 }
 
 // List lists a target and reads each manifest and timeline file in it, but no other file. The
 // target may be the folder of one chain, or contain chains at any depth. A file that is damaged or
 // needs another key is not an error, and is reported in the catalog.
-func List(ctx context.Context, t target.Target, key *Key) (*Catalog, error) {
+func List(ctx context.Context, t objstore.Target, key *Key) (*Catalog, error) {
 	return list(ctx, t, key, func(string) bool { return true })
 }
 
 // ListOwn is like List, but includes only the folders that the task o created. A copy of such a
 // folder, in a subfolder or under another name, does not belong to the task, which must not count
 // it, add to it or delete it.
-func ListOwn(ctx context.Context, t target.Target, key *Key, o Owner) (*Catalog, error) {
+func ListOwn(ctx context.Context, t objstore.Target, key *Key, o Owner) (*Catalog, error) {
 	var last string // the listing is grouped by folder
 	var isOwn bool
 	return list(ctx, t, key, func(name string) bool {
@@ -96,7 +96,7 @@ type listedDocument struct {
 	err    error
 }
 
-func list(ctx context.Context, t target.Target, key *Key, wanted func(name string) bool) (*Catalog, error) {
+func list(ctx context.Context, t objstore.Target, key *Key, wanted func(name string) bool) (*Catalog, error) {
 	l := lister{logs: map[string]*LogFolder{}, loose: map[string]*Loose{}}
 	count := 0
 	for o, err := range t.List(ctx, "") {
@@ -123,7 +123,7 @@ func list(ctx context.Context, t target.Target, key *Key, wanted func(name strin
 	return &l.Catalog, nil
 }
 
-func (l *lister) add(o target.Object) {
+func (l *lister) add(o objstore.Object) {
 	folder, base := folderOf(o.Name), path.Base(o.Name)
 	if id, ending, ok := cutID(base); ok {
 		if !isManifestSuffix(ending) {
@@ -149,7 +149,7 @@ func (l *lister) add(o target.Object) {
 	l.Other = append(l.Other, o)
 }
 
-func (l *lister) addLoose(id ID, folder string, o target.Object) {
+func (l *lister) addLoose(id ID, folder string, o objstore.Object) {
 	at := join(folder, string(id))
 	if l.loose[at] == nil {
 		l.loose[at] = &Loose{ID: id, Folder: folder}
@@ -172,7 +172,7 @@ func (l *lister) logFolder(folder string) *LogFolder {
 	return log
 }
 
-func (f *LogFolder) add(o target.Object, base string) bool {
+func (f *LogFolder) add(o objstore.Object, base string) bool {
 	var written Object
 	if file, ok := parseLogName(o.Name, base); ok {
 		f.Files, written = append(f.Files, file), file.Object
@@ -187,7 +187,7 @@ func (f *LogFolder) add(o target.Object, base string) bool {
 	return true
 }
 
-func (l *lister) readDocuments(ctx context.Context, t target.Target, key *Key) error {
+func (l *lister) readDocuments(ctx context.Context, t objstore.Target, key *Key) error {
 	var wg sync.WaitGroup
 	failures := make([]error, min(listFetchers, len(l.documents)))
 	for first := range failures {
@@ -210,7 +210,7 @@ func (l *lister) readDocuments(ctx context.Context, t target.Target, key *Key) e
 
 // read fetches and decodes the document. It returns errors of the target, and stores errors in the
 // file's content in d.err.
-func (d *listedDocument) read(ctx context.Context, t target.Target, key *Key) error {
+func (d *listedDocument) read(ctx context.Context, t objstore.Target, key *Key) error {
 	b, err := fetchDocument(ctx, t, d.name)
 	if isMissing(err) { // retention has deleted it since the listing
 		return nil
@@ -232,7 +232,7 @@ func (d *listedDocument) read(ctx context.Context, t target.Target, key *Key) er
 
 // fetchDocument reads a file whose size and hash are not known in advance. It truncates a file that
 // is too long.
-func fetchDocument(ctx context.Context, t target.Target, name string) ([]byte, error) {
+func fetchDocument(ctx context.Context, t objstore.Target, name string) ([]byte, error) {
 	r, err := t.Get(ctx, name, 0, -1)
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", describeFile(name), err)
@@ -246,7 +246,7 @@ func fetchDocument(ctx context.Context, t target.Target, name string) ([]byte, e
 
 // claim removes the files of a backup from the loose files, and records a fault for each one that
 // is missing or has the wrong size.
-func (l *lister) claim(ctx context.Context, t target.Target, b *Backup) error {
+func (l *lister) claim(ctx context.Context, t objstore.Target, b *Backup) error {
 	loose := cmp.Or(l.loose[join(b.Folder, string(b.ID))], &Loose{})
 	sizes := make(map[string]int64, len(loose.Files))
 	for _, o := range loose.Files {
@@ -273,12 +273,12 @@ func (l *lister) claim(ctx context.Context, t target.Target, b *Backup) error {
 		}
 		b.Faults = append(b.Faults, &DamagedError{Name: o.Name, Damage: Missing})
 	}
-	loose.Files = slices.DeleteFunc(loose.Files, func(o target.Object) bool { return named[o.Name] })
+	loose.Files = slices.DeleteFunc(loose.Files, func(o objstore.Object) bool { return named[o.Name] })
 	return nil
 }
 
 // Exists reports whether a file exists by opening it, which is more reliable than a listing.
-func Exists(ctx context.Context, t target.Target, name string) (bool, error) {
+func Exists(ctx context.Context, t objstore.Target, name string) (bool, error) {
 	r, err := t.Get(ctx, name, 0, -1)
 	if isMissing(err) {
 		return false, nil

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/zeebo/xxh3"
 )
 
@@ -110,7 +110,7 @@ func FuzzNames(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, name string) {
 		l := lister{logs: map[string]*LogFolder{}, loose: map[string]*Loose{}}
-		l.add(target.Object{Name: name})
+		l.add(objstore.Object{Name: name})
 		places := len(l.Other) + len(l.loose) + len(l.documents)
 		for _, log := range l.Logs {
 			places += len(log.Files) + len(log.Cluster)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // LogFile describes a file of consecutive journal records. All its fields are encoded in the file's
@@ -123,7 +123,7 @@ func (w *LogWriter) Finish() (LogFile, []byte) {
 // ReadLogFile fetches a log file, checks it against f, and returns its records. If key is not nil,
 // the file must be encrypted: no manifest authenticates a log file, so an attacker could replace it
 // with an unencrypted one.
-func ReadLogFile(ctx context.Context, t target.Target, key *Key, f LogFile) ([]storage.LogRecord, error) {
+func ReadLogFile(ctx context.Context, t objstore.Target, key *Key, f LogFile) ([]storage.LogRecord, error) {
 	b, err := Fetch(ctx, t, f.Object, nil)
 	if err != nil {
 		return nil, err
@@ -186,7 +186,7 @@ type Log struct {
 
 // Records yields each record once, in order. It yields a *DamagedError if a file is damaged, the
 // hash chain is broken, or the files end early. The caller may retain the records.
-func (l Log) Records(ctx context.Context, t target.Target, key *Key) iter.Seq2[storage.LogRecord, error] {
+func (l Log) Records(ctx context.Context, t objstore.Target, key *Key) iter.Seq2[storage.LogRecord, error] {
 	return func(yield func(storage.LogRecord, error) bool) {
 		if err := l.each(ctx, t, key, yield); err != nil {
 			yield(storage.LogRecord{}, err)
@@ -194,7 +194,7 @@ func (l Log) Records(ctx context.Context, t target.Target, key *Key) iter.Seq2[s
 	}
 }
 
-func (l Log) each(ctx context.Context, t target.Target, key *Key, yield func(storage.LogRecord, error) bool) error {
+func (l Log) each(ctx context.Context, t objstore.Target, key *Key, yield func(storage.LogRecord, error) bool) error {
 	if !l.Encrypted {
 		key = nil // the caller's key may belong to another backup in the folder
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Kind is the kind of a backup.
@@ -181,7 +181,7 @@ func (m *Manifest) eachObject(visit func(*Object)) {
 
 // Put stores the manifest and reads it back, which completes the backup. For a full backup it
 // stores README.txt first.
-func (m *Manifest) Put(ctx context.Context, t target.Target, key *Key) error {
+func (m *Manifest) Put(ctx context.Context, t objstore.Target, key *Key) error {
 	o, b, err := m.Encode(key)
 	if err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // sumDigits is the number of hex digits of a file's SHA-256 that its name contains.
@@ -33,18 +33,18 @@ func Describe(name string, b []byte) Object {
 }
 
 // PutBytes is PutVerified for a file in memory.
-func PutBytes(ctx context.Context, t target.Target, o Object, b []byte, keepUntil time.Time) error {
+func PutBytes(ctx context.Context, t objstore.Target, o Object, b []byte, keepUntil time.Time) error {
 	return PutVerified(ctx, t, o, bytes.NewReader(b), keepUntil)
 }
 
 // PutVerified stores the file that o describes, reads it back and checks it against o. It returns a
 // *DamagedError if the target lost or changed the file.
-func PutVerified(ctx context.Context, t target.Target, o Object, content io.ReaderAt, keepUntil time.Time) error {
+func PutVerified(ctx context.Context, t objstore.Target, o Object, content io.ReaderAt, keepUntil time.Time) error {
 	sum, err := hex.DecodeString(o.SHA256)
 	if err != nil || len(sum) != sha256.Size {
 		return fmt.Errorf("BUG: backup file %q is to be stored without its SHA-256", o.Name)
 	}
-	if err := t.Put(ctx, o.Name, target.Content{ReaderAt: content, Size: o.Size, SHA256: [sha256.Size]byte(sum)}, keepUntil); err != nil {
+	if err := t.Put(ctx, o.Name, objstore.Content{ReaderAt: content, Size: o.Size, SHA256: [sha256.Size]byte(sum)}, keepUntil); err != nil {
 		return err
 	}
 	if err := Check(ctx, t, o); err != nil {
@@ -55,7 +55,7 @@ func PutVerified(ctx context.Context, t target.Target, o Object, content io.Read
 
 // Check reads a file and checks it against o. It needs no key and little memory. Damage is reported
 // as a *DamagedError; other errors come from the target.
-func Check(ctx context.Context, t target.Target, o Object) error {
+func Check(ctx context.Context, t objstore.Target, o Object) error {
 	r, err := Open(ctx, t, o)
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func Check(ctx context.Context, t target.Target, o Object) error {
 
 // Fetch reads a file, checks it against o, and returns its bytes. It uses buf if that is large
 // enough.
-func Fetch(ctx context.Context, t target.Target, o Object, buf []byte) ([]byte, error) {
+func Fetch(ctx context.Context, t objstore.Target, o Object, buf []byte) ([]byte, error) {
 	if o.Size < 0 || o.Size > FileBytesMax {
 		return nil, &TooLargeError{What: "bytes in " + describeFile(o.Name), Max: FileBytesMax}
 	}
@@ -103,7 +103,7 @@ func readAll(r io.Reader, buf []byte, expected int) ([]byte, error) {
 // Open returns a reader of a file's stored bytes. If they do not match o, the reader ends with a
 // *DamagedError instead of io.EOF, so the caller must not trust the bytes before it has read to the
 // end.
-func Open(ctx context.Context, t target.Target, o Object) (io.ReadCloser, error) {
+func Open(ctx context.Context, t objstore.Target, o Object) (io.ReadCloser, error) {
 	r, err := t.Get(ctx, o.Name, 0, -1)
 	if err != nil {
 		return nil, readError(o.Name, err)
@@ -121,7 +121,7 @@ func readError(name string, err error) error {
 }
 
 func isMissing(err error) bool {
-	_, is := errors.AsType[*target.MissingError](err)
+	_, is := errors.AsType[*objstore.MissingError](err)
 	return is
 }
 
@@ -160,7 +160,7 @@ func (o Object) sizeFault(found int64) *DamagedError {
 }
 
 // fetchRange reads a byte range that the file is known to contain.
-func fetchRange(ctx context.Context, t target.Target, name string, from, length int64) ([]byte, error) {
+func fetchRange(ctx context.Context, t objstore.Target, name string, from, length int64) ([]byte, error) {
 	r, err := t.Get(ctx, name, from, length)
 	if err != nil {
 		return nil, readError(name, err)

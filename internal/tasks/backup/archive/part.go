@@ -7,7 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Part describes a file of pages.
@@ -116,7 +116,7 @@ type PartIndex struct {
 }
 
 // OpenPart reads the header and the index of a part, with two range requests.
-func OpenPart(ctx context.Context, t target.Target, key *Key, p Part) (*PartIndex, error) {
+func OpenPart(ctx context.Context, t objstore.Target, key *Key, p Part) (*PartIndex, error) {
 	if err := p.check(); err != nil {
 		return nil, err
 	}
@@ -186,7 +186,7 @@ func (x *PartIndex) Frames() int { return x.part.frames() }
 // ReadFrames fetches up to count frames, starting with number first, in one range request. It
 // returns the pages of each frame, which the caller may retain. Each frame is checked against its
 // checksum, and authenticated if it is encrypted.
-func (x *PartIndex) ReadFrames(ctx context.Context, t target.Target, first, count int) ([][]byte, error) {
+func (x *PartIndex) ReadFrames(ctx context.Context, t objstore.Target, first, count int) ([][]byte, error) {
 	end := min(first+count, x.Frames())
 	b, err := fetchRange(ctx, t, x.name, x.offsets[first], x.offsets[end]-x.offsets[first])
 	if err != nil {
@@ -219,7 +219,7 @@ type PartReader struct {
 // Read fetches a part, verifies its SHA-256, and then passes all its pages to write in the order in
 // which they were added. Consecutive pages are passed together, up to 1 MiB, so a long run may take
 // several calls. The slice is valid only during the call.
-func (r *PartReader) Read(ctx context.Context, t target.Target, key *Key, p Part, write func(no storage.PageNo, pages []byte) error) error {
+func (r *PartReader) Read(ctx context.Context, t objstore.Target, key *Key, p Part, write func(no storage.PageNo, pages []byte) error) error {
 	if err := p.check(); err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Stream describes a file of any length that is read sequentially: the export of a logical backup,
@@ -81,7 +81,7 @@ func (s *StreamWriter) put(b []byte) {
 
 // OpenStream returns a reader of the bytes that were written to a stream. A damaged file ends with
 // a *DamagedError instead of io.EOF, so the caller must read to the end.
-func OpenStream(ctx context.Context, t target.Target, key *Key, s Stream) (io.ReadCloser, error) {
+func OpenStream(ctx context.Context, t objstore.Target, key *Key, s Stream) (io.ReadCloser, error) {
 	r, err := Open(ctx, t, s.Object)
 	if err != nil || !s.Packed {
 		return r, err

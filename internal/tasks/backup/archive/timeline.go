@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Timeline is one history of transactions of one replica. It lasts from one restore, compaction or
@@ -51,7 +51,7 @@ func (tl *Timeline) FileName() string { return join(tl.Folder, timelineFile) }
 
 // Put stores the timeline file and reads it back. If the file already exists, Put only checks that
 // it can be decoded.
-func (tl *Timeline) Put(ctx context.Context, t target.Target, key *Key, keepUntil time.Time) error {
+func (tl *Timeline) Put(ctx context.Context, t objstore.Target, key *Key, keepUntil time.Time) error {
 	if !tl.ID.valid() || tl.Encrypted != (key != nil) {
 		return fmt.Errorf("BUG: timeline %q is not started, or is wrong about its encryption", tl.ID)
 	}
@@ -130,7 +130,7 @@ func parseClusterName(name, base string) (ClusterFile, bool) {
 
 // ReadClusterFile returns the data that was passed to PackCluster. If key is not nil, the file must
 // be encrypted.
-func ReadClusterFile(ctx context.Context, t target.Target, key *Key, f ClusterFile) ([]byte, error) {
+func ReadClusterFile(ctx context.Context, t objstore.Target, key *Key, f ClusterFile) ([]byte, error) {
 	b, err := Fetch(ctx, t, f.Object, nil)
 	if err != nil {
 		return nil, err

@@ -23,7 +23,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
 	"github.com/rookerydb/rookery/internal/tasks/backup/browse"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
 func must(t testing.TB, err error) {

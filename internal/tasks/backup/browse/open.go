@@ -12,12 +12,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/logical"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Options specifies the restore point to open.
 type Options struct {
-	Target target.Target
+	Target objstore.Target
 	Key    *archive.Key // nil unless the backup is encrypted
 	Path   plan.Path
 	// Database describes the scratch database, whose directory Close removes. For a snapshot, its

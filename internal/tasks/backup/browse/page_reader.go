@@ -8,14 +8,14 @@ import (
 
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // pageReader reads the newest version of a page from the parts of a chain, and caches frames. It is
 // safe for concurrent use.
 type pageReader struct {
 	ctx    context.Context //nolint:containedctx // the storage engine reads without one
-	target target.Target
+	target objstore.Target
 	key    *archive.Key
 	parts  []archive.Part // a page in a later part replaces the same page in an earlier one
 
@@ -38,7 +38,7 @@ type frame struct {
 	bytes []byte
 }
 
-func newPageReader(ctx context.Context, t target.Target, key *archive.Key, parts []archive.Part) *pageReader {
+func newPageReader(ctx context.Context, t objstore.Target, key *archive.Key, parts []archive.Part) *pageReader {
 	return &pageReader{ctx: ctx, target: t, key: key, parts: parts, opened: map[int]*openPart{}, frames: map[frameID]*list.Element{}}
 }
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 const day = 24 * time.Hour
@@ -136,7 +136,7 @@ func (h *history) backup(kind archive.Kind, full bool, during int) *archive.Back
 	parent := h.last[kind]
 	if full = full || parent == nil || !slices.ContainsFunc(h.Backups, func(b *archive.Backup) bool { return b.ID == parent.ID }); full {
 		b.StartChain(h.now, h.random)
-		h.Other = append(h.Other, target.Object{Name: archive.ReadmeName(b.Folder)})
+		h.Other = append(h.Other, objstore.Object{Name: archive.ReadmeName(b.Folder)})
 	} else {
 		b.Follow(&parent.Manifest, h.now, h.random)
 	}
@@ -243,10 +243,10 @@ func namesOf(c *archive.Catalog) []string {
 	return all
 }
 
-func present(b *archive.Backup) (files []target.Object) {
+func present(b *archive.Backup) (files []objstore.Object) {
 	for _, o := range b.Objects() {
 		if !slices.ContainsFunc(b.Faults, func(f *archive.DamagedError) bool { return f.Name == o.Name }) {
-			files = append(files, target.Object{Name: o.Name})
+			files = append(files, objstore.Object{Name: o.Name})
 		}
 	}
 	return files
@@ -254,7 +254,7 @@ func present(b *archive.Backup) (files []target.Object) {
 
 // without returns the catalog that a listing would return after the named files are deleted.
 func without(c *archive.Catalog, names []string) *archive.Catalog {
-	gone := func(o target.Object) bool { return slices.Contains(names, o.Name) }
+	gone := func(o objstore.Object) bool { return slices.Contains(names, o.Name) }
 	remaining := &archive.Catalog{Unreadable: slices.Clone(c.Unreadable), Other: slices.DeleteFunc(slices.Clone(c.Other), gone)}
 	all := slices.Clone(c.Loose)
 	for _, b := range c.Backups {
@@ -312,6 +312,6 @@ func bruteForceRestorable(c *archive.Catalog, timeline string) map[storage.TxID]
 }
 
 func hasAllPages(c *archive.Catalog, b *archive.Backup) bool {
-	return slices.Contains(present(b), target.Object{Name: b.Documents.Parts[0].Name}) &&
+	return slices.Contains(present(b), objstore.Object{Name: b.Documents.Parts[0].Name}) &&
 		(b.Full() || slices.ContainsFunc(c.Backups, func(p *archive.Backup) bool { return p.ID == b.Parent && hasAllPages(c, p) }))
 }

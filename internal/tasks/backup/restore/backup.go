@@ -12,12 +12,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Backup is an open backup location, with its catalog. The caller must call Close.
 type Backup struct {
-	Target  target.Target
+	Target  objstore.Target
 	Key     *archive.Key // nil if none was given
 	Catalog *archive.Catalog
 
@@ -28,10 +28,10 @@ type Backup struct {
 
 // Options specifies how to access a Source.
 type Options struct {
-	Open target.Opener
+	Open objstore.Opener
 	// Task returns the target and the key of a backup task, and the ID of its database. If Task is
 	// nil, Source.FromTask is rejected.
-	Task func(ctx context.Context, from TaskSource) (d target.Destination, key *archive.Key, databaseID string, err error)
+	Task func(ctx context.Context, from TaskSource) (d objstore.Destination, key *archive.Key, databaseID string, err error)
 	// Pins, if not nil, protects the backup that Find chooses from retention until Close.
 	Pins *Pins
 }
@@ -62,7 +62,7 @@ func Open(ctx context.Context, o Options, s Source) (*Backup, error) {
 	return b, nil
 }
 
-func (b *Backup) locate(ctx context.Context, o Options) (d target.Destination, err error) {
+func (b *Backup) locate(ctx context.Context, o Options) (d objstore.Destination, err error) {
 	switch {
 	case b.source.FromTask == nil:
 		d, b.file, err = b.source.Destination()

@@ -18,7 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // BenchmarkFiles alternately restores a snapshot from a folder and copies the restored data file.
@@ -33,7 +33,7 @@ func BenchmarkFiles(b *testing.B) {
 	dir := filepath.ToSlash(b.TempDir())
 	db := backuptest.Open(b, vfs.OS(), "Shop", func(o *database.Options) { o.Dir, o.Storage = dir+"/shop", database.StorageOptions{} })
 	putOrders(b, db, count)
-	folder := target.NewFolder(vfs.OS(), dir+"/backups")
+	folder := objstore.NewFolder(vfs.OS(), dir+"/backups")
 	snapshot(b, db.Env(), folder, nil, archive.PartPages, func() {})
 	must(b, db.Close())
 	p := newest(b, folder)

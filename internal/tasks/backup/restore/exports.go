@@ -7,13 +7,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Export is an export file that has the official name of a backup, but no manifest. Other programs
 // write such folders, and users assemble them by hand.
 type Export struct {
-	target.Object
+	objstore.Object
 	Database, Node string    // from the name of its folder; may be empty
 	Time           time.Time // from its name, interpreted as UTC; may be zero
 	Full           bool

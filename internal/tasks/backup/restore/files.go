@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Progress counts the files of a backup that have been read, and their size in the target.
@@ -34,13 +34,13 @@ type Result struct {
 // Each file is verified against its hash before any of it is used, and an *archive.DamagedError
 // names a file that is damaged or missing. After an error or a crash, dir has no data file. The
 // caller removes any other leftovers.
-func Files(ctx context.Context, t target.Target, p plan.Path, key *archive.Key, fsys vfs.FS, dir string, progress func(Progress)) (Result, error) {
+func Files(ctx context.Context, t objstore.Target, p plan.Path, key *archive.Key, fsys vfs.FS, dir string, progress func(Progress)) (Result, error) {
 	return Copy{Target: t, Key: key, FS: fsys, Dir: dir, Progress: progress}.Run(ctx, p)
 }
 
 // Copy holds the arguments of Files, plus further options.
 type Copy struct {
-	Target   target.Target
+	Target   objstore.Target
 	Key      *archive.Key
 	FS       vfs.FS
 	Dir      string

@@ -17,8 +17,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
 func must(t testing.TB, err error) {
@@ -30,7 +30,7 @@ func must(t testing.TB, err error) {
 
 // snapshot backs up env in parts of partPages pages, as a full backup if parent is nil. meanwhile
 // runs between copying the pages and the tail.
-func snapshot(t testing.TB, env *storage.Env, to target.Target, parent *archive.Manifest, partPages int, meanwhile func()) *archive.Manifest {
+func snapshot(t testing.TB, env *storage.Env, to objstore.Target, parent *archive.Manifest, partPages int, meanwhile func()) *archive.Manifest {
 	t.Helper()
 	x, err := env.Export()
 	must(t, err)
@@ -72,7 +72,7 @@ func snapshot(t testing.TB, env *storage.Env, to target.Target, parent *archive.
 	return m
 }
 
-func newest(t testing.TB, from target.Target) plan.Path {
+func newest(t testing.TB, from objstore.Target) plan.Path {
 	t.Helper()
 	c, err := archive.List(t.Context(), from, nil)
 	must(t, err)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/documents/docstore"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Source specifies a backup location and a restore point, with the property names of the API. It
@@ -44,7 +44,7 @@ type TaskSource struct {
 
 // Destination returns the folder that s specifies, ignoring FromTask. If s names a file, it returns
 // the file's folder and the file's name.
-func (s *Source) Destination() (d target.Destination, file string, err error) {
+func (s *Source) Destination() (d objstore.Destination, file string, err error) {
 	var settings any
 	var folder *string
 	switch strings.ToLower(s.Type) {
@@ -55,17 +55,17 @@ func (s *Source) Destination() (d target.Destination, file string, err error) {
 		if strings.Contains(s.BackupLocation, "://") { // do not quote it: it may contain a password
 			return d, "", Invalidf("BackupLocation is a folder on the server, not a URL: give Type and Settings for a remote target")
 		}
-		d = target.InFolder(filepath.ToSlash(s.BackupLocation))
+		d = objstore.InFolder(filepath.ToSlash(s.BackupLocation))
 		file = cutFile(&d.Local.FolderPath, ".")
 		return d, file, nil
 	case "s3":
-		d.S3 = &target.S3Settings{}
+		d.S3 = &objstore.S3Settings{}
 		settings, folder = d.S3, &d.S3.RemoteFolderName
 	case "azure":
-		d.Azure = &target.AzureSettings{}
+		d.Azure = &objstore.AzureSettings{}
 		settings, folder = d.Azure, &d.Azure.RemoteFolderName
 	case "sftp":
-		d.SFTP = &target.SFTPSettings{}
+		d.SFTP = &objstore.SFTPSettings{}
 		settings, folder = d.SFTP, &d.SFTP.RemoteFolderName
 	case "googlecloud":
 		return d, "", Invalidf("Google Cloud Storage is not supported: use its S3 interface with Type S3, or copy the files to a folder")

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
 func sourceOf(t *testing.T, text string) (s restore.Source) {
@@ -59,7 +59,7 @@ func TestFindExports(t *testing.T) {
 	}
 	f := func(properties, want string) {
 		t.Helper()
-		open := func(context.Context, target.Destination) (target.Target, error) { return folder, nil }
+		open := func(context.Context, objstore.Destination) (objstore.Target, error) { return folder, nil }
 		b, err := restore.Open(t.Context(), restore.Options{Open: open}, sourceOf(t, `{"BackupLocation":"/b"`+properties+`}`))
 		var chain []restore.Export
 		if err == nil {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 )
 
 // Resume returns the status with which schedule b continues at now. If the definition has changed,
@@ -38,7 +38,7 @@ func (s *Status) resetFutureTimes(now time.Time) {
 
 // Due returns when the next scheduled backup of a kind is due, or zero if there is none. The time
 // is in the past if a backup was missed.
-func (s *Status) Due(times definition.Timetable, kind Kind) time.Time {
+func (s *Status) Due(times backupdef.Timetable, kind Kind) time.Time {
 	at := times.Full.Next(s.FullUntil)
 	if kind == Incremental {
 		at = times.Incremental.Next(s.IncrementalUntil)
@@ -54,7 +54,7 @@ func (s *Status) Due(times definition.Timetable, kind Kind) time.Time {
 
 // Next returns the next scheduled backup; at is zero if there is none. Any number of missed backups
 // are replaced by a single one, which is a full backup if any of them was.
-func (s *Status) Next(times definition.Timetable, now time.Time) (kind Kind, at time.Time) {
+func (s *Status) Next(times backupdef.Timetable, now time.Time) (kind Kind, at time.Time) {
 	full, incremental := s.Due(times, Full), s.Due(times, Incremental)
 	if incremental.IsZero() || !full.IsZero() && !full.After(later(now, incremental)) {
 		return Full, full

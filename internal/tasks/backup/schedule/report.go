@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/tasks/backup"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // The types in this file are the results of operations and the responses of the API. They always
@@ -67,7 +67,7 @@ func (s *Status) Report() []TargetReport {
 // backup.
 func (t *Target) LocalFile() *LocalFile {
 	last := t.Newest()
-	if t.Target != string(target.Local) || last == nil {
+	if t.Target != string(objstore.Local) || last == nil {
 		return nil
 	}
 	return &LocalFile{BackupDirectory: path.Join(t.Location, last.Folder), FileName: last.File}

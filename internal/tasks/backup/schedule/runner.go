@@ -7,7 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/tasks/backup"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
-	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 )
 
@@ -25,13 +25,13 @@ type Runner interface {
 
 // ConfigOf returns the Runner configuration for a valid definition, without the task's ID, name,
 // key and targets.
-func ConfigOf(d definition.Definition, now time.Time) backup.Config {
+func ConfigOf(d backupdef.Definition, now time.Time) backup.Config {
 	times, _ := d.Timetable()
 	c := backup.Config{
 		Kind: archive.Logical, Continuous: d.Continuous, Incremental: times.Incremental != nil, BytesPerSecond: d.MaxBytesPerSec, Drill: !d.SkipDrill,
-		AllowClearText: d.EncryptionMode(true) == definition.NoEncryption, LockFor: d.ObjectLockFor.Duration(),
+		AllowClearText: d.EncryptionMode(true) == backupdef.NoEncryption, LockFor: d.ObjectLockFor.Duration(),
 	}
-	if d.BackupType == definition.Snapshot {
+	if d.BackupType == backupdef.Snapshot {
 		c.Kind = archive.Snapshot
 	}
 	if c.LockFor > 0 {

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/backup"
-	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 )
 
 // Options holds the dependencies of a Set. All fields are required.
@@ -23,7 +23,7 @@ type Options struct {
 	Operations        Operations
 	// Open returns the Runner and the timetable of a schedule. onBackup is called for each backup
 	// that the Runner starts by itself.
-	Open func(b state.Backup, confirm func(context.Context) error, onBackup func(backup.Result, error)) (Runner, definition.Timetable, error)
+	Open func(b state.Backup, confirm func(context.Context) error, onBackup func(backup.Result, error)) (Runner, backupdef.Timetable, error)
 	// Sweep releases the holds and state that tasks have left in the database, except for the tasks
 	// for which keep returns true.
 	Sweep func(ctx context.Context, keep func(id uint64) bool) error

@@ -13,7 +13,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/backup"
-	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 )
 
 // fixture fakes a task's dependencies in virtual time, which starts at midnight: its ownership, the
@@ -87,11 +87,11 @@ func (w *fixture) status() Status {
 	return s
 }
 
-func (w *fixture) open(b state.Backup, _ func(context.Context) error, _ func(backup.Result, error)) (r Runner, times definition.Timetable, err error) {
+func (w *fixture) open(b state.Backup, _ func(context.Context) error, _ func(backup.Result, error)) (r Runner, times backupdef.Timetable, err error) {
 	if w.withLock(func() { err = w.openErr }); err != nil {
 		return nil, times, err
 	}
-	task, _ := definition.Parse(b.Definition)
+	task, _ := backupdef.Parse(b.Definition)
 	times, err = task.Timetable()
 	return fakeRunner{w: w}, times, err
 }
@@ -323,7 +323,7 @@ func TestSet_ReleasesHoldsOfRemovedTasks(t *testing.T) {
 
 func TestStatus_RecoversFromClockThatWasAhead(t *testing.T) {
 	now := time.Date(2030, 1, 1, 0, 30, 0, 0, time.UTC)
-	task, _ := definition.Parse([]byte("{" + twoHourly + "}"))
+	task, _ := backupdef.Parse([]byte("{" + twoHourly + "}"))
 	times, _ := task.Timetable()
 	s := Status{FullUntil: now.AddDate(9, 0, 0)}.Resume(state.Backup{CreatedAt: now}, now)
 	if _, at := s.Next(times, now); at.Sub(now) != 90*time.Minute {

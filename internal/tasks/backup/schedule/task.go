@@ -9,7 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/backup"
-	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 )
 
 // phaseWaiting is the phase of a run that is waiting for a backup slot on the node.
@@ -79,7 +79,7 @@ func (t *task) run(ctx context.Context) {
 
 // open opens the task, and retries until it succeeds, since only a key or a setting may be missing.
 // It returns a nil Runner if ctx is done first.
-func (t *task) open(ctx context.Context) (Runner, definition.Timetable) {
+func (t *task) open(ctx context.Context) (Runner, backupdef.Timetable) {
 	markOpened := sync.OnceFunc(func() { close(t.opened) })
 	defer markOpened()
 	for ctx.Err() == nil {
@@ -97,12 +97,12 @@ func (t *task) open(ctx context.Context) (Runner, definition.Timetable) {
 		}
 		t.sleep(ctx, time.Time{})
 	}
-	return nil, definition.Timetable{}
+	return nil, backupdef.Timetable{}
 }
 
 // next returns the request to run now. If there is none, r is zero, and at is when the next backup
 // is due.
-func (t *task) next(times definition.Timetable) (r request, at time.Time) {
+func (t *task) next(times backupdef.Timetable) (r request, at time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.requests) > 0 {

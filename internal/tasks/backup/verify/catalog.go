@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // finding is a damaged file, with a function that computes the restore points that depend on it.
@@ -34,7 +34,7 @@ func findingWithoutLoss(d *archive.DamagedError) finding {
 }
 
 // checkCatalog returns the damage that can be detected from the catalog, without reading any files.
-func (e Expect) checkCatalog(ctx context.Context, t target.Target, c *archive.Catalog) ([]finding, error) {
+func (e Expect) checkCatalog(ctx context.Context, t objstore.Target, c *archive.Catalog) ([]finding, error) {
 	var found []finding
 	known := map[archive.ID]bool{}
 	for _, u := range c.Unreadable {

@@ -19,12 +19,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/logical"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // DrillOptions specifies what a drill restores, and where.
 type DrillOptions struct {
-	Target  target.Target
+	Target  objstore.Target
 	Key     *archive.Key
 	Owner   archive.Owner
 	Request plan.Request // the zero value selects the newest point
@@ -81,7 +81,7 @@ type drill struct {
 	DrillResult
 	path           plan.Path
 	scratch        database.Options
-	limiter        *target.Limiter
+	limiter        *objstore.Limiter
 	restored       *database.DB
 	verified       map[[32]byte]bool // hashes of the attachment contents verified so far
 	unprovenReason string            // why nothing could be compared
@@ -94,7 +94,7 @@ func Drill(ctx context.Context, o DrillOptions) (DrillResult, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	d := &drill{DrillOptions: o, limiter: target.NewLimiter(cmp.Or(o.BytesPerSecond, DrillBytesPerSecond)), verified: map[[32]byte]bool{}}
+	d := &drill{DrillOptions: o, limiter: objstore.NewLimiter(cmp.Or(o.BytesPerSecond, DrillBytesPerSecond)), verified: map[[32]byte]bool{}}
 	d.Started = o.Now()
 	err := d.run(ctx)
 	if err != nil && ctx.Err() != nil { // a canceled read looks like damage
@@ -199,7 +199,7 @@ func (d *drill) restore(ctx context.Context) (err error) {
 		}
 		return logical.Restore(ctx, d.restored, logical.RestoreOptions{}, files...)
 	case d.Sampled:
-		b, err := browse.Open(ctx, browse.Options{Target: target.Throttle(d.Target, d.limiter), Key: d.Key, Path: d.path, Database: d.scratch})
+		b, err := browse.Open(ctx, browse.Options{Target: objstore.Throttle(d.Target, d.limiter), Key: d.Key, Path: d.path, Database: d.scratch})
 		if err != nil {
 			return err
 		}

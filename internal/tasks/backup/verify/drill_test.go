@@ -20,8 +20,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
 	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
 // command adapts a function to database.Command.

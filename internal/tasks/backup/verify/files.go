@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Options selects the files to verify. The zero value selects all. To limit the bandwidth, pass a
@@ -72,7 +72,7 @@ func (r *Report) Err() error {
 // Files verifies the files in a target. Damage is listed in the report; an error means that the
 // target could not be read, or that the key decrypts none of its backups. Backups and retention may
 // run concurrently.
-func Files(ctx context.Context, t target.Target, key *archive.Key, o Options) (Report, error) {
+func Files(ctx context.Context, t objstore.Target, key *archive.Key, o Options) (Report, error) {
 	r := Report{Location: t.Location()}
 	c, err := o.list(ctx, t, key)
 	if err != nil {
@@ -101,7 +101,7 @@ func Files(ctx context.Context, t target.Target, key *archive.Key, o Options) (R
 	return r, r.warn(c)
 }
 
-func (o *Options) list(ctx context.Context, t target.Target, key *archive.Key) (*archive.Catalog, error) {
+func (o *Options) list(ctx context.Context, t objstore.Target, key *archive.Key) (*archive.Catalog, error) {
 	if o.Owner != nil {
 		return archive.ListOwn(ctx, t, key, *o.Owner)
 	}
@@ -134,7 +134,7 @@ func namesOf(findings []finding) map[string]bool {
 	return names
 }
 
-func (r *Report) read(ctx context.Context, t target.Target, c *archive.Catalog, known []finding, o Options) ([]finding, error) {
+func (r *Report) read(ctx context.Context, t objstore.Target, c *archive.Catalog, known []finding, o Options) ([]finding, error) {
 	all, skip := objects(c), namesOf(known)
 	for _, file := range all {
 		r.TotalFiles, r.TotalBytes = r.TotalFiles+1, r.TotalBytes+file.Size

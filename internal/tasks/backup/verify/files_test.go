@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
 	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
 // newFullFixture returns a fixture whose target has every kind of file.

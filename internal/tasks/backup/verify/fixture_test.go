@@ -22,8 +22,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
 	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
 	"github.com/rookerydb/rookery/internal/tasks/backup/logical"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
 	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
 var owner = archive.Owner{DatabaseID: "shop-id", Task: 3}

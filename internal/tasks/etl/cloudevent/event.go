@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
@@ -37,9 +37,9 @@ type Event struct {
 // Builder builds the events of one transform.
 type Builder struct {
 	source   string
-	suffix   string             // distinguishes this transform's event IDs from those of the task's other transforms
-	deletes  []definition.Queue // the queues that receive deletes
-	noScript bool               // there is no script, so a document goes to the queue named after its collection
+	suffix   string         // distinguishes this transform's event IDs from those of the task's other transforms
+	deletes  []etldef.Queue // the queues that receive deletes
+	noScript bool           // there is no script, so a document goes to the queue named after its collection
 }
 
 // NewBuilder returns the maker for a destination. The error is of kind fault.Invalid.

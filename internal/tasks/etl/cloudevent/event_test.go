@@ -10,7 +10,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
@@ -36,15 +36,15 @@ func TestEvents(t *testing.T) {
 		}
 	}
 	puts := []string{"a A:1 orders/1 put", "a A:1#1 orders/1 put", "b own k put"}
-	first, second := definition.Transform{Name: "first", Script: "1"}, definition.Transform{Name: "2 nd", Script: "1"}
-	def := definition.Definition{Transforms: []definition.Transform{first, second}}
+	first, second := etldef.Transform{Name: "first", Script: "1"}, etldef.Transform{Name: "2 nd", Script: "1"}
+	def := etldef.Definition{Transforms: []etldef.Transform{first, second}}
 	f(load.Options{Definition: def, Transform: first}, puts...)
 	f(load.Options{Definition: def, Transform: second}, "a A:1/2%20nd orders/1 put", "a A:1/2%20nd#1 orders/1 put", "b own k put")
 
 	// Deletes go to the queues that have SendDeletes set and that the script can name.
-	def.Queues = []definition.Queue{{Name: "A", SendDeletes: true}, {Name: "b"}, {Name: "orders", SendDeletes: true}}
+	def.Queues = []etldef.Queue{{Name: "A", SendDeletes: true}, {Name: "b"}, {Name: "orders", SendDeletes: true}}
 	f(load.Options{Definition: def, Transform: first, Targets: []string{"a", "b"}}, append(puts, "a A:2 orders/2 delete")...)
-	f(load.Options{Definition: def, Transform: definition.Transform{Name: "first"}, AnyTarget: true}, append(puts, "Orders A:2 orders/2 delete")...)
+	f(load.Options{Definition: def, Transform: etldef.Transform{Name: "first"}, AnyTarget: true}, append(puts, "Orders A:2 orders/2 delete")...)
 
 	m, _ := cloudevent.NewBuilder(load.Options{})
 	batch.Changes[0].Rows[1].Attributes.Subject = strings.Repeat("x", 1<<16)

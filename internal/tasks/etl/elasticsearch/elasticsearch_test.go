@@ -14,8 +14,8 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
 	"github.com/rookerydb/rookery/internal/tasks/etl/elasticsearch"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
@@ -31,7 +31,7 @@ func must[T any](v T, err error) T {
 func options(urls ...string) load.Options {
 	o := load.Options{Targets: []string{"Orders", "Log"}}
 	o.Connection.Nodes, o.Transform.Script, o.Now, o.Policy.AllowLoopback = urls, "loadToOrders(this)", time.Now, true
-	o.Definition.ElasticIndexes = []definition.Index{{IndexName: "orders", DocumentIDProperty: "Id"}, {IndexName: "LOG", InsertOnlyMode: true}}
+	o.Definition.ElasticIndexes = []etldef.Index{{IndexName: "orders", DocumentIDProperty: "Id"}, {IndexName: "LOG", InsertOnlyMode: true}}
 	return o
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/kafka"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
@@ -57,7 +57,7 @@ func TestNewDestination_ChecksTheConnectionString(t *testing.T) {
 
 func TestRender(t *testing.T) {
 	o := optionsWith("a", "message.max.bytes=1000")
-	o.Source, o.Targets, o.Transform.Script, o.Definition.Queues = "/s", []string{"t"}, "1", []definition.Queue{{Name: "t", SendDeletes: true}}
+	o.Source, o.Targets, o.Transform.Script, o.Definition.Queues = "/s", []string{"t"}, "1", []etldef.Queue{{Name: "t", SendDeletes: true}}
 	d, err := kafka.NewDestination(o)
 	if err != nil {
 		t.Fatal(err)

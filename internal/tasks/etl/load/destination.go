@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 
 	"github.com/rookerydb/rookery/internal/tasks/connection"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 )
 
 // Destination receives the batches of one transform. Render may be called while Load is running;
@@ -87,9 +87,9 @@ type Report struct {
 
 // Options specifies the destination to create, and the node's resources that it may use.
 type Options struct {
-	Connection connection.String     // including its secrets
-	Definition definition.Definition // zero when only the connection string is checked
-	Transform  definition.Transform
+	Connection connection.String // including its secrets
+	Definition etldef.Definition // zero when only the connection string is checked
+	Transform  etldef.Transform
 	// Targets lists the targets that the script names literally. AnyTarget is set if the script
 	// also computes names, or is empty.
 	Targets   []string

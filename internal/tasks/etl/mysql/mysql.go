@@ -10,7 +10,7 @@ import (
 
 	driver "github.com/go-sql-driver/mysql"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
 )
@@ -62,7 +62,7 @@ func deleteRows(t *sql.Table, ids []string) (string, []any) {
 	return fmt.Sprintf("DELETE FROM %s WHERE %s IN (%s) AND CAST(LOWER(CONVERT(%[2]s USING utf8mb4)) AS BINARY) IN (%[4]s)", t.Quoted, t.QuotedID, list("?"), list("LOWER(?)")), args
 }
 
-func connect(ctx context.Context, policy outgoing.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
+func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
 	session, config := &sql.DriverSession{Policy: policy, ValueLimitHint: "raise max_allowed_packet"}, driver.NewConfig()
 	config.Net, config.Addr, config.DialFunc = "tcp", address.String(), session.DialContext
 	config.User, config.Passwd, config.DBName = s.User, s.Password, s.Database

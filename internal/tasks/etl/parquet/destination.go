@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // probeFileName is the file that Check writes to test a target. Parquet readers skip names that
@@ -19,27 +19,27 @@ const probeFileName = "_rookery-check"
 type destination struct {
 	o       load.Options
 	tables  map[string]tableOptions // the tables of the definition, by lower-case name
-	targets []target.Target         // opened by Begin
+	targets []objstore.Target       // opened by Begin
 }
 
 // New is the load.Driver for Parquet files.
 func New(o load.Options) (load.Destination, error) {
 	if format := o.Definition.Format; format != "" && !strings.EqualFold(format, "Parquet") {
-		return nil, target.Invalidf("Format %q is not supported: use Parquet", format)
+		return nil, objstore.Invalidf("Format %q is not supported: use Parquet", format)
 	}
 	settings := o.Connection.Settings
 	if err := settings.Validate(); err != nil {
 		return nil, err
 	}
 	if len(settings.Enabled()) == 0 {
-		return nil, target.Invalidf("connection string %q has no place for files: set LocalSettings, S3Settings, AzureSettings or SftpSettings", o.Connection.Name)
+		return nil, objstore.Invalidf("connection string %q has no place for files: set LocalSettings, S3Settings, AzureSettings or SftpSettings", o.Connection.Name)
 	}
 	for _, config := range settings.Enabled() {
 		if err := o.Files.Check(config); err != nil {
 			return nil, err
 		}
 		if o.RequireTLS && isPlainHTTP(config) {
-			return nil, target.Invalidf("%s is reached without TLS, and the database is encrypted: use https, or set AllowEtlOnNonEncryptedChannel", config)
+			return nil, objstore.Invalidf("%s is reached without TLS, and the database is encrypted: use https, or set AllowEtlOnNonEncryptedChannel", config)
 		}
 	}
 	d := &destination{o: o, tables: map[string]tableOptions{}}
@@ -53,7 +53,7 @@ func New(o load.Options) (load.Destination, error) {
 	return d, nil
 }
 
-func isPlainHTTP(config target.Destination) bool {
+func isPlainHTTP(config objstore.Destination) bool {
 	var url string
 	switch {
 	case config.S3 != nil:
@@ -79,18 +79,18 @@ func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) 
 func (d *destination) Check(ctx context.Context) load.Report {
 	report := load.Report{Guarantee: load.AtLeastOnce}
 	noRetry := d.o.Files
-	noRetry.Backoff = target.Backoff{Attempts: 1} // a user is waiting for the result
+	noRetry.Backoff = objstore.Backoff{Attempts: 1} // a user is waiting for the result
 	var locations []string
 	for _, config := range d.o.Connection.Enabled() {
 		t, err := noRetry.Open(ctx, config)
 		if err == nil {
 			locations = append(locations, t.Location())
-			if err = t.Put(ctx, probeFileName, target.Bytes([]byte("Rookery can write here.\n")), time.Time{}); err == nil && t.Remove(ctx, probeFileName) != nil {
+			if err = t.Put(ctx, probeFileName, objstore.Bytes([]byte("Rookery can write here.\n")), time.Time{}); err == nil && t.Remove(ctx, probeFileName) != nil {
 				report.Note = fmt.Sprintf("The file %s stays in %s, as it could not be deleted. The task deletes nothing.", probeFileName, t.Location())
 			}
 			_ = t.Close()
 		}
-		if refused, ok := errors.AsType[*target.RefusedError](err); ok && refused.Action == "write" {
+		if refused, ok := errors.AsType[*objstore.RefusedError](err); ok && refused.Action == "write" {
 			report.Missing = append(report.Missing, refused.Error())
 		} else if err != nil {
 			report.Error = err.Error()

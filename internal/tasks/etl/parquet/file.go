@@ -11,8 +11,8 @@ import (
 	pq "github.com/parquet-go/parquet-go"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 const fileNameBytes = len("20060102T150405Z-0123456789abcdef01234567.parquet")
@@ -20,7 +20,7 @@ const fileNameBytes = len("20060102T150405Z-0123456789abcdef01234567.parquet")
 // file holds the rows of one partition of a table.
 type file struct {
 	name     string
-	content  target.Content
+	content  objstore.Content
 	idColumn string
 	columns  []column
 	rows     []row
@@ -35,7 +35,7 @@ func newFile(folder, idColumn string, columns []column, rows []row) (*file, erro
 	if err := f.write(&out); err != nil {
 		return nil, err
 	}
-	f.content = target.Bytes(out.Bytes())
+	f.content = objstore.Bytes(out.Bytes())
 	f.name = fmt.Sprintf("%s/%s-%x.parquet", folder, rows[0].change.LastModified.UTC().Format("20060102T150405Z"), f.content.SHA256[:12])
 	return f, nil
 }

@@ -15,10 +15,10 @@ import (
 	pq "github.com/parquet-go/parquet-go"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/parquet"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 var modified = time.Date(2026, 5, 1, 10, 0, 0, 123456700, time.UTC)
@@ -30,13 +30,13 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func options(dir string, tables ...definition.Table) load.Options {
+func options(dir string, tables ...etldef.Table) load.Options {
 	o := load.Options{Targets: []string{"Sales"}}
-	o.Connection.Local, o.Definition.OlapTables, o.Transform.Script = &target.LocalSettings{FolderPath: dir}, tables, "loadToSales(this)"
+	o.Connection.Local, o.Definition.OlapTables, o.Transform.Script = &objstore.LocalSettings{FolderPath: dir}, tables, "loadToSales(this)"
 	return o
 }
 
-func open(t *testing.T, tables ...definition.Table) (d load.Destination, dir string) {
+func open(t *testing.T, tables ...etldef.Table) (d load.Destination, dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	d = must(parquet.New(options(dir, tables...)))
@@ -115,7 +115,7 @@ func TestColumns_WidenWithoutLoss(t *testing.T) {
 }
 
 func TestDeclaredColumns_KeepTypeAndRejectMismatches(t *testing.T) {
-	d, dir := open(t, definition.Table{TableName: "sales", DocumentIDColumn: "Order", Columns: map[string]string{"Total": "double", "Note": "String"}})
+	d, dir := open(t, etldef.Table{TableName: "sales", DocumentIDColumn: "Order", Columns: map[string]string{"Total": "double", "Note": "String"}})
 	send(t, d, salesBatch(`{"Total":1,"Order":"from the script"}`))
 	got := []string{readColumn(dir, "Total")["Sales"], readColumn(dir, "Note")["Sales"], readColumn(dir, "Order")["Sales"]}
 	if diff := cmp.Diff([]string{"DOUBLE 1", "STRING <null>", "STRING orders/0"}, got); diff != "" {
@@ -125,7 +125,7 @@ func TestDeclaredColumns_KeepTypeAndRejectMismatches(t *testing.T) {
 	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || len(refused.Changes) != 1 || !strings.Contains(fmt.Sprint(refused.Changes[1]), "Total is declared as double") {
 		t.Errorf("got %v, want the second document refused", err)
 	}
-	if _, err := parquet.New(options(dir, definition.Table{TableName: "Sales", Columns: map[string]string{"Total": "money"}})); err == nil || !strings.Contains(err.Error(), "int64, double") {
+	if _, err := parquet.New(options(dir, etldef.Table{TableName: "Sales", Columns: map[string]string{"Total": "money"}})); err == nil || !strings.Contains(err.Error(), "int64, double") {
 		t.Errorf("got %v, want the types listed", err)
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Every file has these columns in addition to the columns from the script.
@@ -30,15 +30,15 @@ type tableOptions struct {
 	declared map[string]kind
 }
 
-func newTableOptions(t definition.Table) (tableOptions, error) {
+func newTableOptions(t etldef.Table) (tableOptions, error) {
 	l := tableOptions{idColumn: t.DocumentIDColumn, declared: map[string]kind{}}
 	if l.idColumn == secondsColumn || l.idColumn == timeColumn {
-		return l, target.Invalidf("table %s: DocumentIdColumn cannot be %s, which has the time", t.TableName, l.idColumn)
+		return l, objstore.Invalidf("table %s: DocumentIdColumn cannot be %s, which has the time", t.TableName, l.idColumn)
 	}
 	for name, typeName := range t.Columns {
 		k := slices.IndexFunc(kindNames[:], func(known string) bool { return strings.EqualFold(known, typeName) })
 		if k <= int(kindNull) {
-			return l, target.Invalidf("table %s: column %s has the unknown type %q: use one of %s", t.TableName, name, typeName, strings.Join(kindNames[1:], ", "))
+			return l, objstore.Invalidf("table %s: column %s has the unknown type %q: use one of %s", t.TableName, name, typeName, strings.Join(kindNames[1:], ", "))
 		}
 		l.declared[name] = kind(k)
 	}
@@ -142,8 +142,8 @@ func (t *table) add(folder string, r row) error {
 	for _, p := range r.Partitions {
 		folder += "/" + escapePathSegment(p.Name) + "=" + cmp.Or(escapePathSegment(p.Value), "__HIVE_DEFAULT_PARTITION__")
 	}
-	if len(t.partitions[folder]) == 0 && target.CheckName(folder+"/"+strings.Repeat("x", fileNameBytes)) != nil {
-		return fmt.Errorf("%.100q cannot be a folder: a name is empty, or the path of a file would have more than %d bytes", folder, target.NameBytesMax)
+	if len(t.partitions[folder]) == 0 && objstore.CheckName(folder+"/"+strings.Repeat("x", fileNameBytes)) != nil {
+		return fmt.Errorf("%.100q cannot be a folder: a name is empty, or the path of a file would have more than %d bytes", folder, objstore.NameBytesMax)
 	}
 	if part := slices.MaxFunc(strings.Split(folder, "/"), func(a, b string) int { return len(a) - len(b) }); len(part) > 255 {
 		return fmt.Errorf("%.100q cannot be a folder: file systems allow 255 bytes", part)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
 )
 
@@ -29,7 +29,7 @@ const (
 
 type session struct{ conn *pgconn.PgConn }
 
-func connect(ctx context.Context, policy outgoing.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
+func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
 	config, err := pgconn.ParseConfig(baseConfig)
 	if err != nil {
 		return nil, errors.New("the node's environment has a PGSERVICE that cannot be read: unset it")

@@ -15,11 +15,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/egress"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/base/outgoing"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/rookery"
 )
@@ -64,9 +64,9 @@ func (s *testDatabase) options(script string, targets ...string) load.Options {
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.node.Admin.Issuers[0].Raw})
 	to := connection.RavenSettings{Database: s.name, URLs: []string{s.node.URL}, Certificate: string(pair), Authority: string(authority)}
 	return load.Options{
-		Connection: connection.String{Type: connection.Raven, RavenSettings: to}, Definition: definition.Definition{EtlType: connection.Raven},
-		Transform: definition.Transform{Name: "t", Collections: []string{"Orders"}, Script: script}, Targets: targets,
-		Task: "task", Source: "/databases/Shop/etl/copy", Node: connection.Node{Policy: outgoing.Policy{AllowLoopback: true}, Now: time.Now},
+		Connection: connection.String{Type: connection.Raven, RavenSettings: to}, Definition: etldef.Definition{EtlType: connection.Raven},
+		Transform: etldef.Transform{Name: "t", Collections: []string{"Orders"}, Script: script}, Targets: targets,
+		Task: "task", Source: "/databases/Shop/etl/copy", Node: connection.Node{Policy: egress.Policy{AllowLoopback: true}, Now: time.Now},
 	}
 }
 

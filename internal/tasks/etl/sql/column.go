@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
 
 // Column is a column of a table, as the server describes it.
@@ -54,7 +54,7 @@ func (c Column) Append(dst []byte, v jsondoc.Value) ([]byte, error) {
 // servers would otherwise drop the offset of a time, or reject it. Other strings are passed through
 // for the server to validate.
 func (c Column) appendDate(dst []byte, text string) []byte {
-	at, err := instant.Parse(text)
+	at, err := timestamp.Parse(text)
 	switch {
 	case err != nil:
 		return append(dst, text...)
@@ -69,7 +69,7 @@ func (c Column) appendDate(dst []byte, text string) []byte {
 	if c.Digits > 0 {
 		end += 1 + min(c.Digits, 7)
 	}
-	return instant.Append(dst, at)[:end]
+	return timestamp.Append(dst, at)[:end]
 }
 
 // appendNumber appends a number without an exponent. It operates on the decimal digits, so no

@@ -10,13 +10,13 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
 )
 
 // DriverSession is a Session on top of a database/sql driver. Its Insert expects statements built
 // by Statement.InsertValues.
 type DriverSession struct {
-	Policy outgoing.Policy
+	Policy egress.Policy
 	// ValueBytesMax is the server's limit for the size of one parameter, or 0 if there is none.
 	// ValueLimitHint explains to the user how to raise it.
 	ValueBytesMax  int

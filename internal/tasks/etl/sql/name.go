@@ -5,7 +5,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
@@ -86,7 +86,7 @@ func cutQuoted(text, quote string) (inside, rest string, ok bool) {
 	}
 }
 
-func (d *Dialect) parseTable(t definition.Table, keepCase bool) (*Table, error) {
+func (d *Dialect) parseTable(t etldef.Table, keepCase bool) (*Table, error) {
 	parts, ok := d.splitName(t.TableName, keepCase)
 	if !ok || len(parts) > 2 {
 		return nil, Invalidf("SqlTables: %q is not the name of a table: use table or schema.table, with %s around a part that has a dot", t.TableName, d.Quotes)

@@ -11,7 +11,7 @@ import (
 	mssql "github.com/microsoft/go-mssqldb"
 	"github.com/microsoft/go-mssqldb/msdsn"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
 )
@@ -73,7 +73,7 @@ type dialer struct {
 
 func (d dialer) HostName() string { return d.host }
 
-func connect(ctx context.Context, policy outgoing.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
+func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
 	config := msdsn.Config{
 		Host: address.Host, Port: uint64(address.Port), Instance: address.Instance, Protocols: []string{"tcp"}, BrowserMessage: msdsn.BrowserAllInstances,
 		Database: s.Database, User: s.User, Password: s.Password, AppName: s.Application, DisableRetry: true, DialTimeout: -1, PacketSize: 16383,

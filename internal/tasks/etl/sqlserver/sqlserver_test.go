@@ -14,7 +14,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql/sqltest"
 )
@@ -84,7 +84,7 @@ func newFakeServer(t *testing.T, extraSettings string) (*fakeServer, load.Destin
 	}}
 	o := sqltest.Options(baseConnectionString + extraSettings)
 	o.Definition.Tables = o.Definition.Tables[:1]
-	o.Policy = outgoing.Policy{
+	o.Policy = egress.Policy{
 		Resolve: func(context.Context, string) ([]netip.Addr, error) {
 			return []netip.Addr{netip.MustParseAddr("192.0.2.1")}, nil
 		},

@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 )
 
 func TestApply_Rows(t *testing.T) {
@@ -15,7 +15,7 @@ func TestApply_Rows(t *testing.T) {
 	s.put("companies/1", "Companies", `"Name":"Acme"`)
 	s.put("Orders/1", "Orders", `"Company":"companies/1","Big":12345678901234567890.10,"Price":1.50,"Lines":[{"n":1},{"n":2}]`)
 	const properties = `"Company":"companies/1","Big":12345678901234567890.10,"Price":1.50,"Lines":[{"n":1},{"n":2}]`
-	f := func(def definition.Definition, source, want string) {
+	f := func(def etldef.Definition, source, want string) {
 		t.Helper()
 		s.task(def, ordersTransform(source)).want(want)
 	}
@@ -49,10 +49,10 @@ func TestApply_Rows(t *testing.T) {
 
 func TestApply_Deletes(t *testing.T) {
 	s := newSource(t)
-	both := definition.Transform{Collections: []string{"Orders", "Quotes", "orders"}, Script: `loadToOrders({});
+	both := etldef.Transform{Collections: []string{"Orders", "Quotes", "orders"}, Script: `loadToOrders({});
 		function deleteDocumentsBehavior(id, collection, deleted) { return collection === 'Quotes' && deleted }
 		function deleteDocumentsOfOrdersBehavior(id, deleted) { return id !== 'kept' }`}
-	k, messages, all := s.task(sql, both), s.task(kafka, ordersTransform("")), s.task(elastic, definition.Transform{ApplyToAllDocuments: true})
+	k, messages, all := s.task(sql, both), s.task(kafka, ordersTransform("")), s.task(elastic, etldef.Transform{ApplyToAllDocuments: true})
 	s.put("o", "Orders", `"a":1`)
 	s.put("kept", "Orders", `"a":1`)
 	s.put("q", "Quotes", `"a":1`)

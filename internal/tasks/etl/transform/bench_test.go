@@ -4,11 +4,11 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 )
 
 func BenchmarkApply(b *testing.B) {
-	f := func(name string, def definition.Definition, source string) {
+	f := func(name string, def etldef.Definition, source string) {
 		b.Run(name, func(b *testing.B) {
 			s := newSource(b)
 			s.put("orders/1", "Orders", `"Company":"companies/85-A","Employee":"employees/5-A","Freight":32.38,"OrderedAt":"1996-07-04T00:00:00.0000000",`+

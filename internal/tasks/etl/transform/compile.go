@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
@@ -20,8 +20,8 @@ const allPositionsBytes = 40 << 10
 // Transformer is a compiled transform.
 type Transformer struct {
 	engine    *script.Engine
-	def       definition.Definition
-	transform definition.Transform
+	def       etldef.Definition
+	transform etldef.Transform
 
 	program    *script.Program // nil if there is no script and documents are sent unchanged
 	fastPath   []fastLoad      // the script's statements, if they can run without the engine
@@ -36,7 +36,7 @@ type Transformer struct {
 
 // Compile validates and compiles a transform. Its errors are of kind Invalid or TooLarge. They wrap
 // a *script.ParseError if the problem is at a position in the script.
-func Compile(engine *script.Engine, def definition.Definition, transform definition.Transform) (*Transformer, error) {
+func Compile(engine *script.Engine, def etldef.Definition, transform etldef.Transform) (*Transformer, error) {
 	t := &Transformer{engine: engine, def: def, transform: transform}
 	t.transform.Collections = nil
 	for _, name := range transform.Collections {
@@ -97,7 +97,7 @@ func (t *Transformer) listsCollection(collection string) bool {
 func (t *Transformer) sendsDeletes() bool {
 	switch t.def.EtlType {
 	case connection.Queue:
-		return slices.ContainsFunc(t.def.Queues, func(q definition.Queue) bool { return q.SendDeletes })
+		return slices.ContainsFunc(t.def.Queues, func(q etldef.Queue) bool { return q.SendDeletes })
 	default:
 		return t.isRaven() || !t.transform.Revisions // A table of revisions keeps the history.
 	}

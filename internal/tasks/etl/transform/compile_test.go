@@ -6,12 +6,12 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/transform"
 )
 
 func TestCompile_RejectsInvalidScripts(t *testing.T) {
-	f := func(def definition.Definition, source, want string) {
+	f := func(def etldef.Definition, source, want string) {
 		t.Helper()
 		if _, err := transform.Compile(engine, def, ordersTransform(source)); err == nil || !strings.Contains(err.Error(), want) || fault.Of(err) != fault.Invalid {
 			t.Errorf("%s:\n got %v\nwant %s", source, err, want)
@@ -37,11 +37,11 @@ func TestCompile_RejectsInvalidScripts(t *testing.T) {
 	f(raven, "loadToOrders(this); function deleteDocumentOfOrdersBehaviour() {}", "nothing calls deleteDocumentOfOrdersBehaviour")
 	f(raven, "loadToOrders(this); const deleteDocumentsBehavior = () => false", "declare it outside of all brackets")
 	f(raven, "loadToSales(this); function loadCountersOfOrdersBehavior() {}", "needs a call of loadToOrders")
-	f(definition.Definition{EtlType: sql.EtlType}, " ", `without a script, documents go to the target with the name of their collection: SqlTables has no "Orders"`)
+	f(etldef.Definition{EtlType: sql.EtlType}, " ", `without a script, documents go to the target with the name of their collection: SqlTables has no "Orders"`)
 }
 
 func TestCompile_Targets(t *testing.T) {
-	f := func(def definition.Definition, source, want string) {
+	f := func(def etldef.Definition, source, want string) {
 		t.Helper()
 		compiled, err := transform.Compile(engine, def, ordersTransform(source))
 		must(t, err)

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
@@ -162,7 +162,7 @@ func setAttributes(a *load.Attributes, attributes jsondoc.Value) (err error) {
 }
 
 func parseTime(v jsondoc.Value) (time.Time, error) {
-	at, err := instant.ParseDate(v.Str())
+	at, err := timestamp.ParseDate(v.Str())
 	if err != nil {
 		return at, errorf("%.100s is not a time: give a Date, or a string such as 2026-01-31T12:00:00Z", v.Raw())
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 )
 
 func TestApply_FastPathMatchesEngine(t *testing.T) {
@@ -30,7 +30,7 @@ func TestApply_FastPathMatchesEngine(t *testing.T) {
 		"loadToOrders({a: this.a + 1})":                                                                                false,
 		"loadToOrders({a: this.a})\n(1)":                                                                               false,
 	} {
-		for _, def := range []definition.Definition{raven, sql, kafka} {
+		for _, def := range []etldef.Definition{raven, sql, kafka} {
 			fast, slow := s.task(def, ordersTransform(source)), s.task(def, ordersTransform(source+"\n;;void 0"))
 			if fast.HasFastPath() != wantFastPath || slow.HasFastPath() {
 				t.Fatalf("%s: HasFastPath() = %t", source, fast.HasFastPath())

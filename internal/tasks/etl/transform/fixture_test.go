@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/transform"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
@@ -31,12 +31,12 @@ func TestMain(m *testing.M) {
 }
 
 var (
-	raven   = definition.Definition{EtlType: connection.Raven}
-	sql     = definition.Definition{EtlType: connection.SQL, Tables: []definition.Table{{TableName: "Orders"}, {TableName: "sales.Lines"}}}
-	olap    = definition.Definition{EtlType: connection.Olap, CustomPartitionValue: "eu"}
-	elastic = definition.Definition{EtlType: connection.ElasticSearch}
-	kafka   = definition.Definition{EtlType: connection.Queue, BrokerType: connection.Kafka}
-	rabbit  = definition.Definition{EtlType: connection.Queue, BrokerType: connection.RabbitMQ}
+	raven   = etldef.Definition{EtlType: connection.Raven}
+	sql     = etldef.Definition{EtlType: connection.SQL, Tables: []etldef.Table{{TableName: "Orders"}, {TableName: "sales.Lines"}}}
+	olap    = etldef.Definition{EtlType: connection.Olap, CustomPartitionValue: "eu"}
+	elastic = etldef.Definition{EtlType: connection.ElasticSearch}
+	kafka   = etldef.Definition{EtlType: connection.Queue, BrokerType: connection.Kafka}
+	rabbit  = etldef.Definition{EtlType: connection.Queue, BrokerType: connection.RabbitMQ}
 )
 
 func must(t testing.TB, err error) {
@@ -46,8 +46,8 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func ordersTransform(source string) definition.Transform {
-	return definition.Transform{Name: "t", Collections: []string{"Orders"}, Script: source}
+func ordersTransform(source string) etldef.Transform {
+	return etldef.Transform{Name: "t", Collections: []string{"Orders"}, Script: source}
 }
 
 type source struct {
@@ -87,7 +87,7 @@ type task struct {
 	last   transform.Result
 }
 
-func (s source) task(def definition.Definition, t definition.Transform) *task {
+func (s source) task(def etldef.Definition, t etldef.Transform) *task {
 	s.t.Helper()
 	compiled, err := transform.Compile(engine, def, t)
 	must(s.t, err)

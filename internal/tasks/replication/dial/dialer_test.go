@@ -11,7 +11,7 @@ import (
 
 	"github.com/coder/websocket"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/egress"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
@@ -47,8 +47,8 @@ func serve(t *testing.T, handle http.HandlerFunc) *httptest.Server {
 }
 
 func loopbackOnly() connection.Node {
-	here, _ := outgoing.ParseRule("127.0.0.1")
-	return connection.Node{Policy: outgoing.Policy{AllowLoopback: true, Allowed: []outgoing.Rule{here}}}
+	here, _ := egress.ParseRule("127.0.0.1")
+	return connection.Node{Policy: egress.Policy{AllowLoopback: true, Allowed: []egress.Rule{here}}}
 }
 
 func newDialer(t *testing.T, node connection.Node, urls ...string) *Dialer {

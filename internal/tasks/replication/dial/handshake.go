@@ -10,7 +10,7 @@ import (
 
 	"github.com/coder/websocket"
 
-	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
+	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )
 
 const (
@@ -24,8 +24,8 @@ const (
 type Response struct {
 	DatabaseID string
 	NodeTag    string
-	URLs       []string        // the nodes that serve this connection, the preferred one first
-	Mode       definition.Mode `json:",omitzero"` // the directions that a hub grants
+	URLs       []string     // the nodes that serve this connection, the preferred one first
+	Mode       repldef.Mode `json:",omitzero"` // the directions that a hub grants
 
 	// With status 421, Why is the reason why this node does not serve the connection. Otherwise
 	// indicates that it will serve it if the first of URLs is unreachable.

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
 )
@@ -18,7 +18,7 @@ import (
 func Options(connectionString string) load.Options {
 	o := load.Options{Task: "task", AnyTarget: true}
 	o.Connection.ConnectionString = connectionString
-	o.Definition.Tables = []definition.Table{
+	o.Definition.Tables = []etldef.Table{
 		{TableName: "Orders", DocumentIDColumn: "Id"}, {TableName: "Sales.Lines", DocumentIDColumn: "OrderId"}, {TableName: "Log", DocumentIDColumn: "Id", InsertOnlyMode: true},
 	}
 	return o

@@ -1,0 +1,60 @@
+package egress
+
+import (
+	"net/netip"
+	"slices"
+)
+
+// A class is a category of IP addresses. Its value is the description used in error messages.
+type class string
+
+const (
+	ordinary   class = ""
+	loopback   class = "loopback"
+	linkLocal  class = "a link-local address"
+	metadata   class = "the metadata service of a cloud provider"
+	notUnicast class = "not the address of a single host"
+)
+
+var (
+	// metadataServices lists the cloud metadata endpoints that are outside the link-local ranges,
+	// for AWS, Google, Alibaba, Azure and Oracle.
+	metadataServices = []netip.Addr{
+		netip.MustParseAddr("fd00:ec2::254"), netip.MustParseAddr("fd00:ec2::23"), netip.MustParseAddr("fd20:ce::254"),
+		netip.MustParseAddr("100.100.100.200"), netip.MustParseAddr("168.63.129.16"), netip.MustParseAddr("192.0.0.192"),
+	}
+	thisNetwork = netip.MustParsePrefix("0.0.0.0/8") // Linux routes 0.0.0.0 to the local machine
+
+	// ipv4Embeddings lists the IPv6 ranges that embed an IPv4 address, with the offset of its four
+	// bytes.
+	ipv4Embeddings = []struct {
+		network netip.Prefix
+		offset  int
+	}{
+		{netip.MustParsePrefix("64:ff9b::/96"), 12},    // NAT64, RFC 6052
+		{netip.MustParsePrefix("64:ff9b:1::/96"), 12},  // local NAT64, RFC 8215
+		{netip.MustParsePrefix("2002::/16"), 2},        // 6to4, RFC 3056
+		{netip.MustParsePrefix("::/96"), 12},           // IPv4-compatible, RFC 4291
+		{netip.MustParsePrefix("::ffff:0:0:0/96"), 12}, // IPv4-translated, RFC 2765
+	}
+)
+
+// classify returns the class of addr, which must not be IPv4-mapped or have a zone.
+func classify(addr netip.Addr) class {
+	switch {
+	case addr.IsLoopback():
+		return loopback
+	case addr.IsLinkLocalUnicast():
+		return linkLocal
+	case slices.Contains(metadataServices, addr):
+		return metadata
+	case !addr.IsGlobalUnicast(), thisNetwork.Contains(addr): // IsGlobalUnicast is true for private addresses too
+		return notUnicast
+	}
+	for _, c := range ipv4Embeddings {
+		if c.network.Contains(addr) {
+			return classify(netip.AddrFrom4([4]byte(addr.AsSlice()[c.offset:])))
+		}
+	}
+	return ordinary
+}

@@ -1,0 +1,176 @@
+package egress
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+)
+
+const (
+	// connectTimeout limits the attempt to connect to one address, after which the next is tried.
+	connectTimeout = 10 * time.Second
+	// attemptsMax limits how many addresses of one host name are tried.
+	attemptsMax = 8
+	idleTimeout = 90 * time.Second
+)
+
+// A Policy specifies which destinations may be dialed. The zero value allows public and private
+// networks.
+type Policy struct {
+	AllowLoopback bool
+	// Allowed, if not empty, restricts destinations to those that match one of its rules. A rule
+	// never allows an address that is otherwise refused.
+	Allowed []Rule
+	// Nodes lists loopback addresses that are allowed even without AllowLoopback.
+	Nodes []netip.AddrPort
+
+	// Resolve and Connect replace the system's resolver and dialer if they are not nil. Connect is
+	// called only with IP addresses.
+	Resolve func(ctx context.Context, host string) ([]netip.Addr, error)
+	Connect func(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+// Dial connects to address, which has the form "host:port". It checks every IP address of the host
+// and then dials a checked address directly, so DNS rebinding cannot bypass the check. If the
+// policy forbids the destination, the error is a *RefusedError.
+func (p Policy) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	addrs, err := p.check(ctx, host, port)
+	if err != nil {
+		return nil, err
+	}
+	connect := p.Connect
+	if connect == nil {
+		connect = (&net.Dialer{Timeout: connectTimeout}).DialContext
+	}
+	var first error
+	for _, addr := range addrs[:min(len(addrs), attemptsMax)] {
+		conn, err := connect(ctx, network, net.JoinHostPort(addr.Unmap().String(), port))
+		if err == nil || ctx.Err() != nil {
+			return conn, err
+		}
+		if first == nil {
+			first = err
+		}
+	}
+	return nil, first
+}
+
+// Transport returns an HTTP transport that makes all connections with Dial, including those for
+// redirects. It does not use a proxy, which would hide the destination. settings may be nil.
+func (p Policy) Transport(settings *tls.Config) *http.Transport {
+	return &http.Transport{DialContext: p.Dial, TLSClientConfig: settings, TLSHandshakeTimeout: connectTimeout, IdleConnTimeout: idleTimeout}
+}
+
+// check resolves host and returns its addresses, or an error unless all of them are allowed.
+func (p Policy) check(ctx context.Context, host, port string) ([]netip.Addr, error) {
+	addrs, err := p.resolve(ctx, host)
+	if err != nil {
+		return nil, err
+	}
+	for _, node := range p.Nodes {
+		if !p.AllowLoopback && strconv.Itoa(int(node.Port())) == port && slices.ContainsFunc(addrs, func(a netip.Addr) bool { return a.Unmap() == node.Addr() }) {
+			// another program may own the port on the host's other addresses
+			addrs, p.AllowLoopback = []netip.Addr{node.Addr()}, true
+		}
+	}
+	for _, addr := range addrs {
+		plain := addr.WithZone("").Unmap() // Prefix.Contains is false for an address with a zone
+		reason := ""
+		switch class := classify(plain); {
+		case class == loopback && !p.AllowLoopback:
+			reason = "it is a loopback address: set Outgoing.AllowLoopback=true to allow it"
+		case class != loopback && class != ordinary:
+			reason = "it is " + string(class) + ": use another destination"
+		case len(p.Allowed) > 0 && !slices.ContainsFunc(p.Allowed, func(r Rule) bool { return r.matches(host, plain) }):
+			reason = "it is not in Outgoing.AllowedHosts: add it there to allow it"
+		}
+		if reason != "" {
+			return nil, &RefusedError{Host: host, Addr: addr, Reason: reason}
+		}
+	}
+	return addrs, nil
+}
+
+func (p Policy) resolve(ctx context.Context, host string) (addrs []netip.Addr, err error) {
+	if addr, err := netip.ParseAddr(host); err == nil {
+		return []netip.Addr{addr}, nil
+	}
+	switch {
+	case host == "":
+		return nil, errors.New("the address has no host")
+	case p.Resolve != nil:
+		addrs, err = p.Resolve(ctx, host)
+	default:
+		addrs, err = net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	}
+	if err == nil && len(addrs) == 0 {
+		err = fmt.Errorf("%s has no IP address", host)
+	}
+	return addrs, err
+}
+
+// A Rule matches one host name, all subdomains of a domain, or an IP network.
+type Rule struct {
+	name    string // lower case; a leading dot matches subdomains
+	network netip.Prefix
+}
+
+// ParseRule parses a rule such as "backup.example.com", "*.example.com", "10.1.2.3" or
+// "10.0.0.0/8".
+func ParseRule(text string) (r Rule, ok bool) {
+	if addr, err := netip.ParseAddr(text); err == nil {
+		addr = addr.Unmap()
+		return Rule{network: netip.PrefixFrom(addr, addr.BitLen())}, true
+	}
+	if network, err := netip.ParsePrefix(text); err == nil {
+		return Rule{network: network}, !network.Addr().Is4In6()
+	}
+	name, wildcard := strings.CutPrefix(canonical(text), "*.")
+	if name == "" || name[0] == '.' || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.") != "" {
+		return r, false
+	}
+	if wildcard {
+		name = "." + name
+	}
+	return Rule{name: name}, true
+}
+
+func (r Rule) matches(host string, addr netip.Addr) bool {
+	if r.name == "" {
+		return r.network.Contains(addr)
+	}
+	return canonical(host) == r.name || r.name[0] == '.' && strings.HasSuffix(canonical(host), r.name)
+}
+
+func canonical(name string) string { return strings.TrimSuffix(strings.ToLower(name), ".") }
+
+// RefusedError reports a destination that the policy does not allow.
+type RefusedError struct {
+	Host   string
+	Addr   netip.Addr
+	Reason string
+}
+
+func (e *RefusedError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *RefusedError) Error() string {
+	to := e.Addr.String()
+	if e.Host != to {
+		to = fmt.Sprintf("%s (%s)", e.Host, to)
+	}
+	return fmt.Sprintf("connections to %s are not allowed, because %s", to, e.Reason)
+}

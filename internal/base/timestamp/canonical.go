@@ -1,0 +1,126 @@
+package timestamp
+
+import "time"
+
+const (
+	// TextBytes is the length of the text that Append and AppendCanonical append.
+	TextBytes = len("2006-01-02T15:04:05.0000000Z")
+
+	secondsBytes   = len("2006-01-02T15:04:05") // without fraction and zone
+	fractionDigits = 7
+)
+
+// AppendCanonical appends the canonical form of the timestamp in text, which is the form that
+// Append writes. Different spellings of the same instant can then be compared as bytes.
+//
+// The text must be a date and a time, with an optional fraction and an optional zone. Only the
+// first seven digits of the fraction are kept. For any other text, AppendCanonical appends nothing
+// and returns false.
+func AppendCanonical(dst, text []byte) (_ []byte, ok bool) {
+	if len(text) < secondsBytes || text[4] != '-' || !startsWithDateTime(text) {
+		return dst, false
+	}
+	fraction, zone, ok := cutFraction(text[secondsBytes:])
+	if !ok {
+		return dst, false
+	}
+	start := len(dst)
+	dst = append(dst, text[:secondsBytes]...)
+	dst[start+10] = 'T'
+	if len(zone) > 1 {
+		if dst, ok = toUTC(dst, start, zone); !ok {
+			return dst[:start], false
+		}
+	}
+	dst = append(dst, '.')
+	for i := range fractionDigits {
+		digit := byte('0')
+		if i < len(fraction) {
+			digit = fraction[i]
+		}
+		dst = append(dst, digit)
+	}
+	return append(dst, 'Z'), true
+}
+
+// startsWithDateTime reports whether text starts with a valid calendar date and time of day.
+func startsWithDateTime(text []byte) bool {
+	for i, c := range "0000-00-00T00:00:00" {
+		switch {
+		case c == '0':
+			if text[i]-'0' > 9 {
+				return false
+			}
+		case c == 'T':
+			if text[i]|0x20 != 't' {
+				return false
+			}
+		case text[i] != byte(c):
+			return false
+		}
+	}
+	year, month, day := twoDigits(text, 0)*100+twoDigits(text, 2), twoDigits(text, 5), twoDigits(text, 8)
+	return month >= 1 && month <= 12 && day >= 1 && day <= daysIn(year, month) &&
+		twoDigits(text, 11) < 24 && twoDigits(text, 14) < 60 && twoDigits(text, 17) < 60
+}
+
+func twoDigits(text []byte, at int) int { return int(text[at]-'0')*10 + int(text[at+1]-'0') }
+
+func daysIn(year, month int) int {
+	switch month {
+	case 2:
+		if year%4 == 0 && (year%100 != 0 || year%400 == 0) {
+			return 29
+		}
+		return 28
+	case 4, 6, 9, 11:
+		return 30
+	}
+	return 31
+}
+
+// cutFraction splits the text after the seconds into the digits of the fraction and the zone. The
+// zone is empty, "Z" in either case, or an offset such as "+02:00".
+func cutFraction(text []byte) (fraction, zone []byte, ok bool) {
+	if len(text) > 0 && text[0] == '.' {
+		end := 1
+		for end < len(text) && text[end]-'0' <= 9 {
+			end++
+		}
+		fraction, text = text[1:end], text[end:]
+		if len(fraction) == 0 {
+			return nil, nil, false
+		}
+	}
+	switch len(text) {
+	case 0:
+		return fraction, nil, true
+	case 1:
+		return fraction, text, text[0]|0x20 == 'z'
+	case len("+02:00"):
+		return fraction, text, isOffset(text)
+	}
+	return nil, nil, false
+}
+
+func isOffset(text []byte) bool {
+	for _, i := range []int{1, 2, 4, 5} {
+		if text[i]-'0' > 9 {
+			return false
+		}
+	}
+	return (text[0] == '+' || text[0] == '-') && text[3] == ':' && twoDigits(text, 1) < 24 && twoDigits(text, 4) < 60
+}
+
+// toUTC converts the date and time at dst[start:] from the given zone to UTC.
+func toUTC(dst []byte, start int, zone []byte) (_ []byte, ok bool) {
+	at, err := time.Parse(time.RFC3339, string(dst[start:])+string(zone))
+	if err != nil {
+		return dst, false
+	}
+	at = at.UTC()
+	if at.Year() < 0 || at.Year() > 9999 {
+		return dst, false
+	}
+	return at.AppendFormat(dst[:start], "2006-01-02T15:04:05"), true
+}

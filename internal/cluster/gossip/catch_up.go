@@ -1,0 +1,19 @@
+package gossip
+
+// CatchUp reports the progress of a promotable or rehab replica on the node.
+type CatchUp struct {
+	ID      string // database ID
+	Stamp   uint64 // index of the topology that the report is based on
+	Data    bool   `json:",omitempty"` // it has all the data that its mentor had a moment ago
+	Indexes bool   `json:",omitempty"` // its indexes have processed that data too
+}
+
+// catchUpsMax limits how many entries of Record.CatchingUp are sent, to about 4 KB. The others
+// follow once the first ones are members.
+const catchUpsMax = 50
+
+// DigestMessage returns a message that starts an exchange with one node outside a round. It returns
+// nil if the round's budget is used up.
+func (t *Table) DigestMessage() []byte {
+	return t.spend((&message{fullDigest: true, versions: t.digest()}).encode())
+}

@@ -1,0 +1,159 @@
+package gossip
+
+import (
+	"encoding/binary"
+	"fmt"
+	"time"
+)
+
+// messageVersion is the version of the gossip message format, which
+// docs/format/cluster-connections.md also describes. Numbers without a size are uvarints.
+//
+//	1 byte   format version, 1
+//	1 byte   1: the versions are the sender's full digest; 0: the sender requests these statuses
+//	n        number of versions, each: Raft ID (8 bytes, big endian), generation, counter
+//	m        number of updates, each: the same, then age in milliseconds, length, payload
+const messageVersion = 1
+
+// versionBytesMin and versionBytesMax bound the encoded size of a digestEntry.
+const (
+	versionBytesMin = 8 + 1 + 1
+	versionBytesMax = 8 + 2*binary.MaxVarintLen64
+)
+
+// version orders the statuses of one node.
+type version struct {
+	generation uint64 // increases with each start of the node
+	counter    uint64 // increases with each status within a generation
+}
+
+func (v version) isNewerThan(w version) bool {
+	return v.generation > w.generation || v.generation == w.generation && v.counter > w.counter
+}
+
+// digestEntry names the version that the sender has of one node's status.
+type digestEntry struct {
+	id uint64
+	version
+}
+
+// update carries one version of a node's status.
+type update struct {
+	digestEntry
+	age     time.Duration // time since the node published it, as far as the sender knows
+	payload []byte
+}
+
+type message struct {
+	fullDigest bool // versions lists every status that the sender has
+	versions   []digestEntry
+	updates    []update
+}
+
+// MessageError reports a malformed gossip message, or one in an unknown format.
+type MessageError struct{ Why string }
+
+func (e *MessageError) Error() string { return "message about peers: " + e.Why }
+
+func (m *message) encode() []byte {
+	size := 16 + versionBytesMax*len(m.versions)
+	for _, t := range m.updates {
+		size += versionBytesMax + 2*binary.MaxVarintLen64 + len(t.payload)
+	}
+	b := make([]byte, 0, size)
+	b = append(b, messageVersion, 0)
+	if m.fullDigest {
+		b[1] = 1
+	}
+	b = binary.AppendUvarint(b, uint64(len(m.versions)))
+	for _, v := range m.versions {
+		b = v.append(b)
+	}
+	b = binary.AppendUvarint(b, uint64(len(m.updates)))
+	for _, t := range m.updates {
+		b = t.append(b)
+		b = binary.AppendUvarint(b, uint64(max(0, t.age.Milliseconds())))
+		b = binary.AppendUvarint(b, uint64(len(t.payload)))
+		b = append(b, t.payload...)
+	}
+	return b
+}
+
+func (h digestEntry) append(b []byte) []byte {
+	b = binary.BigEndian.AppendUint64(b, h.id)
+	b = binary.AppendUvarint(b, h.generation)
+	return binary.AppendUvarint(b, h.counter)
+}
+
+// decodeMessage decodes a message. The payloads of the result point into b. The error is a
+// *MessageError.
+func decodeMessage(b []byte) (m message, err error) {
+	if len(b) < 2 || b[0] != messageVersion || b[1] > 1 {
+		return m, &MessageError{Why: fmt.Sprintf("it begins with % x", b[:min(2, len(b))])}
+	}
+	r := reader{b: b[2:]}
+	m.fullDigest = b[1] == 1
+	for n := r.length(versionBytesMin); n > 0 && !r.short; n-- {
+		m.versions = append(m.versions, r.digestEntry())
+	}
+	for n := r.length(versionBytesMin + 2); n > 0 && !r.short; n-- {
+		t := update{digestEntry: r.digestEntry(), age: time.Duration(min(r.uvarint(), ageMillisMax)) * time.Millisecond}
+		if t.payload = r.take(r.length(1)); len(t.payload) > PayloadBytesMax {
+			return message{}, &MessageError{Why: fmt.Sprintf("a text has %d bytes", len(t.payload))}
+		}
+		m.updates = append(m.updates, t)
+	}
+	if r.short || len(r.b) > 0 {
+		return message{}, &MessageError{Why: "its lengths do not match"}
+	}
+	return m, nil
+}
+
+// ageMillisMax limits the age of an update to ten years.
+const ageMillisMax = 10 * 365 * 24 * 3600 * 1000
+
+// reader consumes the bytes of a message. short is set once a read runs past the end.
+type reader struct {
+	b     []byte
+	short bool
+}
+
+func (r *reader) uvarint() uint64 {
+	v, n := binary.Uvarint(r.b)
+	if n <= 0 {
+		r.b, r.short = nil, true
+		return 0
+	}
+	r.b = r.b[n:]
+	return v
+}
+
+// length reads a count of elements that take at least each bytes apiece. If that many cannot fit in
+// the remaining bytes, it sets short and returns 0.
+func (r *reader) length(each int) int {
+	n := r.uvarint()
+	if n > uint64(len(r.b)/each) {
+		r.b, r.short = nil, true
+		return 0
+	}
+	return int(n)
+}
+
+func (r *reader) take(n int) []byte {
+	if n > len(r.b) {
+		r.b, r.short = nil, true
+		return nil
+	}
+	taken := r.b[:n]
+	r.b = r.b[n:]
+	return taken
+}
+
+func (r *reader) digestEntry() (h digestEntry) {
+	if id := r.take(8); id != nil {
+		h.id = binary.BigEndian.Uint64(id)
+	}
+	h.generation = r.uvarint()
+	h.counter = r.uvarint()
+	return h
+}

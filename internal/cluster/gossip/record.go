@@ -1,0 +1,189 @@
+package gossip
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+// Record is the status that a node publishes about itself. Fields may be added: older nodes relay
+// them without reading them.
+type Record struct {
+	Format     int // set to recordFormat by Encode
+	Started    time.Time
+	Version    string // product version
+	Problems   []Problem
+	Unreached  []string `json:",omitempty"` // tags of the nodes that are up but that this node cannot connect to
+	Load       Load
+	Databases  []Database
+	CatchingUp []CatchUp `json:",omitempty"`
+	// number of databases that did not fit; those with problems are kept first
+	Omitted int `json:",omitempty"`
+}
+
+// Problem describes a condition that needs an operator's attention.
+type Problem struct {
+	Kind     ProblemKind
+	Database string `json:",omitempty"` // empty if the problem affects the whole node
+	Text     string
+	// for SlowDisk: the disk is so slow that the node effectively accepts no writes
+	Hangs bool `json:",omitempty"`
+}
+
+// ProblemKind classifies a Problem.
+type ProblemKind string
+
+// The kinds of problems.
+const (
+	DiskFull       ProblemKind = "DiskFull"
+	SlowDisk       ProblemKind = "SlowDisk"
+	LowMemory      ProblemKind = "LowMemory"
+	SettingDiffers ProblemKind = "SettingDiffers" // a setting differs from most other nodes; the node still works
+	LogFailed      ProblemKind = "LogFailed"      // the node's Raft loop has failed
+	Excluded       ProblemKind = "Excluded"       // the cluster refuses the node, which accepts no writes
+	DatabaseFailed ProblemKind = "DatabaseFailed" // the database failed to open, or no longer accepts writes
+)
+
+// BackupKindPrefix is the prefix of the kinds of all problems of backup tasks.
+const BackupKindPrefix ProblemKind = "Backup"
+
+// IsBackupProblem reports whether p is a problem of a backup task. Such a problem does not keep a
+// database from working.
+func (p Problem) IsBackupProblem() bool {
+	return strings.HasPrefix(string(p.Kind), string(BackupKindPrefix))
+}
+
+// Load describes how busy a node is. CPU usage is a fraction of all cores, from 0 to 1, or nil if
+// the system does not report it.
+type Load struct {
+	CPU               *float64 `json:",omitempty"` // usage of this process
+	MachineCPU        *float64 `json:",omitempty"`
+	MemoryBytes       int64
+	AvailableBytes    int64 // available memory on the machine
+	RequestsPerSecond float64
+	PendingWrites     int
+}
+
+// Database describes a replica on the node.
+type Database struct {
+	Name      string
+	Etag      int64 // the latest etag
+	Documents int64
+	Links     []Link `json:",omitempty"`
+}
+
+// Link describes the replication from this replica to another one.
+type Link struct {
+	To     string        // tag of the destination node
+	IsDown bool          `json:",omitempty"`
+	Items  int64         `json:",omitempty"` // items that the destination lacks
+	Bytes  int64         `json:",omitempty"` // approximate size of those items
+	Lag    time.Duration `json:",omitempty"` // how long the destination has lacked the oldest of them
+	Error  string        `json:",omitempty"` // why replication makes no progress
+	Relays bool          `json:",omitempty"` // the link also relays the changes of other replicas in time
+}
+
+// recordFormat is raised when older nodes would misinterpret a record, but not when fields are
+// added.
+const recordFormat = 1
+
+// Limits on the number of problems and on the length of each string in a record. With them, the
+// problems always fit in a payload, even if JSON escaping takes six bytes for each byte.
+const (
+	problemsMax   = 10
+	errorBytesMax = 200
+)
+
+// RecordError reports a record that this node cannot decode.
+type RecordError struct{ Why string }
+
+func (e *RecordError) Error() string { return "what a node says of itself: " + e.Why }
+
+// Encode returns the record as a payload for Table.Round. Databases that do not fit are dropped,
+// and counted in Omitted.
+func (r Record) Encode() ([]byte, error) {
+	r.Format = recordFormat
+	r.Problems = selectProblems(r.Problems)
+	r.CatchingUp = r.CatchingUp[:min(len(r.CatchingUp), catchUpsMax)]
+	r.Version = truncate(r.Version)
+	for i := range r.Problems {
+		p := &r.Problems[i]
+		p.Kind, p.Database, p.Text = ProblemKind(truncate(string(p.Kind))), truncate(p.Database), truncate(p.Text)
+	}
+	r.Databases = slices.Clone(r.Databases)
+	for i := range r.Databases {
+		d := &r.Databases[i]
+		d.Links = slices.Clone(d.Links)
+		for i := range d.Links {
+			d.Links[i].Error = truncate(d.Links[i].Error)
+		}
+	}
+	payload, err := json.Marshal(r)
+	if err != nil || len(payload) <= PayloadBytesMax {
+		return payload, err
+	}
+	slices.SortStableFunc(r.Databases, func(a, b Database) int { return cmp.Compare(b.priority(), a.priority()) })
+	all := r.Databases
+	for len(payload) > PayloadBytesMax && len(r.Databases) > 0 {
+		r.Databases = all[:len(r.Databases)*9/10] // a few attempts are cheaper than measuring each database
+		r.Omitted = len(all) - len(r.Databases)
+		if payload, err = json.Marshal(r); err != nil {
+			return nil, err
+		}
+	}
+	return payload, nil
+}
+
+// selectProblems returns a copy of up to problemsMax problems. Backup problems come last, because
+// there may be some for each database and the observer acts on the other kinds.
+func selectProblems(all []Problem) []Problem {
+	var selected []Problem
+	for _, backups := range [...]bool{false, true} {
+		for _, p := range all {
+			if p.IsBackupProblem() == backups && len(selected) < problemsMax {
+				selected = append(selected, p)
+			}
+		}
+	}
+	return selected
+}
+
+// priority returns how important the database is to an operator: its replication backlog plus the
+// number of links that are down.
+func (d *Database) priority() (items int64) {
+	for _, l := range d.Links {
+		if l.IsDown {
+			items++
+		}
+		items += l.Items
+	}
+	return items
+}
+
+// truncate shortens text to errorBytesMax at a rune boundary, and appends an ellipsis.
+func truncate(text string) string {
+	if len(text) <= errorBytesMax {
+		return text
+	}
+	end := errorBytesMax
+	for end > 0 && !utf8.RuneStart(text[end]) {
+		end--
+	}
+	return text[:end] + "…"
+}
+
+// DecodeRecord decodes the output of Encode, from this build or a newer one. The error is a
+// *RecordError.
+func DecodeRecord(payload []byte) (r Record, err error) {
+	if err := json.Unmarshal(payload, &r); err != nil {
+		return Record{}, &RecordError{Why: err.Error()}
+	}
+	if r.Format != recordFormat {
+		return Record{}, &RecordError{Why: fmt.Sprintf("format %d is unknown: upgrade this node", r.Format)}
+	}
+	return r, nil
+}

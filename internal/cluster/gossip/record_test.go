@@ -1,0 +1,94 @@
+package gossip_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
+)
+
+func recordWith(databases int) gossip.Record {
+	share := 0.25
+	r := gossip.Record{
+		Started: time.Unix(1_800_000_000, 0).UTC(), Problems: []gossip.Problem{{Kind: gossip.DiskFull, Database: "Shop", Text: "no room"}},
+		Load: gossip.Load{CPU: &share, MemoryBytes: 1 << 30, RequestsPerSecond: 12.5},
+	}
+	for i := range databases {
+		r.Databases = append(r.Databases, gossip.Database{
+			Name: fmt.Sprintf("Database %d", i), Etag: int64(i), Documents: 1_000_000, Links: []gossip.Link{{To: "B"}, {To: "C", Items: int64(i % 2)}},
+		})
+	}
+	return r
+}
+
+func TestRecord(t *testing.T) {
+	r := recordWith(3)
+	text, err := r.Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := gossip.DecodeRecord(text)
+	r.Format = got.Format
+	if diff := cmp.Diff(r, got); err != nil || diff != "" {
+		t.Errorf("%v\n%s", err, diff)
+	}
+	if _, err := gossip.DecodeRecord([]byte(`{"Format":2}`)); !errors.As(err, new(*gossip.RecordError)) {
+		t.Errorf("of a later format: error %v", err)
+	}
+}
+
+// Databases that do not fit are counted, and the ones that need attention are kept.
+func TestRecord_Large(t *testing.T) {
+	r := recordWith(2000)
+	r.Databases[1998].Links[0] = gossip.Link{To: "B", Items: 500, Error: strings.Repeat("ü", 1000)}
+	text, err := r.Encode()
+	if err != nil || len(text) > gossip.PayloadBytesMax {
+		t.Fatalf("%d bytes, error %v", len(text), err)
+	}
+	got, err := gossip.DecodeRecord(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(got.Databases) < 200 || got.Omitted != 2000-len(got.Databases) || got.Databases[0].Name != "Database 1998" {
+		t.Errorf("%d databases, %d omitted, first %s", len(got.Databases), got.Omitted, got.Databases[0].Name)
+	}
+	if r.Databases[0].Name != "Database 0" {
+		t.Error("the record itself was changed")
+	}
+}
+
+// Any payload either fails to decode, or can be encoded and decoded again.
+func FuzzDecodeRecord(f *testing.F) {
+	text, _ := recordWith(2).Encode()
+	f.Add(text)
+	f.Fuzz(func(t *testing.T, text []byte) {
+		r, err := gossip.DecodeRecord(text)
+		if err != nil {
+			return
+		}
+		again, err := r.Encode()
+		if err != nil || len(again) > gossip.PayloadBytesMax {
+			t.Fatalf("%d bytes, error %v", len(again), err)
+		}
+		if _, err := gossip.DecodeRecord(again); err != nil {
+			t.Errorf("%s\n%v", again, err)
+		}
+	})
+}
+
+// One unreachable backup target causes a problem for every database. The observer must still learn
+// of a stalled disk.
+func TestRecord_DropsBackupProblemsFirst(t *testing.T) {
+	hangs := gossip.Problem{Kind: gossip.SlowDisk, Hangs: true}
+	r := gossip.Record{Problems: append(slices.Repeat([]gossip.Problem{{Kind: gossip.BackupKindPrefix + "Failed", Database: "shop"}}, 100), hangs)}
+	text, err := r.Encode()
+	if got := gossip.DecodeProblems(text).Problems; err != nil || !slices.Contains(got, hangs) || len(got) < 2 {
+		t.Errorf("got %v and %+v", err, got)
+	}
+}

@@ -1,0 +1,326 @@
+package gossip_test
+
+import (
+	"container/heap"
+	"encoding/binary"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/tiertest"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
+)
+
+// sim simulates a cluster in virtual time. Its seed determines everything that happens.
+type sim struct {
+	t        *testing.T
+	rand     *rand.Rand
+	now      time.Time
+	events   events
+	seq      int
+	nodes    []*node
+	loss     float64
+	delayMax time.Duration
+	sentMax  int // the most bytes that any node has sent in one round
+}
+
+// node is a simulated node. Its payload consists of its status, padding and a sequence number.
+type node struct {
+	id         uint64
+	table      *gossip.Table // nil while it is down
+	clock      time.Duration
+	status     string
+	padding    int
+	partition  int       // nodes in different partitions cannot reach each other
+	members    []uint64  // the members as this node knows them
+	lastRound  time.Time // when it last started a round
+	sent       int
+	starts     int
+	published  uint64            // number of payloads published
+	latestSeen map[uint64]uint64 // highest sequence number seen from each node; nil on most nodes
+}
+
+type event struct {
+	at  time.Time
+	seq int
+	do  func()
+}
+
+type events []event
+
+func (e events) Len() int { return len(e) }
+func (e events) Less(i, j int) bool {
+	return e[i].at.Before(e[j].at) || e[i].at.Equal(e[j].at) && e[i].seq < e[j].seq
+}
+func (e events) Swap(i, j int) { e[i], e[j] = e[j], e[i] }
+func (e *events) Push(x any)   { *e = append(*e, x.(event)) }
+func (e *events) Pop() any {
+	last := (*e)[len(*e)-1]
+	*e = (*e)[:len(*e)-1]
+	return last
+}
+
+const round = time.Second
+
+func newSim(t *testing.T, seed uint64, count, fill int) *sim {
+	t.Helper()
+	s := &sim{t: t, rand: rand.New(rand.NewPCG(seed, 0)), now: time.Unix(1_800_000_000, 0), loss: 0.1, delayMax: 300 * time.Millisecond}
+	var members []uint64
+	for range count {
+		members = append(members, s.rand.Uint64())
+	}
+	for _, id := range members {
+		n := &node{id: id, members: members, status: "first", padding: fill}
+		s.nodes = append(s.nodes, n)
+		s.start(n)
+	}
+	return s
+}
+
+func (s *sim) after(d time.Duration, do func()) {
+	s.seq++
+	heap.Push(&s.events, event{s.now.Add(d), s.seq, do})
+}
+
+// start starts a node, which then runs one round per second.
+func (s *sim) start(n *node) {
+	n.starts++
+	n.table = gossip.New(n.id, s.now.Add(n.clock), rand.New(rand.NewPCG(s.rand.Uint64(), 0)))
+	s.after(time.Duration(s.rand.Int64N(int64(round))), func() { s.runRound(n, n.starts) })
+}
+
+func (s *sim) runRound(n *node, start int) {
+	if n.table == nil || n.starts != start {
+		return
+	}
+	n.sent, n.lastRound = 0, s.now
+	n.published++
+	text := binary.BigEndian.AppendUint64(append([]byte(n.status), make([]byte, n.padding)...), n.published)
+	for _, m := range n.table.Round(s.now.Add(n.clock), text, n.members) {
+		s.post(n, m.To, m.Data)
+	}
+	s.after(round, func() { s.runRound(n, start) })
+}
+
+func (s *sim) post(from *node, to uint64, data []byte) {
+	from.sent += len(data)
+	s.sentMax = max(s.sentMax, from.sent)
+	for _, n := range s.nodes {
+		if n.id != to || s.rand.Float64() < s.loss {
+			continue
+		}
+		s.after(time.Duration(s.rand.Int64N(int64(s.delayMax))), func() {
+			if n.table == nil || n.partition != from.partition {
+				return
+			}
+			answer, err := n.table.Receive(s.now.Add(n.clock), data)
+			if err != nil {
+				s.t.Fatal(err)
+			}
+			n.checkOrder(s.t)
+			if answer != nil {
+				s.post(n, from.id, answer)
+			}
+		})
+	}
+}
+
+// checkOrder fails the test if an older payload has replaced a newer one.
+func (n *node) checkOrder(t *testing.T) {
+	t.Helper()
+	if n.latestSeen == nil {
+		return
+	}
+	for _, k := range n.table.Statuses() {
+		seq := binary.BigEndian.Uint64(k.Payload[len(k.Payload)-8:])
+		if seq < n.latestSeen[k.ID] {
+			t.Errorf("a node had payload %d of a peer, and now has the older payload %d", n.latestSeen[k.ID], seq)
+		}
+		n.latestSeen[k.ID] = seq
+	}
+}
+
+// run advances virtual time by d.
+func (s *sim) run(d time.Duration) {
+	for end := s.now.Add(d); ; {
+		if len(s.events) == 0 || s.events[0].at.After(end) {
+			s.now = end
+			return
+		}
+		e := heap.Pop(&s.events).(event)
+		s.now = e.at
+		e.do()
+	}
+}
+
+// roundsUntil runs rounds until problem returns "", and returns how many it took. It fails the test
+// after limit rounds.
+func (s *sim) roundsUntil(limit int, problem func() string) int {
+	s.t.Helper()
+	for i := range limit {
+		if problem() == "" {
+			return i
+		}
+		s.run(round)
+	}
+	if text := problem(); text != "" {
+		s.t.Fatalf("after %d rounds: %s", limit, text)
+	}
+	return limit
+}
+
+// divergence describes a running node that lacks the latest status of a node in its partition, or
+// that still has the status of a removed node. It returns "" if there is none.
+func (s *sim) divergence() string {
+	for _, n := range s.nodes {
+		if n.table == nil {
+			continue
+		}
+		statuses := map[uint64]string{}
+		for _, entry := range n.table.Statuses() {
+			statuses[entry.ID] = string(entry.Payload[:len(entry.Payload)-n.padding-8])
+		}
+		for i, other := range s.nodes {
+			got, known := statuses[other.id]
+			delete(statuses, other.id)
+			if other.partition == n.partition && got != other.status {
+				return fmt.Sprintf("the known status of node %d is %q (%t), want %q", i, got, known, other.status)
+			}
+		}
+		if len(statuses) > 0 {
+			return fmt.Sprintf("statuses of removed nodes are still known: %v", statuses)
+		}
+	}
+	return ""
+}
+
+// remove removes a node. The other nodes learn of the removal at different times, as they would
+// from the log.
+func (s *sim) remove(i int) {
+	gone := s.nodes[i]
+	gone.table = nil
+	s.nodes = append(s.nodes[:i:i], s.nodes[i+1:]...)
+	var members []uint64
+	for _, n := range s.nodes {
+		members = append(members, n.id)
+	}
+	for _, n := range s.nodes {
+		s.after(time.Duration(s.rand.Int64N(int64(5*round))), func() {
+			if len(members) < len(n.members) { // a later removal may have been applied already
+				n.members = members
+			}
+		})
+	}
+}
+
+func forSeeds(t *testing.T, scenario func(t *testing.T, seed uint64)) {
+	t.Helper()
+	seeds := uint64(4)
+	if testing.Short() {
+		seeds = 1
+	}
+	for seed := range seeds {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { t.Parallel(); scenario(t, seed) })
+	}
+}
+
+// A status reaches 100 nodes within 12 rounds, although every tenth message is lost. Crashes,
+// restarts and partitions delay it only while they last.
+func TestTable_HundredNodes(t *testing.T) {
+	tiertest.Medium(t)
+	tiertest.SkipUnderRace(t)
+	t.Parallel()
+	forSeeds(t, func(t *testing.T, seed uint64) {
+		t.Helper()
+		const within = 12
+		s := newSim(t, seed, 100, 500)
+		s.nodes[0].latestSeen = map[uint64]uint64{}
+		t.Log("converged after", s.roundsUntil(within, s.divergence), "rounds")
+		s.nodes[7].status = "changed"
+		t.Log("a change has reached all after", s.roundsUntil(within, s.divergence), "rounds")
+
+		// Some nodes crash. One restarts with its clock set back by an hour, and its status still
+		// spreads.
+		for _, n := range s.nodes[10:20] {
+			n.table = nil
+		}
+		s.run(20 * round)
+		late := s.nodes[10]
+		late.clock, late.status, s.nodes[11].status = -time.Hour, "back", "back"
+		s.start(late)
+		s.start(s.nodes[11])
+		s.roundsUntil(within, s.divergence)
+		s.checkAges()
+
+		// The two halves of a partition keep gossiping, and converge soon after it heals.
+		for i, n := range s.nodes {
+			n.partition = i % 2
+			n.status = fmt.Sprint("side ", n.partition)
+			if n.table == nil {
+				n.status = "first"
+			}
+		}
+		s.run(within * round)
+		for _, n := range s.nodes {
+			n.partition = 0
+		}
+		t.Log("healed after", s.roundsUntil(within, s.divergence), "rounds")
+
+		s.remove(30)
+		s.remove(12) // a node that is down
+		s.run(within * round)
+		s.roundsUntil(1, s.divergence)
+		t.Log("at most", s.sentMax, "bytes sent in a round")
+		if s.sentMax > gossip.RoundBytesMax {
+			t.Errorf("a node sent %d bytes in a round", s.sentMax)
+		}
+	})
+}
+
+// checkAges compares the reported age of each status with its true age.
+func (s *sim) checkAges() {
+	s.t.Helper()
+	for _, n := range s.nodes {
+		if n.table == nil {
+			continue
+		}
+		publishedAt := map[uint64]time.Time{}
+		for _, k := range n.table.Statuses() {
+			publishedAt[k.ID] = k.At.Add(-n.clock)
+		}
+		for i, other := range s.nodes {
+			if off := publishedAt[other.id].Sub(other.lastRound); off > 4*round || off < -12*round || other.table == nil && off < -2*round {
+				s.t.Errorf("node %d published %v ago, and its reported time is off by %v", i, s.now.Sub(other.lastRound), off)
+				return
+			}
+		}
+	}
+}
+
+// If the statuses do not fit in the budget, all of them still spread, only more slowly.
+func TestTable_LargePayloads(t *testing.T) {
+	t.Parallel()
+	forSeeds(t, func(t *testing.T, seed uint64) {
+		t.Helper()
+		s := newSim(t, seed, 60, gossip.PayloadBytesMax-20)
+		s.run(80 * round)
+		var oldest time.Duration
+		for _, n := range s.nodes {
+			known := n.table.Statuses()
+			if len(known) != len(s.nodes) {
+				t.Fatalf("a node knows %d of %d", len(known), len(s.nodes))
+			}
+			for _, k := range known {
+				oldest = max(oldest, s.now.Sub(k.At))
+			}
+		}
+		t.Log("the oldest status is", oldest, "old; at most", s.sentMax, "bytes sent in a round")
+		if oldest > 40*round {
+			t.Errorf("a status is %v old", oldest)
+		}
+		if s.sentMax > gossip.RoundBytesMax {
+			t.Errorf("a node sent %d bytes in a round", s.sentMax)
+		}
+	})
+}

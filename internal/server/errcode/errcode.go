@@ -1,0 +1,57 @@
+package errcode
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+)
+
+// Descriptor describes one error code. It is a row of the table in docs/security.md.
+type Descriptor struct {
+	Code       string // must never change, because users search for it
+	Kind       fault.Kind
+	Cause, Fix string
+}
+
+// All returns the descriptors of all error codes.
+func All() []*Descriptor {
+	return slices.Concat(connectionCodes, credentialCodes, serverCertificateCodes, apiKeyCodes, secretCodes, joinCodes, nodeCodes)
+}
+
+// ByCode returns the descriptor with the given code, or nil if there is none.
+func ByCode(code string) *Descriptor {
+	for _, m := range All() {
+		if m.Code == code {
+			return m
+		}
+	}
+	return nil
+}
+
+// Of returns the descriptor of the *Error in err's chain, or nil if there is none.
+func Of(err error) *Descriptor {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e.Descriptor
+	}
+	return nil
+}
+
+// Errorf returns an *Error with m's code. The formatted text should say what happened; the error's
+// message appends the fix and the code.
+func (m *Descriptor) Errorf(format string, args ...any) error {
+	return &Error{Descriptor: m, What: fmt.Sprintf(format, args...)}
+}
+
+// Error is an error with a code from the catalog.
+type Error struct {
+	Descriptor *Descriptor
+	What       string
+}
+
+func (e *Error) Kind() fault.Kind { return e.Descriptor.Kind }
+
+func (e *Error) Error() string {
+	return e.What + ": " + e.Descriptor.Fix + " [" + e.Descriptor.Code + "]"
+}

@@ -1,0 +1,142 @@
+// Package logbuffer provides a node's slog.Handler. Its level can be changed at run time, and it
+// retains the most recent lines in memory.
+//
+// Start at New. The level only filters what is forwarded to the next handler, which usually writes
+// to standard error. Lines are retained in memory regardless of that level, so that an operator who
+// investigates a problem can see what led up to it. Repeated warnings are rate-limited
+// (repeats.go).
+package logbuffer
+
+import (
+	"bytes"
+	"context"
+	"log/slog"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/ringbuffer"
+)
+
+const (
+	// linesMax is the number of retained lines, and lineBytesMax limits the size of each. That is
+	// at most 8 MiB, and typically half a megabyte.
+	linesMax     = 4096
+	lineBytesMax = 2048
+)
+
+// Line is a retained log line.
+type Line struct {
+	At    time.Time // UTC
+	Level slog.Level
+	Text  string // the line in slog's text format (time=… level=… msg=… and the attributes), without a newline
+}
+
+// Handler is the slog.Handler of a node. Handlers derived from it with WithAttrs and WithGroup
+// share its level and its retained lines.
+type Handler struct {
+	*sharedState
+	next slog.Handler // writes the actual log
+	text slog.Handler // formats records into sharedState.line
+}
+
+type sharedState struct {
+	level slog.LevelVar
+	mu    sync.Mutex // guards line
+	line  bytes.Buffer
+	lines *ringbuffer.Log[Line]
+
+	repeats *repeatLimiter
+}
+
+// New returns a handler that forwards records at or above level to next, and retains records at or
+// above slog.LevelInfo.
+func New(next slog.Handler, level slog.Level) *Handler {
+	s := &sharedState{lines: ringbuffer.New[Line](linesMax), repeats: newRepeats()}
+	s.level.Set(level)
+	return &Handler{sharedState: s, next: next, text: slog.NewTextHandler(&s.line, nil)}
+}
+
+// Level returns the minimum level of the records that are forwarded.
+func (b *Handler) Level() slog.Level { return b.level.Level() }
+
+// SetLevel sets the minimum level of forwarded records, for all handlers that share state with this
+// one.
+func (b *Handler) SetLevel(level slog.Level) { b.level.Set(level) }
+
+// Lines returns the retained lines.
+func (b *Handler) Lines() *ringbuffer.Log[Line] { return b.lines }
+
+// Enabled reports whether a record at level would be retained or forwarded.
+func (b *Handler) Enabled(ctx context.Context, level slog.Level) bool {
+	return level >= slog.LevelInfo || b.forwards(ctx, level)
+}
+
+func (b *Handler) forwards(ctx context.Context, level slog.Level) bool {
+	return level >= b.level.Level() && b.next.Enabled(ctx, level)
+}
+
+// Handle retains and forwards r according to its level. Frequently repeated warnings and errors are
+// counted instead.
+func (b *Handler) Handle(ctx context.Context, r slog.Record) error {
+	if b.isSuppressed(ctx, r) {
+		return nil
+	}
+	return b.log(ctx, r)
+}
+
+func (b *Handler) log(ctx context.Context, r slog.Record) error {
+	if r.Level >= slog.LevelInfo {
+		b.retain(ctx, r)
+	}
+	if !b.forwards(ctx, r.Level) {
+		return nil
+	}
+	return b.next.Handle(ctx, r)
+}
+
+func (b *Handler) retain(ctx context.Context, r slog.Record) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	text := b.render(ctx, r)
+	b.lines.Add(Line{At: r.Time.UTC(), Level: r.Level, Text: strings.ToValidUTF8(string(text[:min(len(text), lineBytesMax)]), "")})
+}
+
+// render formats r as a line, which is valid until the next call. The caller must hold mu.
+func (b *Handler) render(ctx context.Context, r slog.Record) []byte {
+	b.line.Reset()
+	_ = b.text.Handle(ctx, r) // writing to a buffer cannot fail
+	return bytes.TrimSuffix(b.line.Bytes(), []byte("\n"))
+}
+
+// WithAttrs returns a handler that adds attrs to both forwarded and retained records.
+func (b *Handler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return &Handler{sharedState: b.sharedState, next: b.next.WithAttrs(attrs), text: b.text.WithAttrs(attrs)}
+}
+
+// WithGroup returns a handler that applies the group to both forwarded and retained records.
+func (b *Handler) WithGroup(name string) slog.Handler {
+	return &Handler{sharedState: b.sharedState, next: b.next.WithGroup(name), text: b.text.WithGroup(name)}
+}
+
+// Mode is a log level with the name that settings and clients use for it.
+type Mode struct {
+	Name  string
+	Level slog.Level
+}
+
+// Modes returns all modes, from the least to the most verbose.
+func Modes() [3]Mode {
+	return [...]Mode{{"None", slog.LevelError}, {"Operations", slog.LevelWarn}, {"Information", slog.LevelInfo}}
+}
+
+// LevelOf returns the level of a mode, matching its name case-insensitively. For an unknown mode it
+// returns slog.LevelWarn and false.
+func LevelOf(mode string) (slog.Level, bool) {
+	for _, m := range Modes() {
+		if strings.EqualFold(m.Name, mode) {
+			return m.Level, true
+		}
+	}
+	return slog.LevelWarn, false
+}

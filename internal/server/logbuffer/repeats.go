@@ -1,0 +1,95 @@
+package logbuffer
+
+import (
+	"context"
+	"hash/maphash"
+	"log/slog"
+	"sync"
+	"time"
+)
+
+const (
+	// repeatsLoggedMax is the number of similar warnings that are logged in each repeatsWindow.
+	// Further ones are only counted; otherwise a full disk would flood the log with the same line.
+	repeatsLoggedMax = 3
+	repeatsWindow    = 30 * time.Second
+)
+
+// repeatLimiter suppresses repeated warnings. Two warnings count as repeats if their text differs
+// only in digits.
+type repeatLimiter struct {
+	seed    maphash.Seed
+	mu      sync.Mutex // guards windows
+	windows map[uint64]*repeatWindow
+}
+
+// repeatWindow counts the repeats of one warning within the current window.
+type repeatWindow struct {
+	count      int
+	logSummary func(suppressed int) // logs the last suppressed line with the count; nil if none was suppressed
+}
+
+func newRepeats() *repeatLimiter {
+	return &repeatLimiter{seed: maphash.MakeSeed(), windows: map[uint64]*repeatWindow{}}
+}
+
+// admit reports whether a line with this text should be logged now. If not, the logSummary of the
+// last suppressed line is called at the end of the window, with the number of suppressed lines.
+func (r *repeatLimiter) admit(text []byte, logSummary func(suppressed int)) bool {
+	key := r.keyOf(text)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	k := r.windows[key]
+	if k == nil {
+		k = &repeatWindow{}
+		r.windows[key] = k
+		time.AfterFunc(repeatsWindow, func() { r.endWindow(key) })
+	}
+	k.count++
+	if k.count <= repeatsLoggedMax {
+		return true
+	}
+	k.logSummary = logSummary
+	return false
+}
+
+// endWindow ends the window for key, and logs its summary if any lines were suppressed.
+func (r *repeatLimiter) endWindow(key uint64) {
+	r.mu.Lock()
+	k := r.windows[key]
+	delete(r.windows, key)
+	r.mu.Unlock()
+	if k.logSummary != nil {
+		k.logSummary(k.count - repeatsLoggedMax)
+	}
+}
+
+// keyOf returns the hash of text without its digits.
+func (r *repeatLimiter) keyOf(text []byte) uint64 {
+	var h maphash.Hash
+	h.SetSeed(r.seed)
+	start := 0
+	for i, c := range text {
+		if c >= '0' && c <= '9' {
+			_, _ = h.Write(text[start:i]) // never fails
+			start = i + 1
+		}
+	}
+	_, _ = h.Write(text[start:])
+	return h.Sum64()
+}
+
+// isSuppressed counts rec, and reports whether it is a repeat that should not be logged now.
+func (b *Handler) isSuppressed(ctx context.Context, rec slog.Record) bool {
+	if rec.Level < slog.LevelWarn {
+		return false
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	text := b.render(ctx, rec)
+	return !b.repeats.admit(text, func(suppressed int) {
+		last := rec.Clone()
+		last.AddAttrs(slog.Int("repeated", suppressed))
+		_ = b.log(context.WithoutCancel(ctx), last) // as with any log line, there is nowhere to report the error
+	})
+}

@@ -1,6 +1,0 @@
-//go:build !planted
-
-package planted
-
-// Is reports whether fault f is active. Without the build tag planted, it never is.
-func Is(Fault) bool { return false }

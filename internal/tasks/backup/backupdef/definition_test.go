@@ -1,0 +1,133 @@
+package backupdef_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
+)
+
+const (
+	key      = "Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2E="
+	daily    = `"FullBackupFrequency":"@daily","LocalSettings":{"FolderPath":"/b"}`
+	complete = `{"BackupType":"snapshot",` + daily + `,"BackupEncryptionSettings":{"Key":"` + key + `"},"RetentionPolicy":{"MinimumBackupAgeToKeep":"1.01:00:00"},` +
+		`"S3Settings":{"BucketName":"bucket","AwsAccessKey":"id","AwsSecretKey":"canary"},"FtpSettings":{"Disabled":true,"Password":"canary"}}`
+)
+
+func parse(t *testing.T, text string) backupdef.Definition {
+	t.Helper()
+	task, err := backupdef.Parse([]byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return task.Definition
+}
+
+func asJSON(t *testing.T, v any) string {
+	t.Helper()
+	text, err := json.Marshal(v)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func TestDefinition_RejectsInvalidWithHint(t *testing.T) {
+	for properties, want := range map[string]string{
+		`"Name":"x"`:                     "it would never run",
+		`"FullBackupFrequency":"@daily"`: "no enabled target",
+		daily + `,"IncrementalBackupFrequency":"61 * * * *"`:                           "IncrementalBackupFrequency: invalid cron expression",
+		daily + `,"TimeZone":"CEST"`:                                                   "use an IANA name",
+		daily + `,"Continuous":true`:                                                   "needs the BackupType Snapshot",
+		daily + `,"BackupType":"Full"`:                                                 "one of Backup, Snapshot",
+		daily + `,"ObjectLockFor":"1.00:00:00"`:                                        "needs an S3 or Azure target",
+		daily + `,"RetentionPolicy":{"MinimumBackupAgeToKeep":"30d"}`:                  `"30d" is not a time span`,
+		daily + `,"FtpSettings":{"Url":"ftp://x"}`:                                     "Use SftpSettings",
+		daily + `,"S3Settings":{"AwsSecretKey":1234567}`:                               "S3Settings.AwsSecretKey cannot be this number (at",
+		daily + `,"BackupEncryptionSettings":{"Key":"canary"}`:                         "32 random bytes",
+		daily + `,"BackupEncryptionSettings":{"Key":"canary",}`:                        "not valid JSON at byte",
+		daily + `,"BackupEncryptionSettings":{"EncryptionMode":"None","Key":"canary"}`: "set that to UseProvidedKey",
+	} {
+		task, err := backupdef.Parse([]byte("{" + properties + "}"))
+		if err == nil {
+			err = task.ValidateSchedule()
+		}
+		if fault.Of(err) != fault.Invalid || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "canary") {
+			t.Errorf("%s: got %v, want %s", properties, err, want)
+		}
+	}
+}
+
+func TestDefinition_KeepsItsSecretsWhenSentBack(t *testing.T) {
+	d := parse(t, complete)
+	redacted, secrets := d.Split()
+	text := asJSON(t, redacted)
+	if strings.Contains(text, "canary") || strings.Contains(text, key) || !strings.Contains(text, `"1.01:00:00"`) {
+		t.Fatalf("shown as %s", text)
+	}
+	joined, err := parse(t, text).Join(secrets)
+	back, backErr := parse(t, text).WithSecretsOf(redacted, secrets)
+	if err != nil || backErr != nil || asJSON(t, joined) != asJSON(t, d) || asJSON(t, back) != asJSON(t, d) || back.ValidateSchedule() != nil {
+		t.Errorf("got %s, %v and %s, %v", asJSON(t, joined), err, asJSON(t, back), backErr)
+	}
+	if _, err := redacted.Join(nil); err == nil {
+		t.Error("the mask was accepted as a secret")
+	}
+	if _, err := redacted.WithSecretsOf(redacted, nil); err == nil {
+		t.Error("the mask is stored as a secret")
+	}
+}
+
+func TestDefinition_IsUnencryptedOnlyIfExplicit(t *testing.T) {
+	for settings, want := range map[string]string{"null": "UseDatabaseKey", "{}": "UseDatabaseKey", `{"EncryptionMode":"none"}`: "None", `{"Key":"k"}`: "UseProvidedKey"} {
+		if d := parse(t, `{"BackupEncryptionSettings":`+settings+`}`); d.EncryptionMode(true) != want {
+			t.Errorf("%s means %s for an encrypted database, want %s", settings, d.EncryptionMode(true), want)
+		}
+	}
+}
+
+func TestPrivileges_ListsOnlyChangedTargets(t *testing.T) {
+	const sftp = `"SftpSettings":{"SecretName":"backup/x","GetBackupConfigurationScript":{"Exec":"p"},"Host":`
+	old := parse(t, `{"LocalSettings":{"FolderPath":"/a"},`+sftp+`"a"}}`)
+	for text, want := range map[string]int{
+		`{"LocalSettings":{"FolderPath":"/a","Disabled":true},` + sftp + `"a"}}`: 0,
+		`{"LocalSettings":{"FolderPath":"/b","Disabled":true}}`:                  1,
+		`{` + sftp + `"b"}}`:                2,
+		`{"S3Settings":{"BucketName":"b"}}`: 0,
+	} {
+		if d := parse(t, text); len(d.Privileges(&old)) != want {
+			t.Errorf("%s needs %v, want %d", text, d.Privileges(&old), want)
+		}
+	}
+}
+
+func TestLongestInterval(t *testing.T) {
+	for text, days := range map[string]time.Duration{"* * * * *": 1, "0 2 * * MON,TUE": 6, "@monthly": 31} {
+		times, err := backupdef.ParseTimes("", &text, time.UTC)
+		if got := times.LongestInterval(time.Unix(1_900_000_000, 0)); err != nil || got < days*24*time.Hour || got > (days+1)*24*time.Hour {
+			t.Errorf("%s pauses for %v, want %d days or one more; %v", text, got, days, err)
+		}
+	}
+}
+
+func FuzzParse(f *testing.F) {
+	f.Add(complete)
+	f.Add(`{"ObjectLockFor":"10675199.02:48:05.4775807","TaskId":1,"ExcludedDatabases":["a"]}`)
+	f.Fuzz(func(t *testing.T, text string) {
+		task, err := backupdef.Parse([]byte(text))
+		if err != nil {
+			if fault.Of(err) != fault.Invalid {
+				t.Fatal(err)
+			}
+			return
+		}
+		_ = task.ValidateSchedule()
+		redacted, secrets := task.Split()
+		if again, err := parse(t, asJSON(t, redacted)).Join(secrets); err != nil || asJSON(t, again) != asJSON(t, task.Definition) {
+			t.Fatalf("it comes back as %s, %v", asJSON(t, again), err)
+		}
+	})
+}

@@ -1,0 +1,101 @@
+package backupdef
+
+import (
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/redact"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+)
+
+const keyProperty = "BackupEncryptionSettings.Key"
+
+// Secrets holds the secrets of a definition, keyed by property name.
+type Secrets map[string]string
+
+// Split returns a copy of d in which each secret is replaced by redact.Mask, and the secrets.
+func (d Definition) Split() (Definition, Secrets) {
+	secrets := Secrets{}
+	redacted, _ := d.mapSecrets(func(property, value string) (string, error) {
+		secrets[property] = value
+		return redact.Mask, nil
+	})
+	return redacted, secrets
+}
+
+// Join is the inverse of Split. It returns an *InvalidError if a secret is missing, as is the case
+// for a restored task.
+func (d Definition) Join(secrets Secrets) (Definition, error) {
+	return d.mapSecrets(func(property, value string) (string, error) {
+		if secret, ok := secrets[property]; ok {
+			return secret, nil
+		}
+		return value, invalid("%s is not stored, because backups do not contain credentials or keys: edit the task and enter it", property)
+	})
+}
+
+// WithSecretsOf returns d with each redact.Mask replaced by the secret of the stored definition
+// old. It is for a definition that a client has read, changed and sent back.
+func (d Definition) WithSecretsOf(old Definition, secrets Secrets) (_ Definition, err error) {
+	old, _ = old.mapSecrets(func(property, _ string) (string, error) { return secrets[property], nil })
+	if e := d.BackupEncryptionSettings; e != nil && e.Key == redact.Mask {
+		key := secrets[keyProperty]
+		switch {
+		case e.EncryptionMode != UseProvidedKey: // only the mode was changed
+			key = ""
+		case key == "":
+			return d, invalid("%s is %s, which only stands for a stored key: send the key itself", keyProperty, redact.Mask)
+		}
+		d.BackupEncryptionSettings = &Encryption{EncryptionMode: e.EncryptionMode, Key: key}
+	}
+	d.Settings, err = d.Settings.WithSecretsOf(old.Settings)
+	return d, err
+}
+
+func (d Definition) mapSecrets(f func(property, value string) (string, error)) (_ Definition, err error) {
+	if d.Settings, err = d.MapSecrets(f); err != nil {
+		return d, err
+	}
+	if e := d.BackupEncryptionSettings; e != nil && e.Key != "" {
+		d.BackupEncryptionSettings = &Encryption{EncryptionMode: e.EncryptionMode}
+		d.BackupEncryptionSettings.Key, err = f(keyProperty, e.Key)
+	}
+	return d, err
+}
+
+// Privileges returns the resources of the node that d uses: folders, programs and server secrets.
+// It skips a target that is unchanged from old, because that target was authorized when it was
+// defined.
+func (d *Definition) Privileges(old *Definition) []connection.Privilege {
+	return connection.TargetPrivileges(d.Settings, old.Settings)
+}
+
+// InDatabase returns a server-wide definition as the administrators of one database see it: with
+// the database's folder in each target, and with the details that only operators may know redacted.
+func (d Definition) InDatabase(folder string) Definition {
+	inside := func(dir *string, script **objstore.Script) {
+		if *script != nil && (*script).Arguments != "" {
+			*script = &objstore.Script{Exec: (*script).Exec, Arguments: redact.Mask, TimeoutInMs: (*script).TimeoutInMs}
+		}
+		if *dir != "" {
+			*dir = strings.TrimRight(*dir, `/\`) + "/"
+		}
+		*dir += folder
+	}
+	d.Settings = d.Redacted() // copies the settings of all targets except Local
+	if d.Local != nil {
+		d.Local = new(*d.Local)
+		inside(&d.Local.FolderPath, &d.Local.Script)
+	}
+	if d.S3 != nil {
+		d.S3.AwsAccessKey = redact.Mask
+		inside(&d.S3.RemoteFolderName, &d.S3.Script)
+	}
+	if d.Azure != nil {
+		inside(&d.Azure.RemoteFolderName, &d.Azure.Script)
+	}
+	if d.SFTP != nil {
+		inside(&d.SFTP.RemoteFolderName, &d.SFTP.Script)
+	}
+	return d
+}

@@ -1,0 +1,64 @@
+package backupdef
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/cron"
+)
+
+// Timetable holds the times at which a task's full and incremental backups are due.
+type Timetable struct{ Full, Incremental *Times }
+
+// Times is a cron expression in a time zone. A nil *Times matches no time.
+type Times struct {
+	schedule cron.Schedule
+	zone     *time.Location
+}
+
+// Timetable parses the backup frequencies of d.
+func (d *Definition) Timetable() (Timetable, error) {
+	zone, err := cron.Zone(d.TimeZone)
+	if err != nil {
+		return Timetable{}, fmt.Errorf("TimeZone: %w", err)
+	}
+	full, fullErr := ParseTimes("FullBackupFrequency", d.FullBackupFrequency, zone)
+	incremental, incrementalErr := ParseTimes("IncrementalBackupFrequency", d.IncrementalBackupFrequency, zone)
+	return Timetable{Full: full, Incremental: incremental}, cmp.Or(fullErr, incrementalErr)
+}
+
+// ParseTimes parses the cron expression of a property. It returns nil if the property is null or
+// empty.
+func ParseTimes(property string, text *string, zone *time.Location) (*Times, error) {
+	if text == nil || strings.TrimSpace(*text) == "" {
+		return nil, nil
+	}
+	schedule, err := cron.Parse(*text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", property, err)
+	}
+	return &Times{schedule: schedule, zone: zone}, nil
+}
+
+// Next returns the first matching time later than after, or zero if there is none.
+func (t *Times) Next(after time.Time) time.Time {
+	if t == nil {
+		return time.Time{}
+	}
+	return t.schedule.Next(after, t.zone)
+}
+
+const day = 24 * time.Hour
+
+// LongestInterval returns the longest time between two runs in the 14 months after from,
+// overestimated by up to a day. It returns 0 if there are no runs.
+func (t *Times) LongestInterval(from time.Time) (longest time.Duration) {
+	for at, end := from, from.AddDate(1, 2, 0); t != nil && at.Before(end); {
+		next := t.Next(at)
+		longest = max(longest, next.Sub(at)+day)
+		at = next.Add(day) // skip a day at a time, so that frequent schedules cost no more than daily ones
+	}
+	return longest
+}

@@ -1,0 +1,76 @@
+package etldef
+
+import "github.com/rookerydb/rookery/internal/tasks/connection"
+
+// Definition specifies what an ETL task sends, and where.
+type Definition struct {
+	Name                          string
+	EtlType                       connection.Type
+	ConnectionStringName          string
+	AllowEtlOnNonEncryptedChannel bool
+	Transforms                    []Transform
+
+	// For Raven ETL.
+	LoadRequestTimeoutInSec *int
+
+	// For Sql ETL.
+	Tables              []Table `json:"SqlTables"`
+	QuoteTables         bool
+	ParameterizeDeletes bool
+	ForceQueryRecompile bool
+	CommandTimeout      *int // seconds
+
+	// For Olap ETL.
+	RunFrequency         string // a cron expression
+	Format               string
+	CustomPartitionValue string
+	OlapTables           []Table
+
+	// For ElasticSearch ETL.
+	ElasticIndexes []Index
+
+	// For Queue ETL.
+	BrokerType                    connection.Broker
+	SkipAutomaticQueueDeclaration bool
+	Queues                        []Queue
+}
+
+// Transform is a script, and the documents that it runs on. Each transform has its own position.
+type Transform struct {
+	Name                string
+	Disabled            bool
+	Collections         []string
+	ApplyToAllDocuments bool
+	Script              string // if empty, documents are sent unchanged
+	DocumentIDPostfix   string `json:"DocumentIdPostfix,omitempty"`
+	// Revisions runs the script on each revision, instead of on the current version of each
+	// document.
+	Revisions bool `json:",omitempty"`
+}
+
+// Table is a table of a relational database, or a folder of Parquet files.
+type Table struct {
+	TableName        string
+	DocumentIDColumn string `json:"DocumentIdColumn"`
+	InsertOnlyMode   bool
+	// Columns declares the column types of Parquet files, which are otherwise inferred from the
+	// values of each batch.
+	Columns map[string]string `json:",omitempty"`
+}
+
+// Index is an Elasticsearch index.
+type Index struct {
+	IndexName          string
+	DocumentIDProperty string `json:"DocumentIdProperty"`
+	InsertOnlyMode     bool
+}
+
+// Queue holds the options of a topic or an exchange.
+type Queue struct {
+	Name                     string
+	DeleteProcessedDocuments bool
+	// SendDeletes sends an event for each deleted document. In RabbitMQ the event has the routing
+	// key DeleteRoutingKey.
+	SendDeletes      bool   `json:",omitempty"`
+	DeleteRoutingKey string `json:",omitempty"`
+}

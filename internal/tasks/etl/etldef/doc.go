@@ -1,0 +1,5 @@
+// Package etldef parses the definitions of ETL tasks, as official clients send them.
+//
+// Start at Definition (definition.go). Parse (parse.go) fills in defaults, and Check (check.go)
+// performs the validation that depends on neither the scripts nor the destination.
+package etldef

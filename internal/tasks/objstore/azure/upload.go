@@ -1,0 +1,85 @@
+package azure
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/streaming"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blob"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blockblob"
+
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+)
+
+// Put uploads a blob. It first checks whether the name exists, because a token that may only create
+// blobs would be refused without that explanation.
+func (c *Container) Put(ctx context.Context, name string, content objstore.Content, keepUntil time.Time) error {
+	if err := objstore.CheckName(name); err != nil {
+		return err
+	}
+	_, err := c.stat(ctx, "write", name)
+	_, missing := errors.AsType[*objstore.MissingError](err)
+	// the upload may still be allowed, and if not, its response has the reason
+	_, refused := errors.AsType[*objstore.RefusedError](err)
+	options := blockblob.CommitBlockListOptions{
+		AccessConditions: &blob.AccessConditions{ModifiedAccessConditions: &blob.ModifiedAccessConditions{IfNoneMatch: new(azcore.ETagAny)}},
+	}
+	if time.Until(keepUntil) > 0 {
+		options.ImmutabilityPolicyMode = new(blob.ImmutabilityPolicySettingLocked)
+		options.ImmutabilityPolicyExpiryTime = new(keepUntil.Add(time.Second - 1).Truncate(time.Second).In(time.FixedZone("GMT", 0)))
+	}
+	switch parts := content.Parts(c.session.PartBytes); {
+	case err == nil:
+		err = errNameTaken
+	case !missing && !refused:
+	case len(parts) == 1:
+		err = c.putWhole(ctx, name, parts[0], options)
+	default:
+		err = c.putBlocks(ctx, name, content, options)
+	}
+	if errors.Is(err, errNameTaken) {
+		return objstore.CompareExisting(ctx, c, name, content)
+	}
+	return err
+}
+
+func (c *Container) putWhole(ctx context.Context, name string, whole objstore.Part, options blockblob.CommitBlockListOptions) error {
+	md5, err := whole.MD5()
+	if err != nil {
+		return err
+	}
+	return c.doBlob(ctx, "write", name, func(b *blockblob.Client) error {
+		_, err := b.Upload(ctx, streaming.NopCloser(whole.Reader()), &blockblob.UploadOptions{
+			AccessConditions: options.AccessConditions, TransactionalValidation: blob.TransferValidationTypeMD5(md5),
+			ImmutabilityPolicyMode: options.ImmutabilityPolicyMode, ImmutabilityPolicyExpiryTime: options.ImmutabilityPolicyExpiryTime,
+		})
+		return err
+	})
+}
+
+func (c *Container) putBlocks(ctx context.Context, name string, content objstore.Content, options blockblob.CommitBlockListOptions) error {
+	parts := content.Parts(c.session.PartBytes)
+	ids := make([]string, len(parts))
+	for i := range ids { // all uploads to a name share its blocks, so different content needs different block IDs
+		ids[i] = base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "%x-%05d-%05d", content.SHA256[:12], len(parts), i))
+	}
+	err := c.session.SendParts(ctx, parts, func(ctx context.Context, p objstore.Part, md5 []byte) error {
+		return c.doBlob(ctx, "write", name, func(b *blockblob.Client) error {
+			_, err := b.StageBlock(ctx, ids[p.No], streaming.NopCloser(p.Reader()), &blockblob.StageBlockOptions{TransactionalValidation: blob.TransferValidationTypeMD5(md5)})
+			return err
+		})
+	})
+	if err != nil {
+		return err
+	}
+	return c.session.Backoff.Extended().Do(ctx, c.Location(), func() error {
+		return c.doBlob(ctx, "write", name, func(b *blockblob.Client) error {
+			_, err := b.CommitBlockList(ctx, ids, &options)
+			return err
+		})
+	})
+}

@@ -1,0 +1,11 @@
+// Package objstore provides one interface to the places where backups are stored, which are called
+// targets: a local folder, an S3 bucket, an Azure container or an SFTP server.
+//
+// Start at Target (target.go) and Options.Open (open.go). Settings (settings.go) holds the target
+// settings of a backup definition.
+//
+// Files are only created and deleted, never modified or renamed, so write-once storage and
+// credentials without delete permission are sufficient. The package knows nothing about the
+// contents of files. The client libraries for remote targets are large, so they live in
+// subpackages, and the program passes remote.Connect in through Options.
+package objstore

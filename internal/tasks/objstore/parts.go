@@ -1,0 +1,75 @@
+package objstore
+
+import (
+	"context"
+	"crypto/md5"
+	"fmt"
+	"io"
+	"sync"
+	"sync/atomic"
+)
+
+// Part is a byte range of a Content.
+type Part struct {
+	No      int // from 0
+	content Content
+	from    int64
+	Size    int64
+}
+
+// Parts splits c into parts of partBytes, or into larger ones if there would be more than partsMax.
+// It returns at least one part.
+func (c Content) Parts(partBytes int64) []Part {
+	size := max(partBytes, (c.Size+partsMax-1)/partsMax)
+	var parts []Part
+	for from := int64(0); from == 0 || from < c.Size; from += size {
+		parts = append(parts, Part{No: len(parts), content: c, from: from, Size: min(size, c.Size-from)})
+	}
+	return parts
+}
+
+// Reader reads the part from its start.
+func (p Part) Reader() *io.SectionReader {
+	return io.NewSectionReader(p.content.ReaderAt, p.from, p.Size)
+}
+
+// MD5 returns the checksum with which S3 and Azure detect corruption in transit. S3 requires it to
+// lock an object.
+func (p Part) MD5() ([]byte, error) {
+	p.content = p.content.Unthrottled()
+	hash := md5.New()
+	if _, err := io.CopyN(hash, p.Reader(), p.Size); err != nil {
+		return nil, ContentError(err)
+	}
+	return hash.Sum(nil), nil
+}
+
+// ContentError returns the error for content that cannot be read for an upload. Retry does not
+// retry it.
+func ContentError(err error) error {
+	return &UnavailableError{Location: "the file to upload", Err: fmt.Errorf("%v", err)} //nolint:errorlint // it must not pass for io.EOF
+}
+
+// SendParts calls send for each part, several at a time, and retries parts that fail. It stops at
+// the first part that fails permanently.
+func (sess *Session) SendParts(ctx context.Context, parts []Part, send func(ctx context.Context, p Part, md5 []byte) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var next atomic.Int64
+	var group sync.WaitGroup
+	for range concurrentParts {
+		group.Go(func() {
+			for i := next.Add(1) - 1; i < int64(len(parts)) && ctx.Err() == nil; i = next.Add(1) - 1 {
+				sum, err := parts[i].MD5()
+				if err == nil {
+					err = sess.Backoff.Extended().Do(ctx, sess.Destination.Location(), func() error { return send(ctx, parts[i], sum) })
+				}
+				if err != nil {
+					cancel(err)
+				}
+			}
+		})
+	}
+	group.Wait()
+	return context.Cause(ctx)
+}

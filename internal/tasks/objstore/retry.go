@@ -1,0 +1,152 @@
+package objstore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"iter"
+	"math/rand/v2"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/retry"
+)
+
+// Backoff specifies how a failed call is retried. The zero value makes 6 attempts within about 15
+// seconds. Longer outages are left to the task, which reports them and tries again later.
+type Backoff struct {
+	Attempts int           // total number of attempts
+	First    time.Duration // upper bound of the first delay; each later delay is twice as long
+}
+
+// Do calls try until it succeeds, fails permanently, or ctx is done. After the last attempt it
+// returns an *UnavailableError.
+func (b Backoff) Do(ctx context.Context, location string, try func() error) error {
+	for attempt := 1; ; attempt++ {
+		if err := b.afterAttempt(ctx, location, attempt, try()); !errors.Is(err, errRetry) {
+			return err
+		}
+	}
+}
+
+// Extended returns a Backoff with twice the attempts, which last about three minutes by default. It
+// is for the parts of a large upload, where giving up wastes a lot of work.
+func (b Backoff) Extended() Backoff {
+	b.Attempts = 2 * cmp.Or(b.Attempts, attemptsDefault)
+	return b
+}
+
+var errRetry = errors.New("try again")
+
+// afterAttempt handles an attempt that returned err. If the call should be retried, it sleeps and
+// returns errRetry.
+func (b Backoff) afterAttempt(ctx context.Context, location string, attempt int, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case !isTransient(err):
+		return err
+	case attempt >= cmp.Or(b.Attempts, attemptsDefault):
+		return &UnavailableError{Location: location, Attempts: attempt, Err: err}
+	}
+	longest := cmp.Or(b.First, 500*time.Millisecond) << min(attempt-1, 6)
+	return cmp.Or(retry.Sleep(ctx, longest-rand.N(longest/4+1)), errRetry)
+}
+
+// isTransient reports whether a retry may succeed after err.
+func isTransient(err error) bool {
+	_, retried := errors.AsType[*UnavailableError](err)
+	kind := fault.Of(err)
+	return !retried && (kind == fault.Internal || kind == fault.Timeout || kind == fault.Unavailable)
+}
+
+// Retry returns a target that retries the failed calls of t. An interrupted download or listing
+// resumes where it stopped.
+func Retry(t Target, b Backoff) Target { return retrying{Target: t, backoff: b} }
+
+type retrying struct {
+	Target
+	backoff Backoff
+}
+
+func (t retrying) Put(ctx context.Context, name string, c Content, keepUntil time.Time) error {
+	return t.backoff.Do(ctx, t.Location(), func() error { return t.Target.Put(ctx, name, c, keepUntil) })
+}
+
+func (t retrying) Remove(ctx context.Context, name string) error {
+	return t.backoff.Do(ctx, t.Location(), func() error { return t.Target.Remove(ctx, name) })
+}
+
+func (t retrying) Sweep(ctx context.Context, before time.Time) error {
+	return t.backoff.Do(ctx, t.Location(), func() error { return t.Target.Sweep(ctx, before) })
+}
+
+func (t retrying) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
+	return func(yield func(Object, error) bool) {
+		seen := map[string]bool{}
+		err := t.backoff.Do(ctx, t.Location(), func() error {
+			for o, err := range t.Target.List(ctx, prefix) {
+				if err != nil || !seen[o.Name] && !yield(o, nil) {
+					return err
+				}
+				seen[o.Name] = true
+			}
+			return nil
+		})
+		if err != nil {
+			yield(Object{}, err)
+		}
+	}
+}
+
+func (t retrying) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
+	var body io.ReadCloser // nil after a read error
+	open := func() (err error) {
+		if body == nil {
+			body, err = t.Target.Get(ctx, name, from, length)
+		}
+		return err
+	}
+	closeBody := func() error {
+		if body != nil {
+			_ = body.Close() // nothing was written
+		}
+		body = nil
+		return nil
+	}
+	if err := t.backoff.Do(ctx, t.Location(), open); err != nil {
+		return nil, err
+	}
+	ended, location := false, t.Location()
+	return ReadCloser(func(p []byte) (n int, err error) {
+		// each Read gets all attempts, so a download that makes any progress finishes
+		err = t.backoff.Do(ctx, location, func() error {
+			if ended {
+				return nil
+			}
+			err := open()
+			if err != nil {
+				return err
+			}
+			n, err = body.Read(p)
+			from += int64(n)
+			if length > 0 {
+				length -= int64(n)
+			}
+			if ended = err == io.EOF || length == 0; err != nil { //nolint:errorlint // a wrapped EOF is a lost connection
+				_ = closeBody()
+			}
+			if ended || n > 0 {
+				return nil
+			}
+			return err
+		})
+		if ended && err == nil {
+			err = io.EOF
+		}
+		return n, err
+	}, closeBody), nil
+}

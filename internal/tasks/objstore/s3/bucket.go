@@ -1,0 +1,165 @@
+package s3
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/transport"
+)
+
+// Bucket is a target in a folder of an S3 bucket.
+type Bucket struct {
+	session      *objstore.Session
+	transport    *transport.Transport
+	name, prefix string
+	// unconditional is set once the server has reported that it does not support If-None-Match.
+	unconditional atomic.Bool
+
+	clientMu sync.Mutex
+	client   *minio.Core
+	settings objstore.S3Settings // the settings with which client was created
+}
+
+// New returns the target without connecting to it.
+func New(session *objstore.Session) *Bucket {
+	s := session.Destination.S3
+	return &Bucket{session: session, transport: transport.New(session), name: s.BucketName, prefix: objstore.Prefix(s.RemoteFolderName)}
+}
+
+func (b *Bucket) clientFor(s objstore.S3Settings) (*minio.Core, error) {
+	b.clientMu.Lock()
+	defer b.clientMu.Unlock()
+	if b.client != nil && b.settings == s {
+		return b.client, nil
+	}
+	server, err := url.Parse(cmp.Or(s.CustomServerURL, "https://s3.amazonaws.com"))
+	if err != nil {
+		return nil, err
+	}
+	options := &minio.Options{
+		Creds:  credentials.NewStaticV4(s.AwsAccessKey, s.AwsSecretKey, s.AwsSessionToken),
+		Secure: server.Scheme == "https", Region: s.AwsRegionName, Transport: b.transport, MaxRetries: 1,
+	}
+	if s.ForcePathStyle {
+		options.BucketLookup = minio.BucketLookupPath
+	}
+	b.settings = s
+	if b.client, err = minio.NewCore(server.Host, options); err != nil {
+		return nil, objstore.Invalidf("S3Settings.CustomServerUrl: %v", err)
+	}
+	return b.client, nil
+}
+
+// do makes a request for a file, or for the bucket if name is empty.
+func (b *Bucket) do(ctx context.Context, action, name string, request func(*minio.Core) error) error {
+	return b.session.Do(ctx, func(d objstore.Destination) error {
+		client, err := b.clientFor(*d.S3)
+		if err != nil {
+			return err
+		}
+		if err = request(client); err == nil {
+			return nil
+		}
+		return cmp.Or(ctx.Err(), b.convertError(action, name, err))
+	})
+}
+
+func (b *Bucket) stat(ctx context.Context, action, name string) (info minio.ObjectInfo, err error) {
+	err = b.do(ctx, action, name, func(c *minio.Core) error {
+		info, err = c.StatObject(ctx, b.name, b.prefix+name, minio.StatObjectOptions{})
+		return err
+	})
+	return info, err
+}
+
+// Get downloads a byte range of an object.
+func (b *Bucket) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
+	if err := objstore.CheckRange(name, from, length); err != nil {
+		return nil, err
+	}
+	var options minio.GetObjectOptions
+	if length >= 0 {
+		options.Set("Range", fmt.Sprintf("bytes=%d-%d", from, from+max(length, 1)-1))
+	} else if from > 0 {
+		options.Set("Range", fmt.Sprintf("bytes=%d-", from))
+	}
+	var body io.ReadCloser
+	var header http.Header
+	err := b.do(ctx, "read", name, func(c *minio.Core) (err error) {
+		body, _, header, err = c.GetObject(ctx, b.name, b.prefix+name, options)
+		return err
+	})
+	if errors.Is(err, errBeyondEnd) {
+		return http.NoBody, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return transport.RangeReader(body, header.Get("Content-Range"), from, length)
+}
+
+// List yields the objects under prefix.
+func (b *Bucket) List(ctx context.Context, prefix string) iter.Seq2[objstore.Object, error] {
+	if err := objstore.CheckPrefix(prefix); err != nil {
+		return objstore.FailedListing(err)
+	}
+	return func(yield func(objstore.Object, error) bool) {
+		options := minio.ListObjectsOptions{Prefix: b.prefix + prefix, Recursive: true, FetchOwner: new(false)}
+		err := b.do(ctx, "list", "", func(c *minio.Core) error {
+			for o := range c.ListObjectsIter(ctx, b.name, options) {
+				if o.Err != nil {
+					return o.Err
+				}
+				options.StartAfter = o.Key // resume here if the request is repeated with renewed credentials
+				name, ours := strings.CutPrefix(o.Key, b.prefix)
+				// web consoles represent folders as empty objects
+				if ours && !strings.HasSuffix(o.Key, "/") && !yield(objstore.Object{Name: name, Size: o.Size}, nil) {
+					return nil
+				}
+			}
+			return ctx.Err() // the library ends a canceled listing as if it were complete
+		})
+		if err != nil {
+			yield(objstore.Object{}, err)
+		}
+	}
+}
+
+// Remove deletes an object. In a versioned bucket it deletes the version, because a plain delete
+// would free no space, and would hide a locked file.
+func (b *Bucket) Remove(ctx context.Context, name string) error {
+	if err := objstore.CheckName(name); err != nil {
+		return err
+	}
+	info, err := b.stat(ctx, "delete", name)
+	if err == nil {
+		if until, _ := time.Parse(time.RFC3339, info.Metadata.Get("X-Amz-Object-Lock-Retain-Until-Date")); time.Now().Before(until) {
+			return &objstore.RefusedError{Location: b.Location(), Action: "delete", Name: name, Reason: "it is locked until " + until.UTC().Format(time.RFC3339)}
+		}
+		err = b.do(ctx, "delete", name, func(c *minio.Core) error {
+			return c.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{VersionID: info.VersionID})
+		})
+	}
+	if _, missing := errors.AsType[*objstore.MissingError](err); missing {
+		return nil
+	}
+	return err
+}
+
+// Location returns the s3:// URL of the folder.
+func (b *Bucket) Location() string { return b.session.Destination.Location() }
+
+func (b *Bucket) Close() error { return b.transport.Close() }

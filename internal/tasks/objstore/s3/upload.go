@@ -1,0 +1,147 @@
+package s3
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/hex"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+)
+
+// abortTimeout limits the cleanup after a failed or canceled upload. Sweep deletes anything that
+// remains.
+const abortTimeout = 10 * time.Second
+
+// Put uploads an object. It first checks whether the name exists, because some servers ignore
+// If-None-Match.
+func (b *Bucket) Put(ctx context.Context, name string, c objstore.Content, keepUntil time.Time) error {
+	if err := objstore.CheckName(name); err != nil {
+		return err
+	}
+	_, err := b.stat(ctx, "write", name)
+	_, missing := errors.AsType[*objstore.MissingError](err)
+	// the upload may still be allowed, and if not, its response has the reason
+	_, refused := errors.AsType[*objstore.RefusedError](err)
+	options := minio.PutObjectOptions{DisableContentSha256: true}
+	if time.Until(keepUntil) > 0 {
+		options.Mode = minio.RetentionMode(strings.ToUpper(cmp.Or(b.session.Destination.S3.ObjectLockMode, "Compliance")))
+		options.RetainUntilDate = keepUntil.Add(time.Second - 1).Truncate(time.Second)
+	}
+	switch parts := c.Parts(b.session.PartBytes); {
+	case err == nil:
+		err = errNameTaken
+	case !missing && !refused:
+	case len(parts) == 1:
+		err = b.putWhole(ctx, name, c, options)
+	default:
+		err = b.putParts(ctx, name, parts, options)
+	}
+	if errors.Is(err, errNameTaken) {
+		return objstore.CompareExisting(ctx, b, name, c)
+	}
+	return err
+}
+
+// create makes the request that creates an object, conditional on the object not existing if the
+// server supports that.
+func (b *Bucket) create(ctx context.Context, name string, options minio.PutObjectOptions, request func(*minio.Core, minio.PutObjectOptions) error) error {
+	return b.do(ctx, "write", name, func(c *minio.Core) error {
+		if b.unconditional.Load() {
+			return request(c, options)
+		}
+		conditional := options
+		conditional.SetMatchETagExcept("*")
+		err := request(c, conditional)
+		if minio.ToErrorResponse(err).Code == "NotImplemented" {
+			if err = request(c, options); err == nil {
+				b.unconditional.Store(true)
+			}
+		}
+		return err
+	})
+}
+
+func (b *Bucket) putWhole(ctx context.Context, name string, c objstore.Content, options minio.PutObjectOptions) error {
+	md5, err := c.Parts(max(c.Size, 1))[0].MD5()
+	if err != nil {
+		return err
+	}
+	return b.create(ctx, name, options, func(client *minio.Core, options minio.PutObjectOptions) error {
+		_, err := client.PutObject(ctx, b.name, b.prefix+name, c.Reader(), c.Size, base64.StdEncoding.EncodeToString(md5), hex.EncodeToString(c.SHA256[:]), options)
+		return err
+	})
+}
+
+func (b *Bucket) putParts(ctx context.Context, name string, parts []objstore.Part, options minio.PutObjectOptions) error {
+	key, id := b.prefix+name, ""
+	err := b.do(ctx, "write", name, func(c *minio.Core) (err error) {
+		id, err = c.NewMultipartUpload(ctx, b.name, key, options)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	sent := make([]minio.CompletePart, len(parts))
+	err = b.session.SendParts(ctx, parts, func(ctx context.Context, p objstore.Part, md5 []byte) error {
+		return b.do(ctx, "write", name, func(c *minio.Core) error {
+			options := minio.PutObjectPartOptions{Md5Base64: base64.StdEncoding.EncodeToString(md5), DisableContentSha256: true}
+			part, err := c.PutObjectPart(ctx, b.name, key, id, p.No+1, p.Reader(), p.Size, options)
+			sent[p.No] = minio.CompletePart{PartNumber: p.No + 1, ETag: part.ETag}
+			return err
+		})
+	})
+	if err == nil {
+		err = b.session.Backoff.Extended().Do(ctx, b.Location(), func() error {
+			return b.create(ctx, name, minio.PutObjectOptions{}, func(c *minio.Core, options minio.PutObjectOptions) error {
+				_, err := c.CompleteMultipartUpload(ctx, b.name, key, id, sent, options)
+				return err
+			})
+		})
+	}
+	if err != nil {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
+		defer cancel()
+		_ = b.session.Backoff.Do(ctx, b.Location(), func() error { return b.abort(ctx, name, id) })
+	}
+	return err
+}
+
+func (b *Bucket) abort(ctx context.Context, name, id string) error {
+	err := b.do(ctx, "clean up", name, func(c *minio.Core) error { return c.AbortMultipartUpload(ctx, b.name, b.prefix+name, id) })
+	if errors.Is(err, errNameTaken) {
+		return nil
+	}
+	return err
+}
+
+// Sweep aborts old multipart uploads. Other programs may upload to the same folder, so it aborts
+// only uploads that are named like a backup.
+func (b *Bucket) Sweep(ctx context.Context, before time.Time) error {
+	for page := (minio.ListMultipartUploadsResult{IsTruncated: true}); page.IsTruncated; {
+		key, id := page.NextKeyMarker, page.NextUploadIDMarker
+		err := b.do(ctx, "clean up", "", func(c *minio.Core) (err error) {
+			page, err = c.ListMultipartUploads(ctx, b.name, b.prefix, key, id, "", 1000)
+			return err
+		})
+		if errors.Is(err, errNameTaken) { // some servers report an empty list this way
+			return nil
+		} else if err != nil {
+			return err
+		}
+		for _, u := range page.Uploads {
+			if name, ours := strings.CutPrefix(u.Key, b.prefix); ours && strings.Contains(name, ".ravendb-") && u.Initiated.Before(before) {
+				if err := b.abort(ctx, name, u.UploadID); err != nil {
+					return err
+				}
+			}
+		}
+		page.IsTruncated = page.IsTruncated && (key != page.NextKeyMarker || id != page.NextUploadIDMarker)
+	}
+	return nil
+}

@@ -1,0 +1,118 @@
+package objstore_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/redact"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
+)
+
+func sessionOf(t *testing.T, o objstore.Options, d objstore.Destination) (session *objstore.Session, err error) {
+	t.Helper()
+	o.Connect = func(_ context.Context, l *objstore.Session) (objstore.Target, error) {
+		session = l
+		return targettest.New(), nil
+	}
+	_, err = o.Open(t.Context(), d)
+	return session, err
+}
+
+// issuer issues numbered credentials that are valid for ten minutes.
+type issuer struct {
+	count int
+	down  bool
+}
+
+func (i *issuer) Secret(string) (redact.Value, error) {
+	if i.down {
+		return redact.Value{}, errors.New("the issuer is down")
+	}
+	i.count++
+	return redact.New(fmt.Sprintf(`{"AwsAccessKey":"%d","AwsSecretKey":"hunter2","Expiration":%q}`, i.count, time.Now().Add(10*time.Minute).Format(time.RFC3339))), nil
+}
+
+func TestSession_RenewsCredentials(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source := &issuer{}
+		session, err := sessionOf(t, objstore.Options{Secrets: source}, objstore.Destination{S3: &objstore.S3Settings{BucketName: "bucket", SecretName: "backup/s3"}}.Sub("shop"))
+		if must(t, err); session.Destination.S3.RemoteFolderName != "shop" {
+			t.Errorf("the folder is %q", session.Destination.S3.RemoteFolderName)
+		}
+		f := func(after time.Duration, response error, want string) {
+			t.Helper()
+			<-time.After(after)
+			used := ""
+			_ = session.Do(t.Context(), func(d objstore.Destination) error {
+				used += d.S3.AwsAccessKey
+				return response
+			})
+			if used != want {
+				t.Fatalf("requests were made with %q, want %q", used, want)
+			}
+		}
+		refusal := &objstore.RefusedError{}
+		f(4*time.Minute, nil, "1")
+		f(2*time.Minute, nil, "2") // renewed halfway to their expiration
+		f(0, targettest.ErrInjected, "2")
+		f(0, refusal, "23")
+		f(time.Second, refusal, "3") // not renewed for every refusal
+		f(time.Minute, refusal, "34")
+		source.down = true
+		f(9*time.Minute, nil, "4") // the old credentials are still valid
+		f(2*time.Minute, nil, "")
+		source.down = false
+		f(0, nil, "5")
+	})
+}
+
+func TestOpen_RunsOnlyAllowedPrograms(t *testing.T) {
+	if _, err := exec.LookPath("echo"); err != nil {
+		t.Skip(err)
+	}
+	script := &objstore.Script{Exec: "echo", TimeoutInMs: 120000}
+	d, o := objstore.Destination{S3: &objstore.S3Settings{BucketName: "bucket", Script: script}}, objstore.Options{Programs: []string{"echo"}, LocalRoot: "/backups"}
+	wantError[*objstore.InvalidError](t, objstore.Options{}.Check(d), "Backup.AllowedPrograms")
+	_, err := sessionOf(t, objstore.Options{Programs: []string{"/other/echo"}}, d)
+	wantError[*objstore.InvalidError](t, err, "Backup.AllowedPrograms")
+
+	script.Arguments = `'{"AccessKeyId":"a","SecretAccessKey":"hunter2","SessionToken":"t","GetBackupConfigurationScript":{"Exec":"other"}}'`
+	session, err := sessionOf(t, o, d)
+	if must(t, err); session.Destination.S3.AwsSessionToken != "t" || script.Exec != "echo" || d.S3.AwsAccessKey != "" {
+		t.Errorf("the definition %+v with %+v became %+v", *d.S3, *script, *session.Destination.S3)
+	}
+	for output, want := range map[string]string{`hunter2`: "one JSON object", `'{"Expiration":"hunter2"}'`: "RFC 3339", `{}`: "AwsAccessKey is required"} {
+		script.Arguments = output
+		_, err = sessionOf(t, o, d)
+		wantError[*objstore.InvalidError](t, err, want)
+	}
+
+	// The node's restrictions also apply to the output of a program.
+	script.Arguments = `'{"FolderPath":"/elsewhere"}'`
+	_, err = o.Open(t.Context(), objstore.Destination{Local: &objstore.LocalSettings{Script: script}})
+	wantError[*objstore.InvalidError](t, err, "Backup.LocalRootPath")
+}
+
+func TestOpen_KeepsFoldersInTheRoot(t *testing.T) {
+	root := t.TempDir()
+	o := objstore.Options{FS: memfs.New(), LocalRoot: root}
+	for dir, want := range map[string]string{"a": "/a/shop", root: "/shop", root + "/a/../b": "/b/shop"} {
+		to, err := o.Open(t.Context(), objstore.InFolder(dir).Sub("shop"))
+		if must(t, err); to.Location() != filepath.ToSlash(root)+want {
+			t.Errorf("%s is opened as %s", dir, to.Location())
+		}
+	}
+	for _, d := range []objstore.Destination{objstore.InFolder("../a"), objstore.InFolder(root + "2"), objstore.InFolder("a").Sub("../.."), {}} {
+		_, err := o.Open(t.Context(), d)
+		wantError[*objstore.InvalidError](t, err)
+		wantError[*objstore.InvalidError](t, o.Check(d))
+	}
+}

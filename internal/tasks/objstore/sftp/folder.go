@@ -1,0 +1,230 @@
+package sftp
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"iter"
+	"net"
+	"path"
+	"time"
+
+	"github.com/pkg/sftp"
+
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+)
+
+// chunkBytes is the amount transferred by one batch of pipelined requests, and therefore the memory
+// that a transfer uses.
+const chunkBytes = 1 << 20
+
+// Folder is a target in a folder on an SSH server.
+type Folder struct {
+	remote *objstore.Session
+	root   string
+	// renameSem is held from checking that a name is free until the rename, for servers whose
+	// rename replaces files although SFTP forbids it.
+	renameSem chan struct{}
+
+	// guards the fields below; unlike with a mutex, a waiter can give up while another call signs
+	// in
+	sem         chan struct{}
+	current     *session
+	hostKeyType int // index in hostKeyTypes of the type to try first
+}
+
+// New returns the target without connecting to it.
+func New(remote *objstore.Session) *Folder {
+	return &Folder{remote: remote, root: cmp.Or(remote.Destination.SFTP.RemoteFolderName, "."), renameSem: make(chan struct{}, 1), sem: make(chan struct{}, 1)}
+}
+
+func (f *Folder) path(name string) string { return path.Join(f.root, name) }
+
+func (f *Folder) session(ctx context.Context) (*session, error) {
+	select {
+	case f.sem <- struct{}{}:
+		defer func() { <-f.sem }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if f.current != nil {
+		if f.current.ended() == nil {
+			return f.current, nil
+		}
+		f.current.close()
+		f.current = nil
+	}
+	err := f.remote.Do(ctx, func(d objstore.Destination) (err error) {
+		f.current, err = f.login(ctx, d.SFTP)
+		return err
+	})
+	return f.current, err
+}
+
+// withClient runs a few requests on the current connection, connecting first if necessary.
+func (f *Folder) withClient(ctx context.Context, requests func(*sftp.Client) error) error {
+	s, err := f.session(ctx)
+	if err != nil {
+		return err
+	}
+	return s.withClient(ctx, requests)
+}
+
+// stat returns information about a file, or nil if there is no such file.
+func (f *Folder) stat(ctx context.Context, name string) (info fs.FileInfo, err error) {
+	err = f.withClient(ctx, func(c *sftp.Client) (err error) {
+		info, err = c.Stat(f.path(name))
+		return err
+	})
+	if errors.Is(err, fs.ErrNotExist) || err == nil && info.IsDir() {
+		return nil, nil
+	}
+	return info, err
+}
+
+// Get opens a byte range of a file.
+func (f *Folder) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
+	if err := objstore.CheckRange(name, from, length); err != nil {
+		return nil, err
+	}
+	s, err := f.session(ctx)
+	var file *sftp.File
+	var info fs.FileInfo
+	if err == nil {
+		err = s.withClient(ctx, func(c *sftp.Client) (err error) {
+			if info, err = c.Stat(f.path(name)); err == nil && info.IsDir() {
+				return fs.ErrNotExist
+			} else if err == nil {
+				file, err = c.Open(f.path(name))
+			}
+			return err
+		})
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, &objstore.MissingError{Location: f.Location(), Name: name}
+	} else if err != nil {
+		return nil, f.convertError(ctx, "read", name, err)
+	}
+	if rest := max(info.Size()-from, 0); length < 0 || length > rest {
+		length = rest
+	}
+	buf := make([]byte, min(length, chunkBytes))
+	var unread []byte
+	return objstore.ReadCloser(func(p []byte) (int, error) {
+		if len(unread) == 0 && length == 0 {
+			return 0, io.EOF
+		} else if len(unread) == 0 {
+			chunk := buf[:min(length, chunkBytes)]
+			if err := s.withClient(ctx, func(*sftp.Client) error { return readFull(file, chunk, from) }); err != nil {
+				return 0, f.convertError(ctx, "read", name, err)
+			}
+			unread, from, length = chunk, from+int64(len(chunk)), length-int64(len(chunk))
+		}
+		n := copy(p, unread)
+		unread = unread[n:]
+		return n, nil
+	}, func() error {
+		s.closeFile(ctx, file)
+		return nil
+	}), nil
+}
+
+func readFull(from io.ReaderAt, p []byte, off int64) error {
+	if n, err := from.ReadAt(p, off); n < len(p) {
+		return cmp.Or(err, io.ErrUnexpectedEOF)
+	}
+	return nil
+}
+
+// List yields the files under prefix, omitting temporary ones.
+func (f *Folder) List(ctx context.Context, prefix string) iter.Seq2[objstore.Object, error] {
+	return objstore.SkipTemporary(f.walk(ctx, prefix))
+}
+
+func (f *Folder) walk(ctx context.Context, prefix string) iter.Seq2[objstore.Object, error] {
+	return objstore.Walk(ctx, prefix, func(dir string) (entries []objstore.Entry, err error) {
+		err = f.withClient(ctx, func(c *sftp.Client) error {
+			infos, err := c.ReadDir(f.path(dir))
+			for _, info := range infos {
+				name := info.Name()
+				if info.Mode()&fs.ModeSymlink != 0 {
+					if linked, err := c.Stat(f.path(dir + name)); err == nil {
+						info = linked
+					}
+				}
+				entries = append(entries, objstore.Entry{Name: name, Size: info.Size(), IsDir: info.IsDir()})
+			}
+			return err
+		})
+		return entries, f.convertError(ctx, "list", dir, err)
+	})
+}
+
+// Remove deletes a file, and prunes directories that become empty.
+func (f *Folder) Remove(ctx context.Context, name string) error {
+	if err := objstore.CheckName(name); err != nil {
+		return err
+	}
+	return f.convertError(ctx, "delete", name, f.remove(ctx, name))
+}
+
+func (f *Folder) remove(ctx context.Context, name string) error {
+	if info, err := f.stat(ctx, name); info == nil || err != nil {
+		return err
+	}
+	return f.withClient(ctx, func(c *sftp.Client) error {
+		if err := c.Remove(f.path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		// RemoveDirectory fails unless the directory is empty
+		for dir := path.Dir(name); dir != "." && c.RemoveDirectory(f.path(dir)) == nil; {
+			dir = path.Dir(dir)
+		}
+		return nil
+	})
+}
+
+// Sweep deletes the temporary files of uploads that began before the given time.
+func (f *Folder) Sweep(ctx context.Context, before time.Time) error {
+	for o, err := range f.walk(ctx, "") {
+		if err == nil && objstore.IsAbandoned(o.Name, before) {
+			err = f.convertError(ctx, "delete", o.Name, f.remove(ctx, o.Name))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Location returns the sftp:// URL of the folder.
+func (f *Folder) Location() string { return f.remote.Destination.Location() }
+
+func (f *Folder) Close() error {
+	f.sem <- struct{}{}
+	defer func() { <-f.sem }()
+	if f.current != nil {
+		f.current.close()
+		f.current = nil
+	}
+	return nil
+}
+
+func (f *Folder) convertError(ctx context.Context, action, name string, err error) error {
+	status, _ := errors.AsType[*sftp.StatusError](err)
+	_, network := errors.AsType[*net.OpError](err)
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case errors.Is(err, fs.ErrPermission) && !network:
+		return &objstore.RefusedError{Location: f.Location(), Action: action, Name: name, Reason: "permission denied. Give the user access to RemoteFolderName on that server"}
+	case status != nil && action == "write": // SFTP has a single status code for all other failures
+		return fmt.Errorf("write %q: %w. The disk or the quota there may be full", name, err)
+	}
+	return err
+}

@@ -1,0 +1,108 @@
+package sftp
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+)
+
+// hostKeyTypes are tried in turn, because a server presents one key per connection, and a
+// fingerprint does not reveal the key's type.
+var hostKeyTypes = [][]string{
+	{ssh.KeyAlgoED25519},
+	{ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521},
+	{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256},
+}
+
+var errUnknownHostKey = errors.New("another host key")
+
+func (f *Folder) login(ctx context.Context, s *objstore.SFTPSettings) (*session, error) {
+	methods, err := authMethods(s)
+	if err != nil {
+		return nil, err
+	}
+	var seen []string
+	config := ssh.ClientConfig{User: s.UserName, Auth: methods, HostKeyCallback: func(_ string, _ net.Addr, key ssh.PublicKey) error {
+		if slices.Contains(s.Fingerprints(), ssh.FingerprintSHA256(key)) {
+			return nil
+		}
+		seen = append(seen, fmt.Sprintf("%s (%s)", ssh.FingerprintSHA256(key), key.Type()))
+		return errUnknownHostKey
+	}}
+	for range hostKeyTypes {
+		config.HostKeyAlgorithms = hostKeyTypes[f.hostKeyType]
+		opened, err := f.connect(ctx, s.Address(), config)
+		mismatch, _ := errors.AsType[*ssh.AlgorithmNegotiationError](err)
+		switch {
+		case err == nil:
+			return opened, nil
+		case errors.Is(err, errUnknownHostKey), mismatch != nil && mismatch.What == "host key":
+			f.hostKeyType = (f.hostKeyType + 1) % len(hostKeyTypes)
+		case mismatch != nil:
+			return nil, objstore.Invalidf("%s offers no current algorithm for %s: update the SSH server", f.Location(), mismatch.What)
+		case strings.Contains(err.Error(), "unable to authenticate"): // the library has no error type for this
+			return nil, &objstore.RefusedError{Location: f.Location(), Action: "sign in", Reason: "check UserName, and Password or PrivateKey"}
+		default:
+			return nil, err
+		}
+	}
+	return nil, f.hostKeyError(s, strings.Join(seen, ", "))
+}
+
+func (f *Folder) hostKeyError(s *objstore.SFTPSettings, seen string) error {
+	switch {
+	case seen == "":
+		return objstore.Invalidf("%s has no host key of a current type: give it an Ed25519 key", f.Location())
+	case s.HostKeyFingerprint == "":
+		return objstore.Invalidf("%s shows the host key %s. Compare it with what ssh-keygen -l prints on that server, then set SftpSettings.HostKeyFingerprint to it", f.Location(), seen)
+	}
+	return objstore.Invalidf("%s shows the host key %s, but SftpSettings.HostKeyFingerprint is %s. Another server may be answering in its place: "+
+		"change the fingerprint only if you know that the key was replaced", f.Location(), seen, s.HostKeyFingerprint)
+}
+
+func authMethods(s *objstore.SFTPSettings) (methods []ssh.AuthMethod, err error) {
+	if s.PrivateKey != "" {
+		signer, err := ssh.ParsePrivateKey([]byte(s.PrivateKey))
+		if _, encrypted := errors.AsType[*ssh.PassphraseMissingError](err); encrypted {
+			if signer, err = ssh.ParsePrivateKeyWithPassphrase([]byte(s.PrivateKey), []byte(s.PrivateKeyPassphrase)); err != nil {
+				return nil, objstore.Invalidf("SftpSettings.PrivateKey is encrypted, and PrivateKeyPassphrase does not open it")
+			}
+		}
+		if err != nil {
+			return nil, objstore.Invalidf("SftpSettings.PrivateKey must be the text of a private key file, from -----BEGIN on and with its line breaks")
+		}
+		methods = append(methods, ssh.PublicKeys(signer))
+	}
+	// servers that use PAM often accept a password only through keyboard-interactive authentication
+	if s.Password != "" {
+		methods = append(methods, ssh.Password(s.Password), ssh.KeyboardInteractive(func(_, _ string, questions []string, _ []bool) ([]string, error) {
+			return slices.Repeat([]string{s.Password}, len(questions)), nil
+		}))
+	}
+	return methods, nil
+}
+
+func (f *Folder) connect(ctx context.Context, address string, config ssh.ClientConfig) (*session, error) {
+	conn, err := f.remote.Policy.Dial(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	s := &session{conn: conn, stallTimeout: f.remote.StallTimeout}
+	s.timer = time.AfterFunc(s.stallTimeout, func() { s.end(fmt.Errorf("the connection stalled for %v", s.stallTimeout)) })
+	defer s.timer.Stop()
+	defer context.AfterFunc(ctx, func() { s.end(ctx.Err()) })()
+	if err := s.start(address, &config); err != nil {
+		s.end(err)
+		s.close()
+		return nil, s.ended()
+	}
+	return s, nil
+}

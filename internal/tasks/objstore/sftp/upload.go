@@ -1,0 +1,147 @@
+package sftp
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path"
+	"time"
+
+	"github.com/pkg/sftp"
+
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+)
+
+// cleanupTimeout limits the cleanup after a failed or canceled upload. Sweep deletes anything that
+// remains.
+const cleanupTimeout = 10 * time.Second
+
+// Put writes a file under a temporary name and then renames it. An SFTP rename does not replace an
+// existing file.
+func (f *Folder) Put(ctx context.Context, name string, c objstore.Content, _ time.Time) error {
+	if err := objstore.CheckName(name); err != nil {
+		return err
+	}
+	info, err := f.stat(ctx, name)
+	if err != nil {
+		return f.convertError(ctx, "write", name, err)
+	} else if info != nil {
+		return objstore.CompareExisting(ctx, f, name, c)
+	}
+	temp, taken := path.Join(path.Dir(name), objstore.TemporaryName(time.Now())), false
+	if err = f.upload(ctx, name, temp, c); err == nil {
+		err = f.remote.Backoff.Extended().Do(ctx, f.Location(), func() (err error) {
+			taken, err = f.publish(ctx, temp, name)
+			return f.convertError(ctx, "write", name, err)
+		})
+	}
+	if err != nil || taken {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+		defer cancel()
+		_ = f.remove(ctx, temp)
+	}
+	if taken && err == nil {
+		return objstore.CompareExisting(ctx, f, name, c)
+	}
+	return err
+}
+
+// upload writes c to temp in parts. After a lost connection it resumes with the part that was not
+// synced yet.
+func (f *Folder) upload(ctx context.Context, name, temp string, c objstore.Content) error {
+	buf, off, backoff := make([]byte, min(c.Size, chunkBytes)), int64(0), f.remote.Backoff
+	for _, p := range c.Parts(f.remote.PartBytes) {
+		err := backoff.Do(ctx, f.Location(), func() error { return f.convertError(ctx, "write", name, f.writePart(ctx, f.path(temp), p, off, buf)) })
+		if err != nil {
+			return err
+		}
+		off, backoff = off+p.Size, f.remote.Backoff.Extended()
+	}
+	return nil
+}
+
+func (f *Folder) writePart(ctx context.Context, name string, p objstore.Part, off int64, buf []byte) error {
+	s, err := f.session(ctx)
+	if err != nil {
+		return err
+	}
+	var file *sftp.File
+	err = s.withClient(ctx, func(c *sftp.Client) (err error) {
+		if p.No > 0 {
+			file, err = c.OpenFile(name, os.O_WRONLY)
+		} else {
+			file, err = create(c, name)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	for done := int64(0); done < p.Size && err == nil; done += chunkBytes {
+		chunk := buf[:min(p.Size-done, chunkBytes)]
+		if err = readFull(p.Reader(), chunk, done); err != nil {
+			err = objstore.ContentError(err)
+			break
+		}
+		err = s.withClient(ctx, func(*sftp.Client) error {
+			_, err := file.WriteAt(chunk, off+done)
+			return err
+		})
+	}
+	if err == nil {
+		err = s.withClient(ctx, func(c *sftp.Client) error { return errors.Join(syncFile(c, file), file.Close()) })
+	} else {
+		s.closeFile(ctx, file)
+	}
+	return err
+}
+
+func create(c *sftp.Client, name string) (*sftp.File, error) {
+	const flags = os.O_WRONLY | os.O_CREATE
+	file, err := c.OpenFile(name, flags)
+	if errors.Is(err, os.ErrNotExist) {
+		if err = c.MkdirAll(path.Dir(name)); err == nil {
+			file, err = c.OpenFile(name, flags)
+		}
+	}
+	if err == nil {
+		_ = file.Chmod(0o600) // not every server supports file modes
+	}
+	return file, err
+}
+
+// syncFile syncs a file, and does nothing on servers without OpenSSH's fsync extension.
+func syncFile(c *sftp.Client, file *sftp.File) error {
+	if version, _ := c.HasExtension("fsync@openssh.com"); version != "1" {
+		return nil
+	}
+	return file.Sync()
+}
+
+// publish renames temp to name, unless the name is taken, either by a concurrent writer or by an
+// earlier attempt whose response was lost.
+func (f *Folder) publish(ctx context.Context, temp, name string) (taken bool, err error) {
+	if taken, err = f.rename(ctx, temp, name); err != nil {
+		return false, err
+	}
+	return taken, f.withClient(ctx, func(c *sftp.Client) error {
+		// only some servers can open a directory to sync it
+		if dir, err := c.Open(f.path(path.Dir(name))); err == nil {
+			_, _ = syncFile(c, dir), dir.Close()
+		}
+		return nil
+	})
+}
+
+func (f *Folder) rename(ctx context.Context, temp, name string) (taken bool, err error) {
+	select {
+	case f.renameSem <- struct{}{}:
+		defer func() { <-f.renameSem }()
+	case <-ctx.Done():
+		return false, ctx.Err()
+	}
+	if info, err := f.stat(ctx, name); info != nil || err != nil {
+		return err == nil, err
+	}
+	return false, f.withClient(ctx, func(c *sftp.Client) error { return c.Rename(f.path(temp), f.path(name)) })
+}

@@ -1,0 +1,69 @@
+package objstore_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
+)
+
+func TestTargets_Conform(t *testing.T) {
+	f := func(name string, open func(t *testing.T) objstore.Target) {
+		t.Helper()
+		t.Run(name, func(t *testing.T) { targettest.Run(t, open) })
+	}
+	f("memory", func(*testing.T) objstore.Target { return targettest.New() })
+	f("folder in memory", func(*testing.T) objstore.Target { return objstore.NewFolder(memfs.New(), "/backups/shop") })
+	f("folder", func(t *testing.T) objstore.Target {
+		t.Helper()
+		return objstore.NewFolder(vfs.OS(), t.TempDir()+"/new")
+	})
+	f("wrapped, with every third call failing", func(*testing.T) objstore.Target {
+		m := targettest.New()
+		m.SetFaults(func(c targettest.Call) targettest.Fault {
+			return map[int]targettest.Fault{0: targettest.FailBefore, 3: targettest.FailAfter}[c.No%6]
+		})
+		return objstore.Throttle(objstore.Retry(targettest.Sub(m, "a/b"), objstore.Backoff{Attempts: 100, First: 1}), objstore.NewLimiter(1<<40))
+	})
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// wantError checks that err has type E, contains all parts, and does not contain the tests' secret.
+func wantError[E error](t *testing.T, err error, parts ...string) {
+	t.Helper()
+	if _, ok := errors.AsType[E](err); !ok || strings.Contains(err.Error(), "hunter2") {
+		t.Fatalf("got %T %v, want %T", err, err, *new(E))
+	}
+	for _, part := range parts {
+		if !strings.Contains(err.Error(), part) {
+			t.Errorf("%q is missing in: %v", part, err)
+		}
+	}
+}
+
+func TestParts_CoverTheContent(t *testing.T) {
+	f := func(size int64, want int) {
+		t.Helper()
+		parts, sum := objstore.Content{Size: size}.Parts(objstore.PartBytesDefault), int64(0)
+		for _, p := range parts {
+			sum += p.Size
+		}
+		if len(parts) != want || sum != size {
+			t.Errorf("%d bytes make %d parts of %d in all, want %d parts", size, len(parts), sum, want)
+		}
+	}
+	f(0, 1)
+	f(objstore.PartBytesDefault, 1)
+	f(objstore.PartBytesDefault+1, 2)
+	f(5<<40+1, 10000)
+}

@@ -1,0 +1,313 @@
+package targettest
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"io"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"testing/iotest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
+)
+
+// ErrInjected is the error of an injected fault. Like a lost connection, it is retried.
+var ErrInjected = errors.New("injected fault: the connection was lost")
+
+// Verb is a method of a target.
+type Verb string
+
+// The verbs.
+const (
+	Put    Verb = "Put"
+	Get    Verb = "Get"
+	List   Verb = "List"
+	Remove Verb = "Remove"
+)
+
+// Call records one call to a Memory.
+type Call struct {
+	No   int // counts from 0, across all verbs
+	Verb Verb
+	Name string // the file name, or the prefix for List
+}
+
+// Fault is a failure to inject into a call. A fault that does not apply to the call's verb has no
+// effect.
+type Fault int
+
+// The faults.
+const (
+	None       Fault = iota
+	FailBefore       // ErrInjected, without any effect
+	FailAfter        // ErrInjected after the effect; Get and List fail halfway
+	Lose             // Put and Remove report success and do nothing; Get finds nothing
+	Shorten          // Put stores, or Get returns, only the first half
+	Flip             // Put stores, or Get returns, the file with one bit flipped
+	Stale            // List omits the file that was put last
+	Refuse           // *objstore.RefusedError
+	Hang             // the call blocks until its context is done
+)
+
+// Memory is an in-memory target. It honors keepUntil, and keeps working after Close, so that it can
+// be opened again.
+type Memory struct {
+	location string
+
+	mu     sync.Mutex
+	files  map[string]file
+	last   string
+	calls  []Call
+	faults func(Call) Fault
+}
+
+type file struct {
+	bytes     []byte
+	keepUntil time.Time
+}
+
+// New returns an empty target.
+func New() *Memory { return Named("memory") }
+
+// Named returns an empty target with the given Location.
+func Named(location string) *Memory { return &Memory{location: location, files: map[string]file{}} }
+
+// Opener returns an opener that resolves m.Destination() to m, for each of the given targets.
+func Opener(targets ...*Memory) objstore.Opener {
+	return func(_ context.Context, d objstore.Destination) (objstore.Target, error) {
+		dir := d.Subfolder
+		d.Subfolder = ""
+		for _, m := range targets {
+			if m.location == d.Location() {
+				return Sub(m, dir), nil
+			}
+		}
+		return nil, objstore.Invalidf("the test has no target %s", d)
+	}
+}
+
+// Destination returns the destination that Opener resolves to m.
+func (m *Memory) Destination() objstore.Destination { return objstore.InFolder(m.location) }
+
+// SetFaults makes f choose the fault for each later call; nil disables faults. f runs in the
+// caller's goroutine with no lock held, so it may block or use m.
+func (m *Memory) SetFaults(f func(Call) Fault) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.faults = f
+}
+
+// At injects f into the call with the given number.
+func At(no int, f Fault) func(Call) Fault {
+	return when(f, func(c Call) bool { return c.No == no })
+}
+
+// From injects f into the call with the given number and all later calls.
+func From(no int, f Fault) func(Call) Fault {
+	return when(f, func(c Call) bool { return c.No >= no })
+}
+
+// Every injects f into all calls of a verb.
+func Every(v Verb, f Fault) func(Call) Fault {
+	return when(f, func(c Call) bool { return c.Verb == v })
+}
+
+func when(f Fault, applies func(Call) bool) func(Call) Fault {
+	return func(c Call) Fault {
+		if applies(c) {
+			return f
+		}
+		return None
+	}
+}
+
+// Calls returns all calls so far.
+func (m *Memory) Calls() []Call {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Clone(m.calls)
+}
+
+// Names returns the names of all files, sorted. Like File, KeepUntil, SetFile and Clone, it is not
+// recorded as a Call and is not subject to faults.
+func (m *Memory) Names() []string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Sorted(maps.Keys(m.files))
+}
+
+// File returns a copy of a file, or nil.
+func (m *Memory) File(name string) []byte {
+	f, _ := m.file(name)
+	return bytes.Clone(f.bytes)
+}
+
+// KeepUntil returns the end of a file's lock.
+func (m *Memory) KeepUntil(name string) time.Time {
+	f, _ := m.file(name)
+	return f.keepUntil
+}
+
+// SetFile replaces a file directly, ignoring any lock. A nil b deletes the file.
+func (m *Memory) SetFile(name string, b []byte) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.files[name] = (file{bytes: bytes.Clone(b)}); b == nil {
+		delete(m.files, name)
+	}
+}
+
+// Clone returns a target with the same files, but no recorded calls or faults.
+func (m *Memory) Clone() *Memory {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return &Memory{location: m.location, files: maps.Clone(m.files)}
+}
+
+func (m *Memory) file(name string) (file, bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	f, ok := m.files[name]
+	return f, ok
+}
+
+func (m *Memory) begin(ctx context.Context, v Verb, name string, invalid error) (Fault, error) {
+	if err := errors.Join(invalid, ctx.Err()); err != nil {
+		return None, err
+	}
+	m.mu.Lock()
+	call, faults := Call{No: len(m.calls), Verb: v, Name: name}, m.faults
+	m.calls = append(m.calls, call)
+	m.mu.Unlock()
+	if faults == nil {
+		return None, nil
+	}
+	switch f := faults(call); f {
+	case FailBefore:
+		return f, ErrInjected
+	case Refuse:
+		return f, &objstore.RefusedError{Location: m.location, Action: strings.ToLower(string(v)), Name: name, Reason: "injected fault: access denied"}
+	case Hang:
+		<-ctx.Done()
+		return f, ctx.Err()
+	default:
+		return f, ctx.Err()
+	}
+}
+
+func (f Fault) damage(b []byte) []byte {
+	if f == Shorten {
+		return b[:len(b)/2]
+	}
+	if f == Flip && len(b) > 0 {
+		b = bytes.Clone(b)
+		b[len(b)/2] ^= 4
+	}
+	return b
+}
+
+func (f Fault) end() error {
+	if f == FailAfter {
+		return ErrInjected
+	}
+	return nil
+}
+
+// Put stores a file, after checking that c matches its SHA-256.
+func (m *Memory) Put(ctx context.Context, name string, c objstore.Content, keepUntil time.Time) error {
+	fault, err := m.begin(ctx, Put, name, objstore.CheckName(name))
+	if err != nil || fault == Lose {
+		return err
+	}
+	b := make([]byte, c.Size)
+	if _, err := io.ReadFull(c.Reader(), b); err != nil {
+		return err
+	}
+	if sha256.Sum256(b) != c.SHA256 {
+		return objstore.Invalidf("the content of %q does not have the SHA-256 that it claims", name)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if old, ok := m.files[name]; !ok {
+		m.files[name], m.last = file{bytes: fault.damage(b), keepUntil: keepUntil}, name
+	} else if !bytes.Equal(old.bytes, b) {
+		return &objstore.ExistsError{Location: m.location, Name: name}
+	}
+	return fault.end()
+}
+
+// Get opens a byte range of a file.
+func (m *Memory) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
+	fault, err := m.begin(ctx, Get, name, objstore.CheckRange(name, from, length))
+	if err != nil {
+		return nil, err
+	}
+	f, ok := m.file(name)
+	if !ok || fault == Lose {
+		return nil, &objstore.MissingError{Location: m.location, Name: name}
+	}
+	b := f.bytes[min(from, int64(len(f.bytes))):]
+	if length >= 0 {
+		b = b[:min(length, int64(len(b)))]
+	}
+	if fault == FailAfter {
+		return io.NopCloser(io.MultiReader(bytes.NewReader(b[:len(b)/2]), iotest.ErrReader(ErrInjected))), nil
+	}
+	return io.NopCloser(bytes.NewReader(fault.damage(b))), nil
+}
+
+// List yields the files in reverse order, to catch callers that rely on the order.
+func (m *Memory) List(ctx context.Context, prefix string) iter.Seq2[objstore.Object, error] {
+	return func(yield func(objstore.Object, error) bool) {
+		fault, err := m.begin(ctx, List, prefix, objstore.CheckPrefix(prefix))
+		var found []objstore.Object
+		m.mu.Lock()
+		for name, f := range m.files {
+			if err == nil && strings.HasPrefix(name, prefix) && (fault != Stale || name != m.last) {
+				found = append(found, objstore.Object{Name: name, Size: int64(len(f.bytes))})
+			}
+		}
+		m.mu.Unlock()
+		slices.SortFunc(found, func(a, b objstore.Object) int { return strings.Compare(b.Name, a.Name) })
+		if fault == FailAfter {
+			found, err = found[:len(found)/2], ErrInjected
+		}
+		for _, o := range found {
+			if !yield(o, nil) {
+				return
+			}
+		}
+		if err != nil {
+			yield(objstore.Object{}, err)
+		}
+	}
+}
+
+// Remove deletes a file unless it is locked.
+func (m *Memory) Remove(ctx context.Context, name string) error {
+	fault, err := m.begin(ctx, Remove, name, objstore.CheckName(name))
+	if err != nil || fault == Lose {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if until := m.files[name].keepUntil; time.Now().Before(until) {
+		return &objstore.RefusedError{Location: m.location, Action: "delete", Name: name, Reason: "it is locked until " + until.UTC().Format(time.RFC3339)}
+	}
+	delete(m.files, name)
+	return fault.end()
+}
+
+// Sweep does nothing, because an upload to memory leaves nothing behind.
+func (*Memory) Sweep(ctx context.Context, _ time.Time) error { return ctx.Err() }
+
+// Location returns the name given to Named.
+func (m *Memory) Location() string { return m.location }
+
+func (*Memory) Close() error { return nil }

@@ -1,0 +1,114 @@
+package objstore
+
+import (
+	"context"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/retry"
+)
+
+// Limiter is a bandwidth limit that any number of targets can share. Uploads and downloads each get
+// the full rate, as on a full-duplex link. A nil Limiter imposes no limit.
+type Limiter struct{ up, down rateLimiter }
+
+// NewLimiter returns a limiter, or nil if bytesPerSecond is not positive.
+func NewLimiter(bytesPerSecond int64) *Limiter {
+	if bytesPerSecond <= 0 {
+		return nil
+	}
+	return &Limiter{up: rateLimiter{bytesPerSecond: bytesPerSecond}, down: rateLimiter{bytesPerSecond: bytesPerSecond}}
+}
+
+// burst is how far a transfer may run ahead of its rate. It avoids a timer for each small read, and
+// compensates for timers that fire late.
+const burst = 50 * time.Millisecond
+
+type rateLimiter struct {
+	bytesPerSecond int64
+
+	mu        sync.Mutex
+	busyUntil time.Time // when all bytes so far would have been transferred at the configured rate
+}
+
+func (p *rateLimiter) wait(ctx context.Context, n int) error {
+	p.mu.Lock()
+	now := time.Now()
+	if p.busyUntil.Before(now) {
+		p.busyUntil = now
+	}
+	p.busyUntil = p.busyUntil.Add(time.Duration(float64(n) / float64(p.bytesPerSecond) * float64(time.Second)))
+	ahead := p.busyUntil.Sub(now)
+	p.mu.Unlock()
+	return retry.Sleep(ctx, ahead-burst)
+}
+
+// Throttle returns a target that limits the transfers of t to the rate of l. Apply it twice to
+// enforce both a task's and a server's limit.
+func Throttle(t Target, l *Limiter) Target {
+	if l == nil {
+		return t
+	}
+	return throttled{Target: t, limiter: l}
+}
+
+type throttled struct {
+	Target
+	limiter *Limiter
+}
+
+func (t throttled) Put(ctx context.Context, name string, c Content, keepUntil time.Time) error {
+	c.ReaderAt = throttledContent{from: c.ReaderAt, wait: func(n int) error { return t.limiter.up.wait(ctx, n) }}
+	return t.Target.Put(ctx, name, c, keepUntil)
+}
+
+func (t throttled) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
+	r, err := t.Target.Get(ctx, name, from, length)
+	if err != nil {
+		return nil, err
+	}
+	return ReadCloser(func(p []byte) (int, error) {
+		n, err := r.Read(p)
+		if err := t.limiter.down.wait(ctx, n); err != nil {
+			return n, err
+		}
+		return n, err
+	}, r.Close), nil
+}
+
+type throttledContent struct {
+	from io.ReaderAt
+	wait func(n int) error
+}
+
+func (c throttledContent) ReadAt(p []byte, off int64) (int, error) {
+	if err := c.wait(len(p)); err != nil {
+		return 0, err
+	}
+	return c.from.ReadAt(p, off)
+}
+
+// Unthrottled returns the content without its rate limits, for reads that send nothing, such as
+// computing a checksum.
+func (c Content) Unthrottled() Content {
+	for {
+		throttledReader, ok := c.ReaderAt.(throttledContent)
+		if !ok {
+			return c
+		}
+		c.ReaderAt = throttledReader.from
+	}
+}
+
+// Wrap returns the content with its underlying reader wrapped by wrap. Rate limits stay outside the
+// wrapper, so it never sees their waits.
+func (c Content) Wrap(wrap func(io.ReaderAt) io.ReaderAt) Content {
+	if throttledReader, ok := c.ReaderAt.(throttledContent); ok {
+		throttledReader.from = Content{ReaderAt: throttledReader.from}.Wrap(wrap).ReaderAt
+		c.ReaderAt = throttledReader
+	} else {
+		c.ReaderAt = wrap(c.ReaderAt)
+	}
+	return c
+}

@@ -1,0 +1,60 @@
+package objstore
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"iter"
+	"strings"
+)
+
+// Entry is a directory entry.
+type Entry struct {
+	Name  string
+	Size  int64
+	IsDir bool
+}
+
+// Walk implements List for targets that have directories, but includes temporary files. readDir
+// receives "" or a name that ends in "/".
+func Walk(ctx context.Context, prefix string, readDir func(dir string) ([]Entry, error)) iter.Seq2[Object, error] {
+	if err := CheckPrefix(prefix); err != nil {
+		return FailedListing(err)
+	}
+	return func(yield func(Object, error) bool) {
+		for dirs := []string{prefix[:strings.LastIndexByte(prefix, '/')+1]}; len(dirs) > 0; {
+			dir := dirs[0]
+			dirs = dirs[1:]
+			entries, err := readDir(dir)
+			if ctx.Err() != nil {
+				err = ctx.Err()
+			}
+			// retention may have deleted the directory in the meantime
+			if err != nil && !errors.Is(err, fs.ErrNotExist) {
+				yield(Object{}, err)
+				return
+			}
+			for _, e := range entries {
+				switch name := dir + e.Name; {
+				case !strings.HasPrefix(name, prefix), e.Name == "lost+found":
+					// a dedicated backup disk has this directory, and only root may read it
+				case e.IsDir && strings.Count(name, "/") < depthMax:
+					dirs = append(dirs, name+"/")
+				case !e.IsDir && !yield(Object{Name: name, Size: e.Size}, nil):
+					return
+				}
+			}
+		}
+	}
+}
+
+// SkipTemporary filters temporary files out of a listing.
+func SkipTemporary(all iter.Seq2[Object, error]) iter.Seq2[Object, error] {
+	return func(yield func(Object, error) bool) {
+		for o, err := range all {
+			if !IsTemporary(o.Name) && !yield(o, err) {
+				return
+			}
+		}
+	}
+}

@@ -1,4 +1,0 @@
-package definition
-
-// hubNameBytesMax exceeds the length of any task name.
-const hubNameBytesMax = 1024
