@@ -15,12 +15,12 @@ type notModifiedCounter struct {
 	notModified int
 }
 
-func (w *notModifiedCounter) RoundTrip(req *http.Request) (*http.Response, error) {
+func (c *notModifiedCounter) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := http.DefaultTransport.RoundTrip(req)
 	if err == nil && resp.StatusCode == http.StatusNotModified {
-		w.mu.Lock()
-		w.notModified++
-		w.mu.Unlock()
+		c.mu.Lock()
+		c.notModified++
+		c.mu.Unlock()
 	}
 	return resp, err
 }

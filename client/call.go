@@ -59,7 +59,7 @@ type response struct {
 	node   string // URL of the node that responded
 }
 
-func (a *response) found() bool { return a.status != http.StatusNotFound }
+func (r *response) found() bool { return r.status != http.StatusNotFound }
 
 // url returns the URL of c on node n.
 func (c *call) url(n node) string {

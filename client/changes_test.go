@@ -20,10 +20,10 @@ type socketRecorder struct {
 	socket io.Closer
 }
 
-func (c *socketRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
-	resp, err := c.RoundTripper.RoundTrip(req)
+func (r *socketRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
+	resp, err := r.RoundTripper.RoundTrip(req)
 	if err == nil && resp.StatusCode == http.StatusSwitchingProtocols {
-		c.socket = resp.Body
+		r.socket = resp.Body
 	}
 	return resp, err
 }
@@ -34,18 +34,18 @@ type changeReader struct {
 	next func() (client.Change, error, bool) // from iter.Pull2
 }
 
-func (w changeReader) want(want client.Change) {
-	w.t.Helper()
-	got, err, ok := w.next()
+func (r changeReader) want(want client.Change) {
+	r.t.Helper()
+	got, err, ok := r.next()
 	if err != nil || !ok {
-		w.t.Fatalf("got %v, %v, want %+v", err, ok, want)
+		r.t.Fatalf("got %v, %v, want %+v", err, ok, want)
 	}
 	if got.ChangeVector == "" && got.Type != client.Watching {
-		w.t.Errorf("%+v has no change vector", got)
+		r.t.Errorf("%+v has no change vector", got)
 	}
 	got.ChangeVector = ""
 	if got != want {
-		w.t.Fatalf("got %+v, want %+v", got, want)
+		r.t.Fatalf("got %+v, want %+v", got, want)
 	}
 }
 

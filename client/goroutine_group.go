@@ -24,29 +24,29 @@ func newGoroutineGroup() *goroutineGroup {
 
 // start runs work in a new goroutine and returns true, unless close has been called. work must
 // return soon after its context is canceled.
-func (t *goroutineGroup) start(work func(context.Context)) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.closed {
+func (g *goroutineGroup) start(work func(context.Context)) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.closed {
 		return false
 	}
-	t.run(work)
+	g.run(work)
 	return true
 }
 
-func (t *goroutineGroup) isClosed() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.closed
+func (g *goroutineGroup) isClosed() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.closed
 }
 
 // close cancels all goroutines and waits for them. It reports whether this was the first call.
-func (t *goroutineGroup) close() bool {
-	t.mu.Lock()
-	first := !t.closed
-	t.closed = true
-	t.mu.Unlock()
-	t.stop()
-	t.wg.Wait()
+func (g *goroutineGroup) close() bool {
+	g.mu.Lock()
+	first := !g.closed
+	g.closed = true
+	g.mu.Unlock()
+	g.stop()
+	g.wg.Wait()
 	return first
 }

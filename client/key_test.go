@@ -32,14 +32,14 @@ type interceptor struct {
 	intercept func(*http.Request) (*http.Response, error)
 }
 
-func (f *interceptor) RoundTrip(req *http.Request) (*http.Response, error) {
+func (i *interceptor) RoundTrip(req *http.Request) (*http.Response, error) {
 	req = req.Clone(req.Context())
 	dump, _ := httputil.DumpRequest(req, req.GetBody != nil)
-	f.mu.Lock()
-	f.log = append(f.log, req.URL.Host+" "+strings.TrimPrefix(req.URL.Path, "/databases/shop"))
-	f.wire.Write(dump)
-	intercept := f.intercept
-	f.mu.Unlock()
+	i.mu.Lock()
+	i.log = append(i.log, req.URL.Host+" "+strings.TrimPrefix(req.URL.Path, "/databases/shop"))
+	i.wire.Write(dump)
+	intercept := i.intercept
+	i.mu.Unlock()
 	if intercept != nil {
 		if resp, err := intercept(req); resp != nil || err != nil {
 			return resp, err
@@ -49,50 +49,50 @@ func (f *interceptor) RoundTrip(req *http.Request) (*http.Response, error) {
 		return reply(200, strings.ReplaceAll(newFakeCluster("a", "b").topologyLocked(), "http:", "https:")), nil
 	}
 	req.Header.Del("Topology-Etag") // otherwise the node would request a topology refresh
-	req.URL.Scheme, req.URL.Host = "https", strings.TrimPrefix(f.node.URL, "https://")
-	return f.transport.RoundTrip(req)
+	req.URL.Scheme, req.URL.Host = "https", strings.TrimPrefix(i.node.URL, "https://")
+	return i.transport.RoundTrip(req)
 }
 
-func (f *interceptor) set(intercept func(*http.Request) (*http.Response, error)) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.intercept = intercept
+func (i *interceptor) set(intercept func(*http.Request) (*http.Response, error)) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.intercept = intercept
 }
 
 // want checks the requests made since the last call, ignoring background health checks. The pattern
 // "*" matches any requests.
-func (f *interceptor) want(t *testing.T, requests string) {
+func (i *interceptor) want(t *testing.T, requests string) {
 	t.Helper()
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	got := slices.DeleteFunc(f.log, func(line string) bool { return strings.HasSuffix(line, "/healthcheck") })
-	if f.log = nil; requests != "*" && strings.Join(got, ", ") != requests {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	got := slices.DeleteFunc(i.log, func(line string) bool { return strings.HasSuffix(line, "/healthcheck") })
+	if i.log = nil; requests != "*" && strings.Join(got, ", ") != requests {
 		t.Errorf("requests: %s\nwant:     %s", strings.Join(got, ", "), requests)
 	}
 }
 
-func (f *interceptor) open(t *testing.T, url, key string) (*client.Store, error) {
+func (i *interceptor) open(t *testing.T, url, key string) (*client.Store, error) {
 	t.Helper()
-	store, err := client.Open(t.Context(), client.Config{URLs: []string{url}, Database: "shop", Key: key, HTTPClient: &http.Client{Transport: f}, FailoverTimeout: -1})
+	store, err := client.Open(t.Context(), client.Config{URLs: []string{url}, Database: "shop", Key: key, HTTPClient: &http.Client{Transport: i}, FailoverTimeout: -1})
 	if err == nil {
 		t.Cleanup(func() { _ = store.Close(context.WithoutCancel(t.Context())) })
 	}
 	return store, err
 }
 
-func (f *interceptor) newKey(t *testing.T) (key string, revoke func()) {
+func (i *interceptor) newKey(t *testing.T) (key string, revoke func()) {
 	t.Helper()
 	var created struct{ ID, Key string }
-	body := f.node.Want(f.node.Admin, 201, "POST", "/admin/api-keys", `{"Account":"shop","SecurityClearance":"ValidUser","Permissions":{"shop":"ReadWrite"}}`)
+	body := i.node.Want(i.node.Admin, 201, "POST", "/admin/api-keys", `{"Account":"shop","SecurityClearance":"ValidUser","Permissions":{"shop":"ReadWrite"}}`)
 	must(t, json.Unmarshal([]byte(body), &created))
-	return created.Key, func() { f.node.Want(f.node.Admin, 204, "DELETE", "/admin/api-keys?id="+created.ID, "") }
+	return created.Key, func() { i.node.Want(i.node.Admin, 204, "DELETE", "/admin/api-keys?id="+created.ID, "") }
 }
 
 // openWithClock returns a store with a new key, and a function that moves its clock forward.
-func (f *interceptor) openWithClock(t *testing.T) (*client.Store, func(time.Duration)) {
+func (i *interceptor) openWithClock(t *testing.T) (*client.Store, func(time.Duration)) {
 	t.Helper()
-	key, _ := f.newKey(t)
-	store, err := f.open(t, "https://a", key)
+	key, _ := i.newKey(t)
+	store, err := i.open(t, "https://a", key)
 	must(t, err)
 	var offset atomic.Int64
 	client.SetKeyClock(store, func() time.Time { return time.Now().Add(time.Duration(offset.Load())) })
@@ -156,7 +156,7 @@ func TestKey(t *testing.T) {
 	run("streams", keyStreams)
 }
 
-func keyRoundTrips(t *testing.T, f *interceptor) { //nolint:thelper // a test
+func keyRoundTrips(t *testing.T, f *interceptor) { //nolint:thelper // this function is the body of a test
 	store, advanceClock := f.openWithClock(t)
 	f.want(t, "a /.well-known/rookery-login, a /login, a /topology")
 	advanceClock(10 * time.Minute)
@@ -187,7 +187,7 @@ func keyRoundTrips(t *testing.T, f *interceptor) { //nolint:thelper // a test
 	f.want(t, "a /login, a /docs") // the old token is still valid
 }
 
-func keyRefusedToken(t *testing.T, f *interceptor) { //nolint:thelper // a test
+func keyRefusedToken(t *testing.T, f *interceptor) { //nolint:thelper // this function is the body of a test
 	store, _ := f.openWithClock(t)
 	f.want(t, "*")
 	f.set(func(req *http.Request) (*http.Response, error) {
@@ -204,7 +204,7 @@ func keyRefusedToken(t *testing.T, f *interceptor) { //nolint:thelper // a test
 	f.want(t, "a /docs") // a new token would not help
 }
 
-func keyRenewal(t *testing.T, f *interceptor) { //nolint:thelper // a test
+func keyRenewal(t *testing.T, f *interceptor) { //nolint:thelper // this function is the body of a test
 	store, advanceClock := f.openWithClock(t)
 	underLoad(t, store, func() { advanceClock(21 * time.Minute) })
 	if logins := strings.Count(f.wire.String(), "POST /login"); logins < 2 || logins > 6 {
@@ -212,7 +212,7 @@ func keyRenewal(t *testing.T, f *interceptor) { //nolint:thelper // a test
 	}
 }
 
-func keyRotation(t *testing.T, f *interceptor) { //nolint:thelper // a test
+func keyRotation(t *testing.T, f *interceptor) { //nolint:thelper // this function is the body of a test
 	key, revoke := f.newKey(t)
 	store, err := f.open(t, "https://a", key)
 	must(t, err)
@@ -245,7 +245,7 @@ func keyRotation(t *testing.T, f *interceptor) { //nolint:thelper // a test
 	}
 }
 
-func keyFailover(t *testing.T, f *interceptor) { //nolint:thelper // a test
+func keyFailover(t *testing.T, f *interceptor) { //nolint:thelper // this function is the body of a test
 	store, advanceClock := f.openWithClock(t)
 	f.want(t, "*")
 	advanceClock(time.Hour)
@@ -262,7 +262,7 @@ func keyFailover(t *testing.T, f *interceptor) { //nolint:thelper // a test
 	}
 }
 
-func keyImpostors(t *testing.T, f *interceptor) { //nolint:thelper // a test
+func keyImpostors(t *testing.T, f *interceptor) { //nolint:thelper // this function is the body of a test
 	key, _ := f.newKey(t)
 	for url, code := range map[string]string{"https://relay": "api-key-wrong-host", "http://a": "api-key-over-http"} {
 		if _, err := f.open(t, url, key); !strings.Contains(errorAs[*client.AuthorizationError](t, err).Message, code) {
@@ -283,7 +283,7 @@ func keyImpostors(t *testing.T, f *interceptor) { //nolint:thelper // a test
 	}
 }
 
-func keyStreams(t *testing.T, f *interceptor) { //nolint:thelper // a test
+func keyStreams(t *testing.T, f *interceptor) { //nolint:thelper // this function is the body of a test
 	key, revoke := f.newKey(t)
 	store, err := client.Open(t.Context(), client.Config{URLs: []string{f.node.URL}, Database: "shop", Key: key, TLS: f.node.TLS(nil)})
 	must(t, err)

@@ -33,7 +33,7 @@ type Lock struct {
 	value lockValue
 	fence int64
 
-	ctx    context.Context //nolint:containedctx // it is what a lock hands out
+	ctx    context.Context //nolint:containedctx // the lock returns this context to its holder
 	cancel context.CancelCauseFunc
 
 	sem   chan struct{} // semaphore held while the value is being changed; guards index

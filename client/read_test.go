@@ -275,7 +275,7 @@ func TestAdmin(t *testing.T) {
 	must(t, store.Close(t.Context()))
 	must(t, store.Close(t.Context()))
 	_, err = store.Databases(t.Context())
-	if err != client.ErrClosed { //nolint:errorlint // it is not wrapped, and shall not be
+	if err != client.ErrClosed { //nolint:errorlint // the error must not be wrapped
 		t.Errorf("after Close: %v", err)
 	}
 }

@@ -22,22 +22,22 @@ func RunServerBackups(c *Config, subject string, s Server) ([]Result, error) {
 // the restore drill, because restores are measured separately.
 type backupDatabase struct{ *localHTTPDatabase }
 
-func (s *backupDatabase) dataFile() string { return filepath.Join(s.dir, "Databases", s.name, "data") }
+func (d *backupDatabase) dataFile() string { return filepath.Join(d.dir, "Databases", d.name, "data") }
 
-func (s *backupDatabase) Dump(folder string) error { return s.backup("Backup", folder) }
+func (d *backupDatabase) Dump(folder string) error { return d.backup("Backup", folder) }
 
-func (s *backupDatabase) backup(kind, folder string) error {
-	return s.runOperation("POST", "/admin/backup", fmt.Sprintf(`{"BackupType":%q,"SkipDrill":true,"LocalSettings":{"FolderPath":%q}}`, kind, folder))
+func (d *backupDatabase) backup(kind, folder string) error {
+	return d.runOperation("POST", "/admin/backup", fmt.Sprintf(`{"BackupType":%q,"SkipDrill":true,"LocalSettings":{"FolderPath":%q}}`, kind, folder))
 }
 
 // RestoreDump restores a logical backup or a snapshot.
-func (s *backupDatabase) RestoreDump(folder string, count uint64) error {
+func (d *backupDatabase) RestoreDump(folder string, count uint64) error {
 	name := "restored-" + filepath.Base(folder)
-	if err := (&httpDatabase{host: s.host}).runOperation("POST", "/admin/restore/database", fmt.Sprintf(`{"DatabaseName":%q,"BackupLocation":%q}`, name, folder)); err != nil {
+	if err := (&httpDatabase{host: d.host}).runOperation("POST", "/admin/restore/database", fmt.Sprintf(`{"DatabaseName":%q,"BackupLocation":%q}`, name, folder)); err != nil {
 		return err
 	}
 	var stats struct{ CountOfDocuments uint64 }
-	if err := (&httpDatabase{host: s.host, base: "/databases/" + name}).doJSON("GET", "/collections/stats", "", &stats); err != nil {
+	if err := (&httpDatabase{host: d.host, base: "/databases/" + name}).doJSON("GET", "/collections/stats", "", &stats); err != nil {
 		return err
 	}
 	if stats.CountOfDocuments != count {
@@ -47,23 +47,23 @@ func (s *backupDatabase) RestoreDump(folder string, count uint64) error {
 }
 
 // startLogShipping defines a continuous backup, and waits for its first snapshot.
-func (s *backupDatabase) startLogShipping(folder string) error {
+func (d *backupDatabase) startLogShipping(folder string) error {
 	definition := fmt.Sprintf(`{"Name":"log","BackupType":"Snapshot","Continuous":true,"SkipDrill":true,"LocalSettings":{"FolderPath":%q}}`, folder)
-	if err := s.doJSON("POST", "/admin/periodic-backup", definition, &struct{}{}); err != nil {
+	if err := d.doJSON("POST", "/admin/periodic-backup", definition, &struct{}{}); err != nil {
 		return err
 	}
-	return s.awaitShipped(time.Time{})
+	return d.awaitShipped(time.Time{})
 }
 
 // awaitShipped waits until the database can be restored to a point in time after since.
-func (s *backupDatabase) awaitShipped(since time.Time) error {
+func (d *backupDatabase) awaitShipped(since time.Time) error {
 	return WaitUntil("the log is shipped", func() bool {
 		var state struct {
 			Tasks []struct {
 				Targets []struct{ RestorableUntil time.Time }
 			}
 		}
-		err := s.doJSON("GET", "/admin/backups", "", &state)
+		err := d.doJSON("GET", "/admin/backups", "", &state)
 		return err == nil && len(state.Tasks) == 1 && len(state.Tasks[0].Targets) == 1 && state.Tasks[0].Targets[0].RestorableUntil.After(since)
 	})
 }

@@ -182,14 +182,14 @@ type requestStats struct {
 	failed  int
 }
 
-func (o *requestStats) record(request func() error) {
+func (s *requestStats) record(request func() error) {
 	began := time.Now()
 	err := request()
 	took := time.Since(began)
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.longest = max(o.longest, took); err != nil {
-		if o.failed++; o.failed == 1 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.longest = max(s.longest, took); err != nil {
+		if s.failed++; s.failed == 1 {
 			fmt.Fprintln(os.Stderr, "a request failed:", err)
 		}
 	}

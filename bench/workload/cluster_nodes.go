@@ -44,17 +44,17 @@ type httpCluster struct {
 	store     *goclient.Store
 }
 
-func (n *httpCluster) start() (err error) {
+func (h *httpCluster) start() (err error) {
 	var join []string
 	for i := range 3 {
-		p, err := n.startNode(i, join...)
+		p, err := h.startNode(i, join...)
 		if err != nil {
 			return err
 		}
-		n.processes = append(n.processes, p)
-		join = []string{"--join", n.processes[0].url}
+		h.processes = append(h.processes, p)
+		join = []string{"--join", h.processes[0].url}
 	}
-	first := n.databaseOn(0, replicatedName)
+	first := h.databaseOn(0, replicatedName)
 	if err := WaitUntil("all nodes vote", func() bool {
 		var response struct {
 			Topology struct{ Members map[string]string }
@@ -66,26 +66,26 @@ func (n *httpCluster) start() (err error) {
 	if err := first.createOn(`"A","B","C"`); err != nil {
 		return err
 	}
-	n.store, err = goclient.Open(context.Background(), goclient.Config{URLs: []string{n.processes[0].url}, Database: replicatedName})
-	return errors.Join(err, n.Settle())
+	h.store, err = goclient.Open(context.Background(), goclient.Config{URLs: []string{h.processes[0].url}, Database: replicatedName})
+	return errors.Join(err, h.Settle())
 }
 
-func (n *httpCluster) startNode(i int, args ...string) (*process, error) {
-	return startServer(Server{Bin: n.server.Bin, Args: slices.Concat(n.server.Args, args)}, fmt.Sprint(n.dir, "/", i))
+func (h *httpCluster) startNode(i int, args ...string) (*process, error) {
+	return startServer(Server{Bin: h.server.Bin, Args: slices.Concat(h.server.Args, args)}, fmt.Sprint(h.dir, "/", i))
 }
 
 // restart starts a stopped node at its previous address.
-func (n *httpCluster) restart(i int) error {
-	p, err := n.startNode(i, "--ServerUrl="+n.processes[i].url)
+func (h *httpCluster) restart(i int) error {
+	p, err := h.startNode(i, "--ServerUrl="+h.processes[i].url)
 	if err == nil {
-		n.processes[i] = p
+		h.processes[i] = p
 	}
 	return err
 }
 
 // databaseOn returns a handle that accesses the named database through node i.
-func (n *httpCluster) databaseOn(i int, name string) *httpDatabase {
-	return &httpDatabase{host: strings.TrimPrefix(n.processes[i].url, "http://"), name: name, base: "/databases/" + name, orders: n.orders}
+func (h *httpCluster) databaseOn(i int, name string) *httpDatabase {
+	return &httpDatabase{host: strings.TrimPrefix(h.processes[i].url, "http://"), name: name, base: "/databases/" + name, orders: h.orders}
 }
 
 func (d *httpDatabase) createOn(tags string) error {
@@ -93,19 +93,19 @@ func (d *httpDatabase) createOn(tags string) error {
 }
 
 // connect returns a connection to node i, which is closed together with the cluster.
-func (n *httpCluster) connect(i int, name string) (*httpConn, error) {
-	db := n.databaseOn(i, name)
+func (h *httpCluster) connect(i int, name string) (*httpConn, error) {
+	db := h.databaseOn(i, name)
 	c, err := dial(db.host)
 	if err != nil {
 		return nil, err
 	}
-	n.conns = append(n.conns, &httpConn{client: c, db: db})
-	return n.conns[len(n.conns)-1], nil
+	h.conns = append(h.conns, &httpConn{client: c, db: db})
+	return h.conns[len(h.conns)-1], nil
 }
 
 // Writer returns a client that sends retryable writes, as the peers' drivers do.
-func (n *httpCluster) Writer(workload string) (func(uint64) error, error) {
-	c, err := n.connect(0, replicatedName)
+func (h *httpCluster) Writer(workload string) (func(uint64) error, error) {
+	c, err := h.connect(0, replicatedName)
 	switch {
 	case err != nil:
 		return nil, err
@@ -128,14 +128,14 @@ func (c *httpConn) save(order uint64, query string) error {
 	return c.expect("POST", c.db.base+"/bulk_docs"+query, c.body)
 }
 
-func (n *httpCluster) Settle() error { return n.awaitSameCount(0, 1, 2) }
+func (h *httpCluster) Settle() error { return h.awaitSameCount(0, 1, 2) }
 
 // awaitSameCount waits until the given nodes have the same number of orders.
-func (n *httpCluster) awaitSameCount(indexes ...int) error {
+func (h *httpCluster) awaitSameCount(indexes ...int) error {
 	return WaitUntil("the nodes have the same orders", func() bool {
 		counts := make([]struct{ CountOfDocuments int }, len(indexes))
 		for i, node := range indexes {
-			if n.databaseOn(node, replicatedName).doJSON("GET", "/collections/stats", "", &counts[i]) != nil {
+			if h.databaseOn(node, replicatedName).doJSON("GET", "/collections/stats", "", &counts[i]) != nil {
 				return false
 			}
 		}
@@ -143,14 +143,14 @@ func (n *httpCluster) awaitSameCount(indexes ...int) error {
 	})
 }
 
-func (n *httpCluster) Close() (err error) {
-	if n.store != nil {
-		err = n.store.Close(context.Background())
+func (h *httpCluster) Close() (err error) {
+	if h.store != nil {
+		err = h.store.Close(context.Background())
 	}
-	for _, c := range n.conns {
+	for _, c := range h.conns {
 		c.Close()
 	}
-	for _, p := range n.processes {
+	for _, p := range h.processes {
 		p.kill()
 	}
 	return err
@@ -188,7 +188,7 @@ func (s sessionCluster) Writer(workload string) (func(uint64) error, error) {
 	}, nil
 }
 
-func (n *httpCluster) saveOrder(o goclient.SessionOptions, order uint64) error {
-	ctx, s, doc := context.Background(), n.store.SessionWith(o), json.RawMessage(n.orders(nil, order))
+func (h *httpCluster) saveOrder(o goclient.SessionOptions, order uint64) error {
+	ctx, s, doc := context.Background(), h.store.SessionWith(o), json.RawMessage(h.orders(nil, order))
 	return errors.Join(s.Store(ctx, &doc, "orders/"+strconv.FormatUint(order, 10), goclient.InCollection("Orders")), s.SaveChanges(ctx))
 }

@@ -37,8 +37,8 @@ func startMemorySampler() *memorySampler {
 
 // stop stops sampling and returns the peak, or false if the system does not report memory usage.
 // The peak excludes mapped files, whose pages are cache and can be evicted.
-func (w *memorySampler) stop() (bytes int64, ok bool) {
-	close(w.quit)
-	w.running.Wait()
-	return w.peak, w.known
+func (s *memorySampler) stop() (bytes int64, ok bool) {
+	close(s.quit)
+	s.running.Wait()
+	return s.peak, s.known
 }

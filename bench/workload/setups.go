@@ -48,14 +48,14 @@ func startWithFollowers(s Server, dir string, orders Orders) (Database, error) {
 // throttles the catch-up of a follower that is far behind, and any node may be the mentor.
 const settlePause = 90 * time.Millisecond
 
-func (f *replicatedDatabase) Settle() error {
-	first, err := lastEtagOf(f.httpDatabase)
+func (d *replicatedDatabase) Settle() error {
+	first, err := lastEtagOf(d.httpDatabase)
 	if err != nil {
 		return err
 	}
 	return WaitUntil("the followers have all writes", func() bool {
-		b, _ := lastEtagOf(f.cluster.databaseOn(1, replicatedName))
-		c, _ := lastEtagOf(f.cluster.databaseOn(2, replicatedName))
+		b, _ := lastEtagOf(d.cluster.databaseOn(1, replicatedName))
+		c, _ := lastEtagOf(d.cluster.databaseOn(2, replicatedName))
 		if b == first && c == first {
 			return true
 		}
@@ -74,4 +74,4 @@ func lastEtagOf(d *httpDatabase) (string, error) {
 	return etag, err
 }
 
-func (f *replicatedDatabase) Close() error { return f.cluster.Close() }
+func (d *replicatedDatabase) Close() error { return d.cluster.Close() }

@@ -35,32 +35,32 @@ type killingTransport struct {
 	// because repeated failures would make it a dead letter.
 	killedOn *sync.Map
 
-	ctx  context.Context //nolint:containedctx // it stands for the process
+	ctx  context.Context //nolint:containedctx // canceled when the simulated process dies
 	kill context.CancelFunc
 }
 
-func (m *killingTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+func (k *killingTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	fatal := false
 	if strings.HasSuffix(req.URL.Path, "/bulk_docs") {
-		if m.savesLeft--; m.savesLeft <= 0 {
+		if k.savesLeft--; k.savesLeft <= 0 {
 			body, _ := req.GetBody()
 			text, _ := io.ReadAll(body)
 			// the first command deletes the payment
-			_, again := m.killedOn.LoadOrStore(regexp.MustCompile(`payments/[\d-]+`).FindString(string(text)), true)
+			_, again := k.killedOn.LoadOrStore(regexp.MustCompile(`payments/[\d-]+`).FindString(string(text)), true)
 			fatal = !again
 		}
 	}
-	if fatal && !m.afterSave {
-		m.kill()
+	if fatal && !k.afterSave {
+		k.kill()
 	}
-	if m.ctx.Err() != nil {
+	if k.ctx.Err() != nil {
 		return nil, errKilled
 	}
 	ctx, cut := context.WithCancel(req.Context())
-	context.AfterFunc(m.ctx, cut)
-	resp, err := m.next.RoundTrip(req.WithContext(ctx))
+	context.AfterFunc(k.ctx, cut)
+	resp, err := k.next.RoundTrip(req.WithContext(ctx))
 	if fatal && err == nil {
-		m.kill()
+		k.kill()
 		return nil, errors.Join(errKilled, resp.Body.Close())
 	}
 	return resp, err
@@ -129,7 +129,7 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 			running.Go(func() {
 				for random := rand.New(rand.NewPCG(seed, uint64(w))); ctx.Err() == nil; kills.Add(1) {
 					m := &killingTransport{next: node.HTTPClient().Transport, savesLeft: 2 + random.IntN(9), afterSave: random.IntN(2) == 0, killedOn: &killedOn}
-					m.ctx, m.kill = context.WithCancel(ctx) //nolint:fatcontext // each worker gets a life of its own
+					m.ctx, m.kill = context.WithCancel(ctx) //nolint:fatcontext // each worker has its own context
 					store, err := client.Open(ctx, client.Config{URLs: []string{"http://node"}, Database: rookerytest.Database, HTTPClient: &http.Client{Transport: m}})
 					if err == nil {
 						err = errors.Join(queue.Queue{Store: store, Session: session}.Work(m.ctx), store.Close(ctx))
@@ -230,11 +230,11 @@ type failOnceTransport struct {
 	refused atomic.Bool
 }
 
-func (r *failOnceTransport) RoundTrip(req *http.Request) (*http.Response, error) {
-	if strings.HasSuffix(req.URL.Path, "/bulk_docs") && !r.refused.Swap(true) {
+func (f *failOnceTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	if strings.HasSuffix(req.URL.Path, "/bulk_docs") && !f.refused.Swap(true) {
 		return nil, errors.New("refused")
 	}
-	return r.next.RoundTrip(req)
+	return f.next.RoundTrip(req)
 }
 
 func TestQueue_KeepsTheOrderAcrossARetry(t *testing.T) {

@@ -110,7 +110,7 @@ func parseLayers(text string) (importRules, forbiddenDeps, error) {
 
 // violations returns a message for each forbidden package that is reachable through the imports of
 // files. Test files are ignored.
-func (b forbiddenDeps) violations(files []sourceFile) []string {
+func (d forbiddenDeps) violations(files []sourceFile) []string {
 	imports := map[string][]string{}
 	for _, f := range files {
 		for _, imported := range f.imports() {
@@ -120,7 +120,7 @@ func (b forbiddenDeps) violations(files []sourceFile) []string {
 		}
 	}
 	var found []string
-	for from, banned := range b {
+	for from, banned := range d {
 		chains := transitiveImports(imports, from)
 		for _, pkg := range banned {
 			if chain, ok := chains[pkg]; ok {
@@ -149,11 +149,11 @@ func transitiveImports(imports map[string][]string, from string) map[string][]st
 
 // allows reports whether package from may import package to. Test files may import more; see
 // allowsTest.
-func (l importRules) allows(from, to string, test bool) bool {
+func (r importRules) allows(from, to string, test bool) bool {
 	if slices.Contains(alwaysAllowed, to) || from == to || test && allowsTest(from, to) {
 		return true
 	}
-	for _, allowed := range l[from] {
+	for _, allowed := range r[from] {
 		parent, wildcard := strings.CutSuffix(allowed, "/*")
 		if allowed == to || wildcard && strings.HasPrefix(to, parent+"/") {
 			return true
@@ -176,7 +176,7 @@ func isTestPackage(pkg string) bool {
 
 // violations returns a message for each import or package in files that the rules do not allow, and
 // for each rule that names an unknown package.
-func (l importRules) violations(files []sourceFile) []string {
+func (r importRules) violations(files []sourceFile) []string {
 	var found []string
 	packages := map[string]bool{}
 	for _, f := range files {
@@ -186,23 +186,23 @@ func (l importRules) violations(files []sourceFile) []string {
 		}
 		for _, imported := range f.imports() {
 			to, ours := withinModule(imported)
-			if ours && !l.allows(f.pkg, to, f.test) {
+			if ours && !r.allows(f.pkg, to, f.test) {
 				found = append(found, fmt.Sprintf("%s imports %s: if that is right, add it to the line of %s in layers.txt", f.name, to, f.pkg))
 			}
 		}
 	}
 	for pkg := range packages {
-		if _, listed := l[pkg]; !listed && !isTestPackage(pkg) {
+		if _, listed := r[pkg]; !listed && !isTestPackage(pkg) {
 			found = append(found, fmt.Sprintf("package %s is not in layers.txt: add a line for it in its layer", pkg))
 		}
 	}
-	for pkg, allowed := range l {
+	for pkg, allowed := range r {
 		if !packages[pkg] {
 			found = append(found, fmt.Sprintf("layers.txt lists %s, which has no Go files", pkg))
 		}
 		for _, to := range allowed {
 			parent, wildcard := strings.CutSuffix(to, "/*")
-			if _, listed := l[parent]; !listed && !wildcard && to != "." {
+			if _, listed := r[parent]; !listed && !wildcard && to != "." {
 				found = append(found, fmt.Sprintf("layers.txt lets %s import %s, which it does not list", pkg, to))
 			}
 		}

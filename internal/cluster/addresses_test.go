@@ -9,16 +9,16 @@ import (
 )
 
 // restartAt restarts all nodes. addresses maps old addresses to new ones; other nodes keep theirs.
-func (s *testCluster) restartAt(addresses map[string]string) {
-	s.t.Helper()
-	for _, n := range s.nodes {
-		s.stop(n)
+func (tc *testCluster) restartAt(addresses map[string]string) {
+	tc.t.Helper()
+	for _, n := range tc.nodes {
+		tc.stop(n)
 		if to := addresses[n.address]; to != "" {
 			n.address = to
 		}
 	}
-	for _, n := range s.nodes {
-		s.start(n)
+	for _, n := range tc.nodes {
+		tc.start(n)
 	}
 }
 
@@ -38,7 +38,7 @@ func TestHandshakeAddress_ReconnectsAfterAllAddressesChange(t *testing.T) {
 		t := s.t
 		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 		s.restartAt(map[string]string{"a": "a2", "b": "b2", "c": "c2"})
-		time.Sleep(10 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+		time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
 		if lead := s.nodes[0].Leadership(); lead.Leader != "" {
 			t.Fatalf("node %s is the leader, although no node knows the new addresses", lead.Leader)
 		}

@@ -32,7 +32,7 @@ func TestPublishStatus_ReachesAllNodes(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
-				time.Sleep(time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+				time.Sleep(time.Second) //nolint:forbidigo // virtual time
 			}
 		}
 		wants := func(n *node, want string) {

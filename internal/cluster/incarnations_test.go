@@ -41,12 +41,12 @@ func TestCluster_RefusesACopyOfANode(t *testing.T) {
 		stopped := last.image()
 		s.start(last)
 		s.mustPropose(last, state.CreateDatabase{Name: "b"})
-		time.Sleep(time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+		time.Sleep(time.Second) //nolint:forbidigo // virtual time
 		for _, disk := range []*memfs.FS{stopped, last.image()} {
 			copied := &node{address: "x", disk: disk}
 			s.start(copied)
 			wantStopped(t, copied)
-			time.Sleep(5 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+			time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 			if lead := copied.Leadership(); lead.Leader == copied.Tag() || last.Failed() != nil {
 				t.Errorf("the copy leads, or has stopped the node: %+v, %v", lead, last.Failed())
 			}
@@ -69,7 +69,7 @@ func TestCluster_RefusesAnOldCopy(t *testing.T) {
 		for range 2 {
 			s.stop(last)
 			s.start(last)
-			time.Sleep(3 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+			time.Sleep(3 * time.Second) //nolint:forbidigo // virtual time
 		}
 		s.stop(last)
 		last.disk = old
@@ -83,7 +83,7 @@ func TestCluster_RefusesAnOldCopy(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.start(last)
-		time.Sleep(5 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 		if _, err := first.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: last.address}}); err != nil {
 			t.Fatal(err)
 		}
@@ -100,7 +100,7 @@ func TestCluster_DetectsLostLogTail(t *testing.T) {
 		last := s.without(s.leader(s.nodes...))[0]
 		old := last.image()
 		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "confirmed"})
-		time.Sleep(time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+		time.Sleep(time.Second) //nolint:forbidigo // virtual time
 		s.stop(last)
 		last.disk = old
 		s.start(last)
@@ -143,7 +143,7 @@ func TestOpen_TruncatedLogIsTreatedAsCopy(t *testing.T) {
 	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
 		last := s.nodes[2]
-		time.Sleep(3 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+		time.Sleep(3 * time.Second) //nolint:forbidigo // virtual time
 		for i := range 40 {
 			s.mustPropose(s.nodes[0], state.CreateDatabase{Name: fmt.Sprint("db", i)})
 		}
@@ -168,7 +168,7 @@ func TestCluster_JoiningKeepsIncarnation(t *testing.T) {
 			if err := s.change(first, change); err != nil {
 				s.t.Fatal(err)
 			}
-			time.Sleep(5 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+			time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 			if len(n.State().Nodes) == 1 != (change.Add == nil) || n.Incarnation() != before {
 				s.t.Errorf("after %+v: %d nodes, incarnation %d, want %d", change, len(n.State().Nodes), n.Incarnation(), before)
 			}

@@ -33,10 +33,10 @@ func (c *Cluster) recordContact(from uint64, message []byte) {
 }
 
 // counts returns how many Raft messages each node has sent to this one, by Raft ID.
-func (h *contactTracker) counts() map[uint64]uint64 {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return maps.Clone(h.count)
+func (t *contactTracker) counts() map[uint64]uint64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return maps.Clone(t.count)
 }
 
 // LastContact returns when the node with the given Raft ID last sent a Raft message to this node,

@@ -166,15 +166,15 @@ type raftTransport struct{ c *Cluster }
 
 var _ raft.Transport = raftTransport{}
 
-func (l raftTransport) Send(to uint64, message []byte, urgent bool) bool {
+func (t raftTransport) Send(to uint64, message []byte, urgent bool) bool {
 	lane := transport.Log
 	if urgent {
 		lane = transport.Heartbeat
 	}
-	return l.c.endpoint.Post(to, lane, message)
+	return t.c.endpoint.Post(to, lane, message)
 }
 
-func (l raftTransport) Received() <-chan []byte { return l.c.received }
+func (t raftTransport) Received() <-chan []byte { return t.c.received }
 
 // Message kinds of the services in this package.
 const (

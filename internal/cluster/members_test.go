@@ -18,8 +18,8 @@ import (
 )
 
 // change calls ChangeMembers with the timeout of an operator's request.
-func (s *testCluster) change(n *node, c cluster.MemberChange) error {
-	ctx, cancel := context.WithTimeout(s.t.Context(), 15*time.Second+7*time.Millisecond)
+func (tc *testCluster) change(n *node, c cluster.MemberChange) error {
+	ctx, cancel := context.WithTimeout(tc.t.Context(), 15*time.Second+7*time.Millisecond)
 	defer cancel()
 	_, err := n.ChangeMembers(ctx, c)
 	return err
@@ -71,7 +71,7 @@ func TestChangeMembers_NamesUnreachableVoters(t *testing.T) {
 			}
 		}
 		s.network.Heal(others[1].address)
-		time.Sleep(5 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 		if err := s.change(first, cluster.MemberChange{Remove: tag}); err != nil {
 			// the first attempt may have been committed by now
 			if _, gone := errors.AsType[*state.NodeMissingError](err); !gone {
@@ -175,12 +175,12 @@ func TestChangeMembers_JoinEachOther(t *testing.T) {
 						} else if !n.IsForming() {
 							return
 						}
-						time.Sleep(500*time.Millisecond + time.Duration(i)*time.Millisecond) //nolint:forbidigo // in the bubble it is the time of the nodes
+						time.Sleep(500*time.Millisecond + time.Duration(i)*time.Millisecond) //nolint:forbidigo // virtual time
 					}
 				})
 			}
 			joins.Wait()
-			time.Sleep(10 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+			time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
 			for _, n := range s.nodes {
 				if now := n.State(); now.ClusterID != s.nodes[0].State().ClusterID || now.Voters() != len(s.nodes) {
 					t.Errorf("seed %d: node at %s is in cluster %s with %+v", seed, n.address, now.ClusterID, now.Nodes)

@@ -72,24 +72,24 @@ func runThreeNodes(t *testing.T, test func(s *testCluster)) {
 }
 
 // add adds a node that is not running.
-func (s *testCluster) add(address string, disk *memfs.FS) *node {
+func (tc *testCluster) add(address string, disk *memfs.FS) *node {
 	n := &node{address: address, disk: disk}
-	s.nodes = append(s.nodes, n)
+	tc.nodes = append(tc.nodes, n)
 	return n
 }
 
-func (s *testCluster) start(n *node) {
-	s.t.Helper()
+func (tc *testCluster) start(n *node) {
+	tc.t.Helper()
 	o := options(n.disk)
 	n.ticks = time.NewTicker(tick)
 	n.starts++ // each start gets a different random seed
-	port := s.network.Join(n.address)
+	port := tc.network.Join(n.address)
 	n.port = port
 	o.Ticks, o.Network, o.Rand, o.SnapshotEvery = n.ticks.C, port, rand.New(rand.NewPCG(uint64(n.address[0]), n.starts)), 5
 	o.Now, o.HeartbeatIdleTimeout, o.IgnoreInvalidJournal = time.Now, 10*tick, n.ignoreInvalidJournal
 	var err error
 	if n.Cluster, err = cluster.Open(o); err != nil {
-		s.t.Fatal(err)
+		tc.t.Fatal(err)
 	}
 	n.SetListenAddress(n.address)
 	n.served = make(chan struct{})
@@ -112,55 +112,55 @@ func (n *node) closeWhenDone(port interface{ Close() error }) <-chan struct{} {
 	return ended
 }
 
-func (s *testCluster) stop(n *node) {
+func (tc *testCluster) stop(n *node) {
 	if err := n.Close(); err != nil {
-		s.t.Error(err)
+		tc.t.Error(err)
 	}
 	n.ticks.Stop()
 	<-n.served
 }
 
 // mustPropose proposes cmd on n, and fails the test on an error.
-func (s *testCluster) mustPropose(n *node, cmd state.Command) {
-	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
+func (tc *testCluster) mustPropose(n *node, cmd state.Command) {
+	tc.t.Helper()
+	ctx, cancel := context.WithTimeout(tc.t.Context(), time.Minute)
 	defer cancel()
 	if _, err := n.Propose(ctx, cluster.Proposal{Command: cmd}); err != nil {
-		s.t.Fatalf("propose %#v: %v", cmd, err)
+		tc.t.Fatalf("propose %#v: %v", cmd, err)
 	}
 }
 
 // leader waits until all of nodes agree on one of them as the leader, and returns it.
-func (s *testCluster) leader(nodes ...*node) *node {
-	s.t.Helper()
+func (tc *testCluster) leader(nodes ...*node) *node {
+	tc.t.Helper()
 	for range 1000 {
 		tag := nodes[0].Leadership().Leader
 		i := slices.IndexFunc(nodes, func(n *node) bool { return n.Tag() == tag })
 		if i >= 0 && !slices.ContainsFunc(nodes, func(n *node) bool { return n.Leadership().Leader != tag }) {
 			return nodes[i]
 		}
-		time.Sleep(tick) //nolint:forbidigo // in the bubble it is the time of the nodes
+		time.Sleep(tick) //nolint:forbidigo // virtual time
 	}
-	s.t.Fatal("no leader")
+	tc.t.Fatal("no leader")
 	return nil
 }
 
 // wantConverged waits a while, checks that all nodes have the same state and values, and returns
 // them as text.
-func (s *testCluster) wantConverged() string {
-	s.t.Helper()
-	time.Sleep(5 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
-	want := stateText(s.nodes[0].State()) + contents(s.t, s.nodes[0].Cluster, "db")
-	for _, n := range s.nodes {
-		if got := stateText(n.State()) + contents(s.t, n.Cluster, "db"); got != want {
-			s.t.Errorf("node %s has\n%s\nnode %s has\n%s", n.Tag(), got, s.nodes[0].Tag(), want)
+func (tc *testCluster) wantConverged() string {
+	tc.t.Helper()
+	time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
+	want := stateText(tc.nodes[0].State()) + contents(tc.t, tc.nodes[0].Cluster, "db")
+	for _, n := range tc.nodes {
+		if got := stateText(n.State()) + contents(tc.t, n.Cluster, "db"); got != want {
+			tc.t.Errorf("node %s has\n%s\nnode %s has\n%s", n.Tag(), got, tc.nodes[0].Tag(), want)
 		}
 	}
 	return want
 }
 
-func (s *testCluster) without(n *node) []*node {
-	return slices.DeleteFunc(slices.Clone(s.nodes), func(other *node) bool { return other == n })
+func (tc *testCluster) without(n *node) []*node {
+	return slices.DeleteFunc(slices.Clone(tc.nodes), func(other *node) bool { return other == n })
 }
 
 func TestCluster_SurvivesLossOfLeader(t *testing.T) {
@@ -228,7 +228,7 @@ func TestPropose_WithoutAMajority(t *testing.T) {
 		s.network.Cut("a")
 		s.network.Cut("b")
 		s.network.Cut("c")
-		time.Sleep(5 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 		ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second+7*time.Millisecond)
 		defer cancel()
 		_, err := s.nodes[0].Propose(ctx, cluster.Proposal{Command: state.CreateDatabase{Name: "never"}})
@@ -274,7 +274,7 @@ func TestOpen_KeepsPublishedState(t *testing.T) {
 				t := s.t
 				s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 				s.mustPropose(s.nodes[0], last)
-				time.Sleep(tick) //nolint:forbidigo // in the bubble it is the time of the nodes
+				time.Sleep(tick) //nolint:forbidigo // virtual time
 				var published []uint64
 				for _, n := range s.nodes {
 					published = append(published, n.State().Index)
@@ -339,7 +339,7 @@ func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 				if _, err := other.ChangeMembers(t.Context(), cluster.MemberChange{Remove: leader.Tag()}); err != nil {
 					t.Fatal(err)
 				}
-				time.Sleep(10 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+				time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
 				if got := leader.State(); len(got.Nodes) != 1 || got.ClusterID == other.State().ClusterID || got.DatabaseCount() != 0 {
 					t.Errorf("the removed node has %d nodes, %d databases, cluster %s", len(got.Nodes), got.DatabaseCount(), got.ClusterID)
 				}

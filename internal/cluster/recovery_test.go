@@ -24,7 +24,7 @@ func stopWithUncommittedEntries(s *testCluster) *node {
 	survivor := s.leader(s.nodes...)
 	lost := s.without(survivor)
 	s.mustPropose(survivor, state.CreateDatabase{Name: "elsewhere", Prefer: lost[0].Tag()})
-	time.Sleep(time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+	time.Sleep(time.Second) //nolint:forbidigo // virtual time
 	for _, n := range lost {
 		s.network.Cut(n.address)
 	}
@@ -35,7 +35,7 @@ func stopWithUncommittedEntries(s *testCluster) *node {
 		values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}},
 	} {
 		go func() { _, _ = survivor.Propose(ctx, cluster.Proposal{Command: cmd}) }() // cannot be committed
-		time.Sleep(time.Millisecond)                                                 //nolint:forbidigo // in the bubble it is the time of the nodes
+		time.Sleep(time.Millisecond)                                                 //nolint:forbidigo // virtual time
 	}
 	<-ctx.Done()
 	for _, n := range s.nodes {
@@ -80,7 +80,7 @@ func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 			s.network.Heal(n.address)
 			s.start(n)
 		}
-		time.Sleep(5 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 		for _, p := range lost[0].Peers(t.Context()) {
 			if p.Tag == tag && (p.Err == nil || !strings.Contains(p.Err.Error(), "restart that node with --join")) {
 				t.Errorf("a node that was left out gets the error %v", p.Err)
@@ -90,7 +90,7 @@ func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 			if _, err := survivor.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(tick) //nolint:forbidigo // in the bubble it is the time of the nodes
+			time.Sleep(tick) //nolint:forbidigo // virtual time
 			if !n.HasPreJoinDatabases() {
 				t.Errorf("node %s does not report its pre-join databases", n.Tag())
 			}

@@ -38,7 +38,7 @@ func TestRemoval_FailsPendingRequests(t *testing.T) {
 		if err := <-proposed; !isMoved(err) {
 			t.Errorf("Propose returns %v", err)
 		}
-		time.Sleep(tick) //nolint:forbidigo // in the bubble it is the time of the nodes
+		time.Sleep(tick) //nolint:forbidigo // virtual time
 		now := gone.State()
 		if len(now.Nodes) != 1 || now.DatabaseCount() != 0 || now.Nodes[0].RaftID == 0 {
 			t.Errorf("the removed node has %d databases, and is %+v", now.DatabaseCount(), now.Nodes)
@@ -62,14 +62,14 @@ func TestRemoval_StopsDialingDeadNode(t *testing.T) {
 		if err := s.change(s.without(gone)[0], cluster.MemberChange{Remove: gone.Tag()}); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(20 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+		time.Sleep(20 * time.Second) //nolint:forbidigo // virtual time
 		before := s.network.Dials(gone.address)
-		time.Sleep(time.Minute) //nolint:forbidigo // in the bubble it is the time of the nodes
+		time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 		if more := s.network.Dials(gone.address) - before; more > 0 {
 			t.Errorf("it was dialed %d more times", more)
 		}
 		s.network.Heal(gone.address)
-		time.Sleep(10 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+		time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
 		if now := gone.State(); len(now.Nodes) != 1 {
 			t.Errorf("after its return, the node still acts as a member: %+v", now.Nodes)
 		}
@@ -87,14 +87,14 @@ func TestRemoval_PreventsStaleReads(t *testing.T) {
 		for _, n := range others {
 			// The leader notifies removed nodes every 100 ms. Remove the node between two of those
 			// times, so that the link is cut before the notice is sent.
-			time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(4007 * time.Millisecond))) //nolint:forbidigo // in the bubble it is the time of the nodes
+			time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(4007 * time.Millisecond))) //nolint:forbidigo // virtual time
 			if err := s.change(leader, cluster.MemberChange{Remove: n.Tag()}); err != nil {
 				t.Fatal(err)
 			}
 		}
 		gone := others[1]
 		for len(gone.State().Nodes) != 1 {
-			time.Sleep(time.Millisecond) //nolint:forbidigo // likewise
+			time.Sleep(time.Millisecond) //nolint:forbidigo // virtual time
 		}
 		s.network.Cut(gone.address)
 		if gone.State().ClusterID != leader.State().ClusterID {

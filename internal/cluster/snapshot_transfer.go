@@ -13,7 +13,7 @@ import (
 // message that contains the State.
 type snapshotSender struct {
 	c   *Cluster
-	ctx context.Context //nolint:containedctx // of the raft loop, whose work this is
+	ctx context.Context //nolint:containedctx // the context of the Raft loop
 }
 
 // SendSnapshot starts the transfer in a new goroutine. It runs on the Raft loop, so the snapshot of

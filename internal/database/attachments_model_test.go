@@ -40,10 +40,10 @@ type attachedDocument struct {
 const revisionsKept = 3
 
 // addRevision adds the revision that a write of the document creates.
-func (h *attachedDocument) addRevision() {
-	current := slices.SortedFunc(maps.Values(h.attachments), func(a, b modelAttachment) int { return cmp.Compare(strings.ToLower(a.name), strings.ToLower(b.name)) })
-	h.revisions = append(h.revisions, current)
-	h.revisions = h.revisions[max(0, len(h.revisions)-revisionsKept):]
+func (d *attachedDocument) addRevision() {
+	current := slices.SortedFunc(maps.Values(d.attachments), func(a, b modelAttachment) int { return cmp.Compare(strings.ToLower(a.name), strings.ToLower(b.name)) })
+	d.revisions = append(d.revisions, current)
+	d.revisions = d.revisions[max(0, len(d.revisions)-revisionsKept):]
 }
 
 // attachmentMachine pairs a database with a model of its expected contents.

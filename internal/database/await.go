@@ -49,24 +49,24 @@ func (db *DB) lastEtag() (last int64, err error) {
 type commitSignal struct{ channel atomic.Pointer[chan struct{}] }
 
 // next returns a channel that the next call of wake closes.
-func (a *commitSignal) next() <-chan struct{} {
+func (s *commitSignal) next() <-chan struct{} {
 	for {
-		if c := a.channel.Load(); c != nil {
+		if c := s.channel.Load(); c != nil {
 			return *c
 		}
 		c := make(chan struct{})
-		if a.channel.CompareAndSwap(nil, &c) {
+		if s.channel.CompareAndSwap(nil, &c) {
 			return c
 		}
 	}
 }
 
 // wake wakes all waiters. It is called when a commit has become readable.
-func (a *commitSignal) wake() {
-	if a.channel.Load() == nil || mutation.Is(mutation.ForgetWaiter) {
+func (s *commitSignal) wake() {
+	if s.channel.Load() == nil || mutation.Is(mutation.ForgetWaiter) {
 		return
 	}
-	if c := a.channel.Swap(nil); c != nil {
+	if c := s.channel.Swap(nil); c != nil {
 		close(*c)
 	}
 }

@@ -59,7 +59,7 @@ func (b *PendingBatch) Wait() error {
 }
 
 // isOutOfOrder reports whether tx could become durable without the batch that c must follow.
-func (c *Batch) isOutOfOrder(tx *storage.WriteTx) bool {
-	c.outOfOrder = c.after != nil && !tx.Includes(c.after.ranIn)
-	return c.outOfOrder
+func (b *Batch) isOutOfOrder(tx *storage.WriteTx) bool {
+	b.outOfOrder = b.after != nil && !tx.Includes(b.after.ranIn)
+	return b.outOfOrder
 }

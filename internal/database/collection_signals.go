@@ -22,43 +22,43 @@ type collectionSignals struct {
 	channels map[string]chan struct{}
 }
 
-func (w *collectionSignals) next(folded string) <-chan struct{} {
-	w.used.Store(true)
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.channels == nil {
-		w.channels = map[string]chan struct{}{}
+func (s *collectionSignals) next(folded string) <-chan struct{} {
+	s.used.Store(true)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.channels == nil {
+		s.channels = map[string]chan struct{}{}
 	}
-	c := w.channels[folded]
+	c := s.channels[folded]
 	if c == nil {
 		c = make(chan struct{})
-		w.channels[folded] = c
+		s.channels[folded] = c
 	}
 	return c
 }
 
 // wake wakes the waiters of the touched collections. It is called when a commit has become
 // readable. An empty name in touched means all collections.
-func (w *collectionSignals) wake(touched []string) {
-	if len(touched) == 0 || !w.used.Load() {
+func (s *collectionSignals) wake(touched []string) {
+	if len(touched) == 0 || !s.used.Load() {
 		return
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.close("")
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.close("")
 	for _, name := range touched {
 		if name == "" {
-			for each := range w.channels {
-				w.close(each)
+			for each := range s.channels {
+				s.close(each)
 			}
 		}
-		w.close(name)
+		s.close(name)
 	}
 }
 
-func (w *collectionSignals) close(folded string) {
-	if c := w.channels[folded]; c != nil {
+func (s *collectionSignals) close(folded string) {
+	if c := s.channels[folded]; c != nil {
 		close(c)
-		delete(w.channels, folded)
+		delete(s.channels, folded)
 	}
 }

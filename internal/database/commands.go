@@ -142,39 +142,39 @@ type Batch struct {
 }
 
 // Run checks the read set and runs the commands. It returns the first error.
-func (c *Batch) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	switch c.ranIn = nil; {
-	case c.isOutOfOrder(tx):
+func (b *Batch) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
+	switch b.ranIn = nil; {
+	case b.isOutOfOrder(tx):
 		err = errOutOfOrder
-	case c.Idempotency != nil:
-		err = c.Idempotency.run(tx, store, c)
+	case b.Idempotency != nil:
+		err = b.Idempotency.run(tx, store, b)
 	default:
-		err = c.runCommands(tx, store)
+		err = b.runCommands(tx, store)
 	}
 	if err == nil {
-		c.ranIn = tx
+		b.ranIn = tx
 	}
 	return err
 }
 
-func (c *Batch) runCommands(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	if err := c.Reads.check(tx, store.Documents()); err != nil {
+func (b *Batch) runCommands(tx *storage.WriteTx, store *bundle.Store) (err error) {
+	if err := b.Reads.check(tx, store.Documents()); err != nil {
 		return err
 	}
-	for i, cmd := range c.Commands {
+	for i, cmd := range b.Commands {
 		if err := cmd.Run(tx, store); err != nil {
-			c.Failed = i
+			b.Failed = i
 			return err
 		}
 	}
-	c.Etag, err = store.LastEtag(tx)
+	b.Etag, err = store.LastEtag(tx)
 	return err
 }
 
 // SizeBytes implements Command.
-func (c *Batch) SizeBytes() int {
+func (b *Batch) SizeBytes() int {
 	n := 0
-	for _, cmd := range c.Commands {
+	for _, cmd := range b.Commands {
 		n += cmd.SizeBytes()
 	}
 	return n

@@ -34,36 +34,36 @@ func openCompressed(t *testing.T, o database.Options) *compressedDB {
 }
 
 // write puts 16 orders in one command, cycling through 200 IDs.
-func (p *compressedDB) write(t *testing.T) {
+func (d *compressedDB) write(t *testing.T) {
 	t.Helper()
 	var batch database.Batch
 	for range 16 {
-		id := fmt.Sprintf("orders/%d", p.next%200)
-		p.next++
-		p.texts[id] = strings.TrimSuffix(string(p.orders.Next()), "}") + `,"@metadata":{"@collection":"Orders"}}`
-		batch.Commands = append(batch.Commands, putCommand(id, p.texts[id], docstore.Any()))
+		id := fmt.Sprintf("orders/%d", d.next%200)
+		d.next++
+		d.texts[id] = strings.TrimSuffix(string(d.orders.Next()), "}") + `,"@metadata":{"@collection":"Orders"}}`
+		batch.Commands = append(batch.Commands, putCommand(id, d.texts[id], docstore.Any()))
 	}
-	must(t, p.Do(t.Context(), &batch))
-	p.states = append(p.states, maps.Clone(p.texts))
+	must(t, d.Do(t.Context(), &batch))
+	d.states = append(d.states, maps.Clone(d.texts))
 }
 
 // writeUntilTrained writes until background training has registered the given number of
 // dictionaries, and then a little longer.
-func (p *compressedDB) writeUntilTrained(t *testing.T, dictionaries uint64) {
+func (d *compressedDB) writeUntilTrained(t *testing.T, dictionaries uint64) {
 	t.Helper()
 	for known := uint64(0); known < dictionaries; {
-		p.write(t)
-		known = p.newestDictionary(t)
+		d.write(t)
+		known = d.newestDictionary(t)
 	}
 	for range 13 {
-		p.write(t)
+		d.write(t)
 	}
 }
 
 // newestDictionary returns the ID of the newest registered dictionary, or 0 if there is none.
-func (p *compressedDB) newestDictionary(t *testing.T) (id uint64) {
+func (d *compressedDB) newestDictionary(t *testing.T) (id uint64) {
 	t.Helper()
-	must(t, p.View(func(tx *storage.ReadTx) error {
+	must(t, d.View(func(tx *storage.ReadTx) error {
 		tree, _ := tx.FixedTree("compression.values")
 		c := tree.Cursor()
 		if c.Last() {

@@ -194,12 +194,12 @@ type crashCoverage struct {
 	inFlightKept, inFlightLost, replayed, secondCuts, fresh int
 }
 
-func (r *crashCoverage) want(t *testing.T) {
+func (c *crashCoverage) want(t *testing.T) {
 	t.Helper()
 	for name, n := range map[string]int{
-		"journal recycled": r.recycled, "journal rotated": r.rotated, "data file grown": r.grown, "header written": r.headers,
-		"commands merged": r.merged, "commit ahead of another": r.pipelined, "command in flight kept": r.inFlightKept, "command in flight lost": r.inFlightLost,
-		"records replayed": r.replayed, "second power cut": r.secondCuts, "cut before the first command": r.fresh,
+		"journal recycled": c.recycled, "journal rotated": c.rotated, "data file grown": c.grown, "header written": c.headers,
+		"commands merged": c.merged, "commit ahead of another": c.pipelined, "command in flight kept": c.inFlightKept, "command in flight lost": c.inFlightLost,
+		"records replayed": c.replayed, "second power cut": c.secondCuts, "cut before the first command": c.fresh,
 	} {
 		t.Logf("%s: %d", name, n)
 		if n == 0 {
@@ -307,18 +307,18 @@ func (h *history) recover(t *testing.T, name string, image *memfs.FS, op int, se
 	must(t, db.Close())
 }
 
-func (r *crashCoverage) add(db *database.DB, allowed []*model, at int) {
+func (c *crashCoverage) add(db *database.DB, allowed []*model, at int) {
 	if db.Env().Stats().RecoveredRecords > 0 {
-		r.replayed++
+		c.replayed++
 	}
 	if allowed[0].etag == 0 {
-		r.fresh++
+		c.fresh++
 	}
 	switch {
 	case at > 0:
-		r.inFlightKept++
+		c.inFlightKept++
 	case len(allowed) > 1:
-		r.inFlightLost++
+		c.inFlightLost++
 	}
 }
 

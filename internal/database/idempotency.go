@@ -30,39 +30,39 @@ type Idempotency struct {
 
 // run runs batch unless it has a receipt. Besides the errors of batch: fault.Invalid,
 // *UnsafeRetryError.
-func (o *Idempotency) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch) error {
-	last, ok, err := store.Receipts().Get(tx, o.ID.Writer)
+func (i *Idempotency) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch) error {
+	last, ok, err := store.Receipts().Get(tx, i.ID.Writer)
 	if err != nil {
 		return err
 	}
-	if o.Replayed = ok && last.Number == o.ID.Number; o.Replayed {
-		o.Out = last
-		o.Out.Response = bytes.Clone(last.Response)
+	if i.Replayed = ok && last.Number == i.ID.Number; i.Replayed {
+		i.Out = last
+		i.Out.Response = bytes.Clone(last.Response)
 		return nil
 	}
-	if ok && last.Number > o.ID.Number {
+	if ok && last.Number > i.ID.Number {
 		return fault.Errorf(fault.Invalid,
 			"write %s is older than write %d of the same writer: give each write a higher number, and send one at a time",
-			o.ID, last.Number)
+			i.ID, last.Number)
 	}
 	if err := batch.runCommands(tx, store); err != nil {
 		return err
 	}
-	if err := o.checkRetry(tx, store, batch); err != nil { // only now are the writes of scripts known
+	if err := i.checkRetry(tx, store, batch); err != nil { // only now are the writes of scripts known
 		return err
 	}
-	response, err := o.Respond()
+	response, err := i.Respond()
 	if err != nil {
 		return err
 	}
-	o.Out, err = store.PutReceipt(tx, o.ID, response)
+	i.Out, err = store.PutReceipt(tx, i.ID, response)
 	return err
 }
 
 // checkRetry rejects a batch that would take effect twice if another node has also run it.
-func (o *Idempotency) checkRetry(tx storage.Tx, store *bundle.Store, batch *Batch) (err error) {
+func (i *Idempotency) checkRetry(tx storage.Tx, store *bundle.Store, batch *Batch) (err error) {
 	self, _ := store.LastWriter()
-	r := retryCheck{otherNodes: slices.DeleteFunc(slices.Clone(o.Tried), func(tag string) bool { return tag == self })}
+	r := retryCheck{otherNodes: slices.DeleteFunc(slices.Clone(i.Tried), func(tag string) bool { return tag == self })}
 	if len(r.otherNodes) == 0 {
 		return nil
 	}
@@ -70,7 +70,7 @@ func (o *Idempotency) checkRetry(tx storage.Tx, store *bundle.Store, batch *Batc
 		return err
 	}
 	if reason := r.hazard(batch); reason != "" {
-		return &UnsafeRetryError{ID: o.ID, Nodes: r.otherNodes, Why: reason}
+		return &UnsafeRetryError{ID: i.ID, Nodes: r.otherNodes, Why: reason}
 	}
 	return nil
 }

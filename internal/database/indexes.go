@@ -36,7 +36,7 @@ type reduceOutputWriter struct{ db *DB }
 
 // The output documents are written in one batch. If one is rejected, its Err is set, and the batch
 // is retried without it.
-func (m reduceOutputWriter) WriteOutput(ctx context.Context, outputs []index.OutputDocument) error {
+func (w reduceOutputWriter) WriteOutput(ctx context.Context, outputs []index.OutputDocument) error {
 	remaining := make([]*index.OutputDocument, 0, len(outputs))
 	for i := range outputs {
 		remaining = append(remaining, &outputs[i])
@@ -46,7 +46,7 @@ func (m reduceOutputWriter) WriteOutput(ctx context.Context, outputs []index.Out
 		for _, d := range remaining {
 			all.Commands = append(all.Commands, outputCommand(d))
 		}
-		err := m.db.Do(ctx, &all)
+		err := w.db.Do(ctx, &all)
 		if err == nil || all.Failed < 0 || ctx.Err() != nil {
 			return err
 		}

@@ -51,16 +51,16 @@ func TestIndexes_ResumeAfterFullDisk(t *testing.T) {
 			if _, err := x.OpenSnapshot(); !vfs.IsTransient(err) || strings.Contains(err.Error(), "reset") {
 				t.Errorf("an index that could not be created: %v, want a transient error", err)
 			}
-			time.Sleep(time.Minute) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+			time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 			disk.Fail(nil)
-			time.Sleep(time.Minute) //nolint:forbidigo // as above
+			time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 			wantFound("made later")
 			full()
 			for i := range 40 { // more than its journal holds
 				id := fmt.Sprintf("users/1%03d", i)
 				want = append(want, id)
 				store(id)
-				time.Sleep(time.Minute) //nolint:forbidigo // as above
+				time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 			}
 			x, _ = db.Indexes().Find(need)
 			if _, stale := find(t, db, x, "name", `"ada"`); !stale {

@@ -134,8 +134,8 @@ func (c *Patch) SizeBytes() int {
 }
 
 // hasPlanners reports whether any command in the batch is a planner.
-func (c *Batch) hasPlanners() bool {
-	for _, cmd := range c.Commands {
+func (b *Batch) hasPlanners() bool {
+	for _, cmd := range b.Commands {
 		if _, ok := asPlanner(cmd); ok {
 			return true
 		}
@@ -146,8 +146,8 @@ func (c *Batch) hasPlanners() bool {
 // makePlan plans each command in turn, taking the known writes of earlier commands into account.
 // The writer handles the rest. Most planning errors are also left to the writer, because an earlier
 // command may change what the script reads, or be rejected first.
-func (c *Batch) makePlan(ctx context.Context, db *DB, ahead, urgent *patch.PlanState) error {
-	for _, cmd := range c.Commands {
+func (b *Batch) makePlan(ctx context.Context, db *DB, ahead, urgent *patch.PlanState) error {
+	for _, cmd := range b.Commands {
 		switch cmd := cmd.(type) {
 		case *Put:
 			ahead.RecordWrite(cmd.In.ID, cmd.In.Data)

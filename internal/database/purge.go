@@ -19,13 +19,13 @@ type PurgeTombstones struct {
 }
 
 // Run implements Command.
-func (c *PurgeTombstones) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.Out, err = store.PurgeTombstones(tx, c.Limits, c.BatchMax)
+func (t *PurgeTombstones) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
+	t.Out, err = store.PurgeTombstones(tx, t.Limits, t.BatchMax)
 	return err
 }
 
 // SizeBytes implements Command.
-func (c *PurgeTombstones) SizeBytes() int { return 0 }
+func (t *PurgeTombstones) SizeBytes() int { return 0 }
 
 // CleanTombstones purges the deletion markers up to the given etag that all consumers have
 // acknowledged. For tombstones it ignores overdue consumers. It returns the number of document

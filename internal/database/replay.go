@@ -61,41 +61,41 @@ type replayer struct {
 }
 
 // play adds the command of e. If e starts a new transaction, it first runs the collected commands.
-func (p *replayer) play(ctx context.Context, e recording.Entry) error {
-	if e.Tx != p.tx {
-		if err := p.flush(ctx); err != nil {
+func (r *replayer) play(ctx context.Context, e recording.Entry) error {
+	if e.Tx != r.tx {
+		if err := r.flush(ctx); err != nil {
 			return err
 		}
-		p.tx = e.Tx
+		r.tx = e.Tx
 	}
 	if !e.Committed || e.Kind == recording.Other {
-		p.result.Skipped++
+		r.result.Skipped++
 		return nil
 	}
-	cmd, err := p.decodeCommand(e.Kind, e.Fields, e.At)
+	cmd, err := r.decodeCommand(e.Kind, e.Fields, e.At)
 	if err != nil {
 		return err
 	}
-	p.batch.Commands = append(p.batch.Commands, cmd)
+	r.batch.Commands = append(r.batch.Commands, cmd)
 	return nil
 }
 
-func (p *replayer) flush(ctx context.Context) error {
-	if len(p.batch.Commands) == 0 {
+func (r *replayer) flush(ctx context.Context) error {
+	if len(r.batch.Commands) == 0 {
 		return nil
 	}
-	if err := p.db.Do(ctx, &p.batch); err != nil {
+	if err := r.db.Do(ctx, &r.batch); err != nil {
 		return err
 	}
-	p.result.Commands += len(p.batch.Commands)
-	p.result.Transactions++
-	p.batch = Batch{}
+	r.result.Commands += len(r.batch.Commands)
+	r.result.Transactions++
+	r.batch = Batch{}
 	return nil
 }
 
 // decodeCommand reverses encodeCommand. at is the time when the command completed. The result does
 // not point into fields.
-func (p *replayer) decodeCommand(kind recording.Kind, fields [][]byte, at time.Time) (Command, error) {
+func (r *replayer) decodeCommand(kind recording.Kind, fields [][]byte, at time.Time) (Command, error) {
 	f := fieldReader{fields: fields}
 	var cmd Command
 	switch kind {
@@ -114,13 +114,13 @@ func (p *replayer) decodeCommand(kind recording.Kind, fields [][]byte, at time.T
 	case recording.Counters:
 		return decodeCounters(fields)
 	case recording.Batch:
-		return p.decodeBatch(fields, at)
+		return r.decodeBatch(fields, at)
 	case recording.NextHiLo:
 		c := &NextHiLo{In: docstore.HiLoRequest{Tag: string(f.next()), LastSize: f.number()}}
 		// preserve the age of the last range, which determines the size of the next
 		if last := f.next(); len(last) == 8 {
 			ago := at.Sub(time.Unix(0, int64(binary.BigEndian.Uint64(last))))
-			c.In.LastRangeAt = p.db.options.Now().Add(-ago)
+			c.In.LastRangeAt = r.db.options.Now().Add(-ago)
 		}
 		c.In.LastMax = f.number()
 		cmd = c
@@ -144,21 +144,21 @@ func (p *replayer) decodeCommand(kind recording.Kind, fields [][]byte, at time.T
 
 // decodeBatch decodes a batch, which cannot contain other batches. It skips and counts the commands
 // that cannot be replayed.
-func (p *replayer) decodeBatch(fields [][]byte, at time.Time) (Command, error) {
+func (r *replayer) decodeBatch(fields [][]byte, at time.Time) (Command, error) {
 	b := &Batch{Commands: make([]Command, 0, len(fields))}
 	for _, field := range fields {
 		if len(field) == 0 || recording.Kind(field[0]) == recording.Batch {
 			return nil, &recording.DecodeError{Reason: "a batch with something that is no single command"}
 		}
 		if recording.Kind(field[0]) == recording.Other {
-			p.result.Skipped++
+			r.result.Skipped++
 			continue
 		}
 		parts, err := recording.DecodeFields(field[1:])
 		if err != nil {
 			return nil, err
 		}
-		cmd, err := p.decodeCommand(recording.Kind(field[0]), parts, at)
+		cmd, err := r.decodeCommand(recording.Kind(field[0]), parts, at)
 		if err != nil {
 			return nil, err
 		}

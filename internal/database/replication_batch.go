@@ -36,61 +36,61 @@ type ReplicationBatch struct {
 }
 
 // allItems returns the items of the batch, whether it is external or not.
-func (c *ReplicationBatch) allItems() []bundle.Item {
-	if c.External == nil {
-		return c.Items
+func (b *ReplicationBatch) allItems() []bundle.Item {
+	if b.External == nil {
+		return b.Items
 	}
-	items := make([]bundle.Item, len(c.External.Items))
+	items := make([]bundle.Item, len(b.External.Items))
 	for i := range items {
-		items[i] = c.External.Items[i].Item
+		items[i] = b.External.Items[i].Item
 	}
 	return items
 }
 
 // Run implements Command.
-func (c *ReplicationBatch) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	position, err := store.PositionOf(tx, c.Source)
+func (b *ReplicationBatch) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	position, err := store.PositionOf(tx, b.Source)
 	if err != nil {
 		return err
 	}
-	if position != c.From && c.External == nil {
+	if position != b.From && b.External == nil {
 		return fault.Errorf(fault.Conflict, "a batch of replica %s begins at %+v, and the one before ended at %+v",
-			c.Source, c.From, position)
+			b.Source, b.From, position)
 	}
-	if err := store.AdvanceSettled(tx, c.Settled); err != nil {
+	if err := store.AdvanceSettled(tx, b.Settled); err != nil {
 		return err
 	}
 	settled, err := store.SettledVector(tx)
 	if err != nil {
 		return err
 	}
-	if err := c.apply(tx, store, settled); err != nil {
+	if err := b.apply(tx, store, settled); err != nil {
 		return err
 	}
-	if c.To != c.From {
-		if err := store.SetPosition(tx, c.Source, c.To); err != nil {
+	if b.To != b.From {
+		if err := store.SetPosition(tx, b.Source, b.To); err != nil {
 			return err
 		}
 	}
-	if err := store.AdvanceKnown(tx, c.Known); err != nil {
+	if err := store.AdvanceKnown(tx, b.Known); err != nil {
 		return err
 	}
-	c.Out, err = store.KnownVector(tx)
+	b.Out, err = store.KnownVector(tx)
 	return err
 }
 
-func (c *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settled changevector.Vector) error {
-	held, missing, err := store.RetainContents(tx, c.allItems(), c.Contents)
+func (b *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settled changevector.Vector) error {
+	held, missing, err := store.RetainContents(tx, b.allItems(), b.Contents)
 	if err != nil {
 		return err
 	}
 	for _, a := range missing {
-		if !c.Lost[a.Hash] {
+		if !b.Lost[a.Hash] {
 			return &blob.MissingError{Hash: a.Hash}
 		}
 	}
-	if c.External != nil {
-		if err := store.Receive(tx, c.External); err != nil {
+	if b.External != nil {
+		if err := store.Receive(tx, b.External); err != nil {
 			return err
 		}
 	}
@@ -98,18 +98,18 @@ func (c *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settl
 	if err != nil {
 		return err
 	}
-	c.Repeated, c.RepeatedBytes = 0, 0 // the command may run again
-	for i := range c.Items {
-		if err := store.Apply(tx, &c.Items[i], settled); err != nil {
-			return fmt.Errorf("change %q of another replica: %w", c.Items[i].ID, err)
+	b.Repeated, b.RepeatedBytes = 0, 0 // the command may run again
+	for i := range b.Items {
+		if err := store.Apply(tx, &b.Items[i], settled); err != nil {
+			return fmt.Errorf("change %q of another replica: %w", b.Items[i].ID, err)
 		}
 		after, err := store.LastEtag(tx)
 		if err != nil {
 			return err
 		}
 		if after == before {
-			c.Repeated++
-			c.RepeatedBytes += sizeOf(&c.Items[i])
+			b.Repeated++
+			b.RepeatedBytes += sizeOf(&b.Items[i])
 		}
 		before = after
 	}
@@ -117,12 +117,12 @@ func (c *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settl
 }
 
 // SizeBytes implements Command.
-func (c *ReplicationBatch) SizeBytes() (n int) {
-	for i := range c.Items {
-		n += sizeOf(&c.Items[i])
+func (b *ReplicationBatch) SizeBytes() (n int) {
+	for i := range b.Items {
+		n += sizeOf(&b.Items[i])
 	}
-	for i := 0; c.External != nil && i < len(c.External.Items); i++ {
-		n += sizeOf(&c.External.Items[i].Item)
+	for i := 0; b.External != nil && i < len(b.External.Items); i++ {
+		n += sizeOf(&b.External.Items[i].Item)
 	}
 	return n
 }
@@ -133,21 +133,21 @@ func sizeOf(item *bundle.Item) int { return len(item.Data) + len(item.Row) }
 type AdvanceSettled struct{ Vector changevector.Vector }
 
 // Run implements Command.
-func (c *AdvanceSettled) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	return store.AdvanceSettled(tx, c.Vector)
+func (s *AdvanceSettled) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	return store.AdvanceSettled(tx, s.Vector)
 }
 
 // SizeBytes implements Command.
-func (c *AdvanceSettled) SizeBytes() int { return 0 }
+func (s *AdvanceSettled) SizeBytes() int { return 0 }
 
 // AdvanceKnown records that this replica has every write in Vector, or a later version of the same
 // item.
 type AdvanceKnown struct{ Vector changevector.Vector }
 
 // Run implements Command.
-func (c *AdvanceKnown) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	return store.AdvanceKnown(tx, c.Vector)
+func (k *AdvanceKnown) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	return store.AdvanceKnown(tx, k.Vector)
 }
 
 // SizeBytes implements Command.
-func (c *AdvanceKnown) SizeBytes() int { return 0 }
+func (k *AdvanceKnown) SizeBytes() int { return 0 }

@@ -81,14 +81,14 @@ type stallTrace struct {
 	indexBusy            time.Duration
 }
 
-func (e *stallTrace) causeOf(run BatchRun) Cause {
+func (t *stallTrace) causeOf(run BatchRun) Cause {
 	half := run.Duration / 2
-	waitedForDisk := e.documentsIO[iometrics.JournalWrite] >= half
-	busiestCause, busy := e.busiest()
+	waitedForDisk := t.documentsIO[iometrics.JournalWrite] >= half
+	busiestCause, busy := t.busiest()
 	switch {
-	case e.throttled:
+	case t.throttled:
 		return CauseBackpressure
-	case e.documentsIO[iometrics.DataGrow] >= half:
+	case t.documentsIO[iometrics.DataGrow] >= half:
 		return CauseFileGrowth
 	case waitedForDisk && busy >= half/2:
 		return busiestCause
@@ -96,24 +96,24 @@ func (e *stallTrace) causeOf(run BatchRun) Cause {
 		return CauseLarge
 	case waitedForDisk:
 		return CauseDisk
-	case e.documentsIO[iometrics.JournalFill] >= half: // the commit had no journal file to write to
+	case t.documentsIO[iometrics.JournalFill] >= half: // the commit had no journal file to write to
 		return CauseNewJournal
-	case e.collected:
+	case t.collected:
 		return CauseCollector
 	}
 	return CauseProcessor
 }
 
 // busiest returns the activity, other than journal writes, that used the disk most.
-func (e *stallTrace) busiest() (cause Cause, busy time.Duration) {
+func (t *stallTrace) busiest() (cause Cause, busy time.Duration) {
 	for _, other := range [...]struct {
 		cause Cause
 		busy  time.Duration
 	}{
-		{CauseFlush, e.documentsIO[iometrics.DataWrite]},
-		{CauseSync, e.documentsIO[iometrics.Sync] + e.documentsIO[iometrics.HeaderWrite]},
-		{CauseNewJournal, e.documentsIO[iometrics.JournalFill]},
-		{CauseIndex, e.indexBusy},
+		{CauseFlush, t.documentsIO[iometrics.DataWrite]},
+		{CauseSync, t.documentsIO[iometrics.Sync] + t.documentsIO[iometrics.HeaderWrite]},
+		{CauseNewJournal, t.documentsIO[iometrics.JournalFill]},
+		{CauseIndex, t.indexBusy},
 	} {
 		if other.busy > busy {
 			cause, busy = other.cause, other.busy

@@ -150,27 +150,27 @@ type uploadState struct {
 	content bundle.Content
 }
 
-func (r *uploadState) writePart(ctx context.Context, part []byte) error {
-	cmd := writeUploadPart{cleaner: &r.uploads.db.cleaner, uploads: r.uploads, content: r.content, part: part}
-	db := r.uploads.db
+func (s *uploadState) writePart(ctx context.Context, part []byte) error {
+	cmd := writeUploadPart{cleaner: &s.uploads.db.cleaner, uploads: s.uploads, content: s.content, part: part}
+	db := s.uploads.db
 	if err := db.Do(db.untracked(ctx), &cmd); err != nil {
 		return err
 	}
-	r.content = cmd.out
+	s.content = cmd.out
 	return nil
 }
 
 // finish buffers the tail of the content for the command that attaches it. If other contents have
 // used up the buffer limit, it writes the tail instead.
-func (r *uploadState) finish(ctx context.Context, rest []byte) (bundle.Content, error) {
-	r.hash.Sum(r.content.Hash[:0])
-	if r.uploads.bufferedBytes+len(rest) > uploadBufferBytesMax {
-		err := r.writePart(ctx, rest)
-		return r.content, err
+func (s *uploadState) finish(ctx context.Context, rest []byte) (bundle.Content, error) {
+	s.hash.Sum(s.content.Hash[:0])
+	if s.uploads.bufferedBytes+len(rest) > uploadBufferBytesMax {
+		err := s.writePart(ctx, rest)
+		return s.content, err
 	}
-	r.uploads.bufferedBytes += len(rest)
-	r.content.Rest = bytes.Clone(rest)
-	return r.content, nil
+	s.uploads.bufferedBytes += len(rest)
+	s.content.Rest = bytes.Clone(rest)
+	return s.content, nil
 }
 
 // writeUploadPart is the command that stores one part of an upload.
@@ -183,12 +183,12 @@ type writeUploadPart struct {
 }
 
 // Run implements Command.
-func (c *writeUploadPart) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	if c.out, err = store.WriteChunks(tx, c.content, c.part); err == nil && c.content.Number == 0 {
-		c.cleaner.beginUpload(c.uploads, c.out.Number)
+func (p *writeUploadPart) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
+	if p.out, err = store.WriteChunks(tx, p.content, p.part); err == nil && p.content.Number == 0 {
+		p.cleaner.beginUpload(p.uploads, p.out.Number)
 	}
 	return err
 }
 
 // SizeBytes implements Command.
-func (c *writeUploadPart) SizeBytes() int { return len(c.part) }
+func (p *writeUploadPart) SizeBytes() int { return len(p.part) }

@@ -118,23 +118,23 @@ func (r *Result) includeFacetTerms(field string, all []facetBucket) {
 }
 
 // appendJSON appends the count and the aggregates of one bucket.
-func (s *facetAggregation) appendJSON(dst []byte, v *facetBucket) []byte {
+func (a *facetAggregation) appendJSON(dst []byte, v *facetBucket) []byte {
 	dst = append(dst, `{"Name":`...)
-	if s.name == "" {
+	if a.name == "" {
 		dst = append(dst, "null"...)
 	} else {
-		dst = jsondoc.AppendString(dst, s.name)
+		dst = jsondoc.AppendString(dst, a.name)
 	}
 	dst = jsondoc.AppendString(append(dst, `,"Range":`...), v.text)
 	dst = strconv.AppendInt(append(dst, `,"Count":`...), int64(v.Rows), 10)
 	var sum inverted.Aggregate
-	if s.fieldIndex < len(v.Aggregates) {
-		sum = v.Aggregates[s.fieldIndex]
+	if a.fieldIndex < len(v.Aggregates) {
+		sum = v.Aggregates[a.fieldIndex]
 	}
-	dst = appendAggregate(dst, "Sum", s.wantSum, sum.Total)
-	dst = appendAggregate(dst, "Min", s.wantMin && sum.Count > 0, sum.Min)
-	dst = appendAggregate(dst, "Max", s.wantMax && sum.Count > 0, sum.Max)
-	dst = appendAggregate(dst, "Average", s.wantAverage && sum.Count > 0, sum.Mean())
+	dst = appendAggregate(dst, "Sum", a.wantSum, sum.Total)
+	dst = appendAggregate(dst, "Min", a.wantMin && sum.Count > 0, sum.Min)
+	dst = appendAggregate(dst, "Max", a.wantMax && sum.Count > 0, sum.Max)
+	dst = appendAggregate(dst, "Average", a.wantAverage && sum.Count > 0, sum.Mean())
 	return append(dst, '}')
 }
 

@@ -108,15 +108,15 @@ type filteredMatches struct {
 	total   int64    // number of matches kept
 }
 
-func (s *filteredMatches) keep(i int) {
-	for i>>6 >= len(s.kept) {
-		s.kept = append(s.kept, 0)
+func (m *filteredMatches) keep(i int) {
+	for i>>6 >= len(m.kept) {
+		m.kept = append(m.kept, 0)
 	}
-	s.kept[i>>6] |= 1 << (i & 63)
-	s.total++
+	m.kept[i>>6] |= 1 << (i & 63)
+	m.total++
 }
 
-func (s *filteredMatches) has(i int) bool { return i>>6 < len(s.kept) && s.kept[i>>6]&(1<<(i&63)) != 0 }
+func (m *filteredMatches) has(i int) bool { return i>>6 < len(m.kept) && m.kept[i>>6]&(1<<(i&63)) != 0 }
 
 // applyFilter scans the matches if the query has a filter clause or select distinct.
 func (r *Result) applyFilter() error {

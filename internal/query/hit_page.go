@@ -50,39 +50,39 @@ type hitBatch struct {
 
 var hitBatchPool = sync.Pool{New: func() any { return new(hitBatch) }}
 
-func (p *hitBatch) release() {
-	p.documents.Release()
-	*p = hitBatch{}
-	hitBatchPool.Put(p)
+func (b *hitBatch) release() {
+	b.documents.Release()
+	*b = hitBatch{}
+	hitBatchPool.Put(b)
 }
 
 // flush yields the rows for the collected hits. It returns false if the page is complete, the
 // consumer stopped, or an error occurred.
-func (p *hitBatch) flush(yield func(Row, error) bool) bool {
-	r, count := p.r, p.count
-	p.count = 0
+func (b *hitBatch) flush(yield func(Row, error) bool) bool {
+	r, count := b.r, b.count
+	b.count = 0
 	i := 0
 	document := r.documentOf
 	if r.db.Index.Group == nil && !r.page.Entries {
-		p.documents.Find(p.ids[:count])
-		document = func(string) (docstore.Document, bool, error) { return p.documents.Get(i) }
+		b.documents.Find(b.ids[:count])
+		document = func(string) (docstore.Document, bool, error) { return b.documents.Get(i) }
 	}
 	for ; i < count; i++ {
-		ok, err := r.readHit(&p.row, &p.hits[i], document)
+		ok, err := r.readHit(&b.row, &b.hits[i], document)
 		if !ok && err == nil {
-			p.deleted++
+			b.deleted++
 			continue
 		}
-		p.remaining--
-		r.Skipped = int64(p.duplicates[i] + p.deleted)
-		if err == nil && p.row.Encoded == nil {
-			err = r.collectExtras(&p.row)
+		b.remaining--
+		r.Skipped = int64(b.duplicates[i] + b.deleted)
+		if err == nil && b.row.Encoded == nil {
+			err = r.collectExtras(&b.row)
 		}
-		row := p.row
-		p.row = Row{} // do not pin a large document while a slow client reads
+		row := b.row
+		b.row = Row{} // do not pin a large document while a slow client reads
 		if !yield(row, err) || err != nil {
 			return false
 		}
 	}
-	return p.remaining > 0
+	return b.remaining > 0
 }

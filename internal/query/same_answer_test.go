@@ -67,11 +67,11 @@ func newIndexFixture(t rapid.TB) *indexFixture {
 	return l
 }
 
-func (l *indexFixture) open(t rapid.TB) {
+func (fi *indexFixture) open(t rapid.TB) {
 	t.Helper()
 	var err error
-	l.env, err = storage.Open(storage.Options{
-		FS: l.disk, Dir: "index", ManualFlush: true, Rand: rand.New(rand.NewPCG(1, 2)),
+	fi.env, err = storage.Open(storage.Options{
+		FS: fi.disk, Dir: "index", ManualFlush: true, Rand: rand.New(rand.NewPCG(1, 2)),
 		Now: func() time.Time { return time.Unix(1e9, 0) },
 	})
 	if err != nil {
@@ -81,8 +81,8 @@ func (l *indexFixture) open(t rapid.TB) {
 	for _, f := range allFields() {
 		options[f.Name()] = entry.Options{Indexing: [...]entry.Indexing{index.Exact: entry.Exact, index.Search: entry.Search}[f.Kind], Positions: f.Positions}
 	}
-	l.view(t, func(tx storage.Tx) error {
-		l.w, err = inverted.NewWriter(tx, options)
+	fi.view(t, func(tx storage.Tx) error {
+		fi.w, err = inverted.NewWriter(tx, options)
 		return err
 	})
 }
@@ -95,42 +95,42 @@ func allFields() []index.RequiredField {
 	return all
 }
 
-func (l *indexFixture) close(t rapid.TB) {
+func (fi *indexFixture) close(t rapid.TB) {
 	t.Helper()
-	l.view(t, func(tx storage.Tx) error {
+	fi.view(t, func(tx storage.Tx) error {
 		for err := range inverted.Check(tx) {
 			t.Error(err)
 		}
 		return nil
 	})
-	if err := l.env.Close(); err != nil {
+	if err := fi.env.Close(); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (l *indexFixture) view(t rapid.TB, fn func(storage.Tx) error) {
+func (fi *indexFixture) view(t rapid.TB, fn func(storage.Tx) error) {
 	t.Helper()
-	if err := l.env.View(func(tx *storage.ReadTx) error { return fn(tx) }); err != nil {
+	if err := fi.env.View(func(tx *storage.ReadTx) error { return fn(tx) }); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // change writes and deletes some documents, in one batch.
-func (l *indexFixture) change(t *rapid.T) {
+func (fi *indexFixture) change(t *rapid.T) {
 	t.Helper()
 	for range rapid.IntRange(1, 8).Draw(t, "changes") {
 		first := rapid.IntRange(1, 12).Draw(t, "id")
-		_, exists := l.docs[idOf(first)]
+		_, exists := fi.docs[idOf(first)]
 		var doc jsondoc.Doc
 		if !exists || rapid.IntRange(0, 3).Draw(t, "delete") < 3 {
 			doc = querytest.DrawDocument(t)
 		}
 		row := entryOf(doc)
-		for i := range l.copies {
-			l.write(t, idOf(first+12*i), doc, row)
+		for i := range fi.copies {
+			fi.write(t, idOf(first+12*i), doc, row)
 		}
 	}
-	if err := l.env.Update(l.w.Flush); err != nil {
+	if err := fi.env.Update(fi.w.Flush); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -138,15 +138,15 @@ func (l *indexFixture) change(t *rapid.T) {
 func idOf(n int) string { return "things/" + strconv.Itoa(n) }
 
 // write puts a document, or deletes it if doc is nil.
-func (l *indexFixture) write(t rapid.TB, id string, doc jsondoc.Doc, row entry.Entry) {
+func (fi *indexFixture) write(t rapid.TB, id string, doc jsondoc.Doc, row entry.Entry) {
 	t.Helper()
 	var err error
 	if doc == nil {
-		delete(l.docs, id)
-		err = l.w.Delete(id)
+		delete(fi.docs, id)
+		err = fi.w.Delete(id)
 	} else {
-		l.docs[id] = doc
-		err = l.w.Put(id, []entry.Entry{row})
+		fi.docs[id] = doc
+		err = fi.w.Put(id, []entry.Entry{row})
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -175,7 +175,7 @@ func entryOf(doc jsondoc.Doc) entry.Entry {
 }
 
 // checkQuery runs a query on the index and checks the result against the documents.
-func (l *indexFixture) checkQuery(t rapid.TB, q querytest.Query) {
+func (fi *indexFixture) checkQuery(t rapid.TB, q querytest.Query) {
 	t.Helper()
 	plan, err := query.NewPlan(q.Parsed, q.Params)
 	if err != nil {
@@ -186,7 +186,7 @@ func (l *indexFixture) checkQuery(t rapid.TB, q querytest.Query) {
 		return // the query needs no index
 	}
 	var ids []string
-	l.view(t, func(tx storage.Tx) error {
+	fi.view(t, func(tx storage.Tx) error {
 		r, err := inverted.NewReader(tx)
 		if err != nil {
 			return err
@@ -206,5 +206,5 @@ func (l *indexFixture) checkQuery(t rapid.TB, q querytest.Query) {
 		}
 		return nil
 	})
-	l.docs.Check(t, q, ids)
+	fi.docs.Check(t, q, ids)
 }

@@ -46,21 +46,21 @@ func newIndexedDatabase(t testing.TB) *indexedDatabase {
 
 // write stores and indexes a document. Each item of lines becomes an entry with the item and the
 // document's other fields.
-func (x *indexedDatabase) write(t testing.TB, id, text string) {
+func (d *indexedDatabase) write(t testing.TB, id, text string) {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}
-	x.update(t, func(tx *storage.WriteTx) error {
-		_, err := x.store.Put(tx, docstore.Put{ID: id, Data: doc})
+	d.update(t, func(tx *storage.WriteTx) error {
+		_, err := d.store.Put(tx, docstore.Put{ID: id, Data: doc})
 		return err
 	})
-	x.index(t, id, doc)
+	d.index(t, id, doc)
 }
 
 // index adds doc to the index without storing it.
-func (x *indexedDatabase) index(t testing.TB, id string, doc jsondoc.Doc) {
+func (d *indexedDatabase) index(t testing.TB, id string, doc jsondoc.Doc) {
 	t.Helper()
 	var fields []entry.Field
 	for name, v := range doc.Root().Fields() {
@@ -75,7 +75,7 @@ func (x *indexedDatabase) index(t testing.TB, id string, doc jsondoc.Doc) {
 			entries = append(entries, entry.Entry{Fields: append(slices.Clip(fields), entry.Field{Name: "line", Value: line})})
 		}
 	}
-	err := x.indexEnv.Update(func(tx *storage.WriteTx) error {
+	err := d.indexEnv.Update(func(tx *storage.WriteTx) error {
 		w, err := inverted.NewWriter(tx, map[string]entry.Options{"city": {Stored: true}, "line": {Stored: true}, "body": {Indexing: entry.Search}})
 		if err != nil {
 			return err
@@ -92,31 +92,31 @@ func (x *indexedDatabase) index(t testing.TB, id string, doc jsondoc.Doc) {
 
 // queryIDs runs a query on snapshots of the index and the documents, and returns the IDs of its
 // rows.
-func (x *indexedDatabase) queryIDs(t *testing.T, text string, page query.Page) (rows []string, r *query.Result) {
+func (d *indexedDatabase) queryIDs(t *testing.T, text string, page query.Page) (rows []string, r *query.Result) {
 	t.Helper()
-	r = x.queryEach(t, text, "", page, func(_ *query.Result, row *query.Row) { rows = append(rows, row.Document.ID) })
+	r = d.queryEach(t, text, "", page, func(_ *query.Result, row *query.Row) { rows = append(rows, row.Document.ID) })
 	return rows, r
 }
 
 // queryEach runs a query on snapshots of the index and the documents, and calls each for every row.
-func (x *indexedDatabase) queryEach(t *testing.T, text, params string, page query.Page, each func(*query.Result, *query.Row)) (r *query.Result) {
+func (d *indexedDatabase) queryEach(t *testing.T, text, params string, page query.Page, each func(*query.Result, *query.Row)) (r *query.Result) {
 	t.Helper()
 	p, err := plan(t, text, params)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return x.run(t, p, page, each)
+	return d.run(t, p, page, each)
 }
 
-func (x *indexedDatabase) run(t testing.TB, p *query.Plan, page query.Page, each func(*query.Result, *query.Row)) (r *query.Result) {
+func (d *indexedDatabase) run(t testing.TB, p *query.Plan, page query.Page, each func(*query.Result, *query.Row)) (r *query.Result) {
 	t.Helper()
-	err := x.indexEnv.View(func(tx *storage.ReadTx) error {
+	err := d.indexEnv.View(func(tx *storage.ReadTx) error {
 		reader, err := inverted.NewReader(tx)
 		if err != nil {
 			return err
 		}
-		return x.env.View(func(documents *storage.ReadTx) error {
-			in := query.Database{Store: x.store, Index: &query.Index{Name: "Shops", Reader: reader, Etag: int64(tx.ID())}}
+		return d.env.View(func(documents *storage.ReadTx) error {
+			in := query.Database{Store: d.store, Index: &query.Index{Name: "Shops", Reader: reader, Etag: int64(tx.ID())}}
 			if r, err = p.Run(context.Background(), documents, in, page); err != nil {
 				return err
 			}

@@ -113,20 +113,20 @@ func (b *planner) stringOperand(v rql.Value) stringOperand {
 }
 
 // columnName returns the default name of a column that has t as its argument.
-func (t *stringOperand) columnName(written rql.Value) string {
-	if t.from != nil {
-		return t.from.text()
+func (o *stringOperand) columnName(written rql.Value) string {
+	if o.from != nil {
+		return o.from.text()
 	}
-	if p, ok := written.(*rql.Param); ok && t.text == "" {
+	if p, ok := written.(*rql.Param); ok && o.text == "" {
 		return p.Name
 	}
-	return t.text
+	return o.text
 }
 
-func (t *stringOperand) eval(p *projector) string {
-	if t.from == nil {
-		return t.text
+func (o *stringOperand) eval(p *projector) string {
+	if o.from == nil {
+		return o.text
 	}
-	v, _ := p.find(t.from)
+	v, _ := p.find(o.from)
 	return v.Str()
 }

@@ -78,23 +78,23 @@ type compiledSorter struct {
 	program *script.Program
 }
 
-func (w *compiledSorter) compile(before, code, after string, kind script.Kind) (err error) {
-	if w.engine == nil {
+func (s *compiledSorter) compile(before, code, after string, kind script.Kind) (err error) {
+	if s.engine == nil {
 		return &ScriptsMissingError{}
 	}
-	w.text.add(before)
-	w.text.addScript(&rql.Script{Pos: rql.Pos{Line: 1, Col: 1}, Text: code}, false)
-	w.text.add(after)
-	if w.program, err = w.engine.Compile(w.text.text.String(), kind); err != nil {
-		return &SorterCodeError{w.name, w.text.relocateError(err)}
+	s.text.add(before)
+	s.text.addScript(&rql.Script{Pos: rql.Pos{Line: 1, Col: 1}, Text: code}, false)
+	s.text.add(after)
+	if s.program, err = s.engine.Compile(s.text.text.String(), kind); err != nil {
+		return &SorterCodeError{s.name, s.text.relocateError(err)}
 	}
 	return nil
 }
 
-func (w *compiledSorter) run(run func(*script.Program, script.Input) (script.Result, error), in script.Input) ([]byte, error) {
-	result, err := run(w.program, in)
+func (s *compiledSorter) run(run func(*script.Program, script.Input) (script.Result, error), in script.Input) ([]byte, error) {
+	result, err := run(s.program, in)
 	if err != nil {
-		return nil, &SorterCodeError{w.name, w.text.relocateError(err)}
+		return nil, &SorterCodeError{s.name, s.text.relocateError(err)}
 	}
 	return result.Returned, nil
 }

@@ -8,10 +8,10 @@ import (
 )
 
 // querySummaries runs a facet or suggestion query and returns its rows as JSON.
-func (x *indexedDatabase) querySummaries(t *testing.T, text, params string) []string {
+func (d *indexedDatabase) querySummaries(t *testing.T, text, params string) []string {
 	t.Helper()
 	var rows []string
-	x.queryEach(t, text, params, wholePage, func(r *query.Result, row *query.Row) {
+	d.queryEach(t, text, params, wholePage, func(r *query.Result, row *query.Row) {
 		out, err := r.AppendRow(nil, row)
 		if err != nil {
 			t.Fatal(err)

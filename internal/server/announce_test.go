@@ -43,7 +43,7 @@ func TestOpen_NeedsNoLeader(t *testing.T) {
 		if took := time.Since(start); took > 0 || s.NodeTag() != "B" {
 			t.Errorf("node %s opened after %v, want B at once", s.NodeTag(), took)
 		}
-		time.Sleep(5 * time.Second) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 		if n, _ := s.Cluster().State().Node("B"); n.URL != "http://b" {
 			t.Errorf("address %q was committed without a majority", n.URL)
 		}

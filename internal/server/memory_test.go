@@ -23,16 +23,16 @@ type fakeMeminfo struct {
 	available int64      // in MiB
 }
 
-func (g *fakeMeminfo) set(mib int64) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.available = mib
+func (m *fakeMeminfo) set(mib int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.available = mib
 }
 
-func (g *fakeMeminfo) Open(name string) (fs.File, error) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	text := fmt.Sprintf("MemTotal: %d kB\nMemAvailable: %d kB\n", 512<<10, g.available<<10)
+func (m *fakeMeminfo) Open(name string) (fs.File, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	text := fmt.Sprintf("MemTotal: %d kB\nMemAvailable: %d kB\n", 512<<10, m.available<<10)
 	return fstest.MapFS{"proc/meminfo": {Data: []byte(text)}}.Open(name)
 }
 
@@ -47,7 +47,7 @@ func monitoredOptions(g *fakeMeminfo) (server.Options, *bytes.Buffer) {
 }
 
 func advanceSeconds(n int) {
-	time.Sleep(time.Duration(n) * time.Second) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+	time.Sleep(time.Duration(n) * time.Second) //nolint:forbidigo // virtual time
 	synctest.Wait()
 }
 

@@ -45,7 +45,7 @@ func TestServer_RetriesOpenAfterDiskFull(t *testing.T) {
 			t.Errorf("open on a full disk: %v, want *storage.DiskFullError in it", err)
 		}
 		disk.Fail(nil)
-		time.Sleep(3 * time.Second) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+		time.Sleep(3 * time.Second) //nolint:forbidigo // virtual time
 		synctest.Wait()
 		mustFind(t, s, "Shop")
 	})
@@ -63,7 +63,7 @@ func TestCreateDatabase_CreatesNothingOnAFullDisk(t *testing.T) {
 		_, err := s.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "Refused"})
 		wantError[*storage.DiskFullError](t, err, fault.Unavailable)
 		disk.SetSizeBytesMax(0)
-		time.Sleep(3 * time.Second) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+		time.Sleep(3 * time.Second) //nolint:forbidigo // virtual time
 		synctest.Wait()
 		_, err = s.Database(t.Context(), "Refused")
 		wantError[*state.DatabaseMissingError](t, err, fault.NotFound)
@@ -99,7 +99,7 @@ func TestServer_RetriesOpenAfterLastReaderEnds(t *testing.T) {
 		if err := <-ended; err != nil {
 			t.Error(err)
 		}
-		time.Sleep(3 * time.Second) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+		time.Sleep(3 * time.Second) //nolint:forbidigo // virtual time
 		synctest.Wait()
 		mustFind(t, s, "Shop")
 	})

@@ -136,7 +136,7 @@ type Server struct {
 	randMu sync.Mutex
 	rand   *mathrand.Rand
 
-	ctx     context.Context    //nolint:containedctx // ends when Close begins, with what the server does by itself
+	ctx     context.Context    //nolint:containedctx // Close cancels it to stop background work
 	closing <-chan struct{}    // closed when Close begins
 	stop    context.CancelFunc // cancels ctx, which stops the goroutines below
 	loops   sync.WaitGroup     // the background loops of the server and its services

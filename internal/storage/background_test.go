@@ -23,7 +23,7 @@ func TestBackground_FlushesAndSyncsWhenIdle(t *testing.T) {
 		must(t, put(env, "key", "value"))
 		after := func(d time.Duration, flushes, syncs uint64, unsynced bool) {
 			t.Helper()
-			time.Sleep(d) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+			time.Sleep(d) //nolint:forbidigo // virtual time
 			synctest.Wait()
 			s := env.Stats()
 			if s.Flushes-before.Flushes != flushes || s.Syncs-before.Syncs != syncs || (s.UnsyncedBytes > 0) != unsynced {
@@ -53,13 +53,13 @@ func TestBackground_RetriesFlushAfterFullDisk(t *testing.T) {
 			}
 			return nil
 		})
-		time.Sleep(10 * time.Second) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+		time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
 		synctest.Wait()
 		if s := env.Stats(); s.UnflushedBytes == 0 || env.Failed() != nil {
 			t.Fatalf("%d bytes unflushed, failed: %v; want some, and no failure", s.UnflushedBytes, env.Failed())
 		}
 		disk.Fail(nil)
-		time.Sleep(5 * time.Second) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 		synctest.Wait()
 		if s := env.Stats(); s.UnflushedBytes != 0 {
 			t.Errorf("%d bytes unflushed 5 s after space came back", s.UnflushedBytes)

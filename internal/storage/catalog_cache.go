@@ -28,17 +28,17 @@ type cachedStructure struct {
 	state structureState
 }
 
-func (k *cachedName) is(name string) bool { return k.ready.Load() && k.name == name }
+func (n *cachedName) is(name string) bool { return n.ready.Load() && n.name == name }
 
 // find returns the state of the named structure in tx's catalog, or nil if it does not exist.
-func (k *catalogCache) find(tx *ReadTx, name string) (*structureState, error) {
-	for i := 0; i < cachedStructuresMax && k.structures[i].claimed.Load(); i++ {
-		if slot := &k.structures[i]; slot.is(name) {
+func (c *catalogCache) find(tx *ReadTx, name string) (*structureState, error) {
+	for i := 0; i < cachedStructuresMax && c.structures[i].claimed.Load(); i++ {
+		if slot := &c.structures[i]; slot.is(name) {
 			return &slot.state, nil
 		}
 	}
-	for i := 0; i < cachedMissingMax && k.missing[i].claimed.Load(); i++ {
-		if k.missing[i].is(name) {
+	for i := 0; i < cachedMissingMax && c.missing[i].claimed.Load(); i++ {
+		if c.missing[i].is(name) {
 			return nil, nil
 		}
 	}
@@ -47,19 +47,19 @@ func (k *catalogCache) find(tx *ReadTx, name string) (*structureState, error) {
 		return nil, err
 	}
 	if !found {
-		k.addMissing(name)
+		c.addMissing(name)
 		return nil, nil
 	}
-	return k.add(name, s), nil
+	return c.add(name, s), nil
 }
 
 // claim tries to reserve the slot for the caller, and reports whether it was free. Two racing
 // readers may cache the same name twice, which only wastes a slot.
-func (k *cachedName) claim() bool { return !k.claimed.Load() && !k.claimed.Swap(true) }
+func (n *cachedName) claim() bool { return !n.claimed.Load() && !n.claimed.Swap(true) }
 
-func (k *catalogCache) add(name string, s structureState) *structureState {
-	for i := range k.structures {
-		if slot := &k.structures[i]; slot.claim() {
+func (c *catalogCache) add(name string, s structureState) *structureState {
+	for i := range c.structures {
+		if slot := &c.structures[i]; slot.claim() {
 			slot.name, slot.state = name, s
 			slot.ready.Store(true)
 			return &slot.state
@@ -68,9 +68,9 @@ func (k *catalogCache) add(name string, s structureState) *structureState {
 	return new(s)
 }
 
-func (k *catalogCache) addMissing(name string) {
-	for i := range k.missing {
-		if slot := &k.missing[i]; slot.claim() {
+func (c *catalogCache) addMissing(name string) {
+	for i := range c.missing {
+		if slot := &c.missing[i]; slot.claim() {
 			slot.name = name
 			slot.ready.Store(true)
 			return

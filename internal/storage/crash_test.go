@@ -150,28 +150,28 @@ func TestCommit_SurvivesPowerCut(t *testing.T) {
 	seen.want(t)
 }
 
-func (r *crashCoverage) add(other *crashCoverage) {
-	r.Journals.Recycled += other.Journals.Recycled
-	r.Journals.Rotations += other.Journals.Rotations
-	r.FilesGrown += other.FilesGrown
-	r.Syncs += other.Syncs
-	r.CommitsAhead += other.CommitsAhead
-	r.depth = max(r.depth, other.depth)
-	r.inFlightKept += other.inFlightKept
-	r.inFlightLost += other.inFlightLost
-	r.replayed += other.replayed
-	r.crashedInRecovery += other.crashedInRecovery
-	r.spilled += other.spilled
+func (c *crashCoverage) add(other *crashCoverage) {
+	c.Journals.Recycled += other.Journals.Recycled
+	c.Journals.Rotations += other.Journals.Rotations
+	c.FilesGrown += other.FilesGrown
+	c.Syncs += other.Syncs
+	c.CommitsAhead += other.CommitsAhead
+	c.depth = max(c.depth, other.depth)
+	c.inFlightKept += other.inFlightKept
+	c.inFlightLost += other.inFlightLost
+	c.replayed += other.replayed
+	c.crashedInRecovery += other.crashedInRecovery
+	c.spilled += other.spilled
 }
 
-func (r *crashCoverage) want(t *testing.T) {
+func (c *crashCoverage) want(t *testing.T) {
 	t.Helper()
 	for name, n := range map[string]int{
-		"journal recycled": int(r.Journals.Recycled), "journal rotated": int(r.Journals.Rotations),
-		"pipelined commit": int(r.CommitsAhead),
-		"data file grown":  int(r.FilesGrown), "header written": int(r.Syncs), "root split": r.depth - 1,
-		"transaction in flight kept": r.inFlightKept, "transaction in flight lost": r.inFlightLost, "records replayed": r.replayed,
-		"power cut in recovery": r.crashedInRecovery, "recovery spilled pages": r.spilled,
+		"journal recycled": int(c.Journals.Recycled), "journal rotated": int(c.Journals.Rotations),
+		"pipelined commit": int(c.CommitsAhead),
+		"data file grown":  int(c.FilesGrown), "header written": int(c.Syncs), "root split": c.depth - 1,
+		"transaction in flight kept": c.inFlightKept, "transaction in flight lost": c.inFlightLost, "records replayed": c.replayed,
+		"power cut in recovery": c.crashedInRecovery, "recovery spilled pages": c.spilled,
 	} {
 		t.Logf("%s: %d", name, n)
 		if n == 0 {
@@ -264,18 +264,18 @@ func recoveryOptions(crashed *memfs.FS, op int) storage.Options {
 	return opts
 }
 
-func (r *crashCoverage) record(env *storage.Env, allowed []uint64, digest uint64) {
+func (c *crashCoverage) record(env *storage.Env, allowed []uint64, digest uint64) {
 	if env.Stats().RecoveredRecords > 0 {
-		r.replayed++
+		c.replayed++
 	}
 	if env.Stats().RecoverySpills > 0 {
-		r.spilled++
+		c.spilled++
 	}
 	switch {
 	case len(allowed) == 2 && digest == allowed[1]:
-		r.inFlightKept++
+		c.inFlightKept++
 	case len(allowed) == 2:
-		r.inFlightLost++
+		c.inFlightLost++
 	}
 }
 

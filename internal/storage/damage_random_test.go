@@ -72,26 +72,26 @@ func newDamageTarget(t *testing.T, number uint64) damageTarget {
 
 // compact runs a compaction, and keeps the crash image of the first operation at which reached is
 // true.
-func (p *damageTarget) compact(t *testing.T, reached func(*memfs.FS) bool) {
+func (d *damageTarget) compact(t *testing.T, reached func(*memfs.FS) bool) {
 	t.Helper()
-	disk := p.disk.AfterCrash(memfs.AllWritten, 0, memfs.Record())
-	opts := p.options(disk)
+	disk := d.disk.AfterCrash(memfs.AllWritten, 0, memfs.Record())
+	opts := d.options(disk)
 	opts.MaxUnflushedBytes = 16 << 20
 	_, err := compact(opts, storagetest.Parts())
 	must(t, err)
-	p.close(opts)
-	p.digests = p.digests[len(p.digests)-1:] // the copy has only the last state
+	d.close(opts)
+	d.digests = d.digests[len(d.digests)-1:] // the copy has only the last state
 	for op := range disk.OpCount() {
-		if p.disk = disk.CrashAt(op, memfs.AllWritten, 0); reached(p.disk) {
+		if d.disk = disk.CrashAt(op, memfs.AllWritten, 0); reached(d.disk) {
 			return
 		}
 	}
 	t.Fatal("the compaction never reached the wanted state")
 }
 
-func (p *damageTarget) options(disk vfs.FS) storage.Options {
-	if p.algorithm != 0 {
-		return encrypted(disk, p.algorithm)
+func (d *damageTarget) options(disk vfs.FS) storage.Options {
+	if d.algorithm != 0 {
+		return encrypted(disk, d.algorithm)
 	}
 	return storagetest.Options(disk)
 }
@@ -171,9 +171,9 @@ func randomDamage(disk *memfs.FS, random *rand.Rand) injectedDamage {
 }
 
 // kindOfFile classifies the damaged file h.file.
-func (h injectedDamage) kindOfFile() string {
-	switch base := path.Base(h.file); {
-	case strings.Contains(h.file, "/compact/"):
+func (d injectedDamage) kindOfFile() string {
+	switch base := path.Base(d.file); {
+	case strings.Contains(d.file, "/compact/"):
 		return "copy"
 	case strings.HasPrefix(base, "spare"):
 		return "spare journal"
@@ -193,61 +193,61 @@ func (h injectedDamage) kindOfFile() string {
 // lostCommitsMax returns how many of the last commits the damage may lose undetected if it hits
 // their records. That is as many as one bit or one page can affect, or any number if a journal was
 // truncated or exchanged. The loss of a record in the middle of the log is always detected.
-func (h injectedDamage) lostCommitsMax() int {
-	exchanged := h.kind == "exchange"
+func (d injectedDamage) lostCommitsMax() int {
+	exchanged := d.kind == "exchange"
 	switch {
-	case !strings.Contains(h.file, "journal") && !(exchanged && strings.Contains(h.other, "journal")):
+	case !strings.Contains(d.file, "journal") && !(exchanged && strings.Contains(d.other, "journal")):
 		return 0
-	case exchanged || h.kind == "cut":
+	case exchanged || d.kind == "cut":
 		return 20 // the number of commits after the last sync
-	case h.kind == "flip":
+	case d.kind == "flip":
 		return 1
 	default:
 		return page.SizeBytes / 4096 // 4096 is the minimum size of a record
 	}
 }
 
-func (h injectedDamage) String() string {
-	return fmt.Sprintf("%s of %s at %d (from %d of %s)", h.kind, h.file, h.at, h.from, h.other)
+func (d injectedDamage) String() string {
+	return fmt.Sprintf("%s of %s at %d (from %d of %s)", d.kind, d.file, d.at, d.from, d.other)
 }
 
 // apply corrupts the files on disk.
-func (h injectedDamage) apply(disk *memfs.FS) {
+func (d injectedDamage) apply(disk *memfs.FS) {
 	var other []byte
-	disk.Corrupt(h.other, func(b []byte) []byte { other = bytes.Clone(b); return b })
-	disk.Corrupt(h.file, func(b []byte) []byte {
+	disk.Corrupt(d.other, func(b []byte) []byte { other = bytes.Clone(b); return b })
+	disk.Corrupt(d.file, func(b []byte) []byte {
 		old := bytes.Clone(b)
-		if h.kind == "exchange" {
+		if d.kind == "exchange" {
 			b = other
 		} else if len(b) > 0 {
-			b = h.corrupt(b, other)
+			b = d.corrupt(b, other)
 		}
 		other = old
 		return b
 	})
-	if h.kind == "exchange" && h.file != h.other {
-		disk.Corrupt(h.other, func([]byte) []byte { return other })
+	if d.kind == "exchange" && d.file != d.other {
+		disk.Corrupt(d.other, func([]byte) []byte { return other })
 	}
 }
 
 // corrupt returns b with the damage applied.
-func (h injectedDamage) corrupt(b, other []byte) []byte {
-	at := offsetIn(h.at, len(b))
+func (d injectedDamage) corrupt(b, other []byte) []byte {
+	at := offsetIn(d.at, len(b))
 	start := at / page.SizeBytes * page.SizeBytes
 	end := min(start+page.SizeBytes, len(b))
-	switch h.kind {
+	switch d.kind {
 	case "flip":
-		b[at] ^= 1 << h.bit
+		b[at] ^= 1 << d.bit
 	case "zero":
 		clear(b[start:end])
 	case "misdirect":
-		copy(b[start:end], b[offsetIn(h.from, len(b))/page.SizeBytes*page.SizeBytes:])
+		copy(b[start:end], b[offsetIn(d.from, len(b))/page.SizeBytes*page.SizeBytes:])
 	case "stray":
 		if len(other) > 0 {
-			copy(b[start:end], other[offsetIn(h.from, len(other))/page.SizeBytes*page.SizeBytes:])
+			copy(b[start:end], other[offsetIn(d.from, len(other))/page.SizeBytes*page.SizeBytes:])
 		}
 	case "tear":
-		junk := rand.New(rand.NewPCG(uint64(h.at), uint64(h.from)))
+		junk := rand.New(rand.NewPCG(uint64(d.at), uint64(d.from)))
 		for i := at; i < min(end, at+512); i++ {
 			b[i] = byte(junk.Uint32())
 		}
@@ -262,14 +262,14 @@ func (h injectedDamage) corrupt(b, other []byte) []byte {
 func offsetIn(drawn uint32, n int) int { return int(uint64(drawn) % uint64(n)) }
 
 // classify opens the damaged environment, reads all of it, and returns the outcome.
-func (p *damageTarget) classify(t *testing.T, disk *memfs.FS, h injectedDamage) (outcome string) {
+func (d *damageTarget) classify(t *testing.T, disk *memfs.FS, h injectedDamage) (outcome string) {
 	t.Helper()
-	opts := p.options(disk)
-	defer p.close(opts)
+	opts := d.options(disk)
+	defer d.close(opts)
 	env, err := storage.Open(opts)
 	if err != nil {
 		wantCorrupt(t, "open", err)
-		if p.algorithm != 0 && opts.Encryption.Memory.Stats().UsedBytes > 0 {
+		if d.algorithm != 0 && opts.Encryption.Memory.Stats().UsedBytes > 0 {
 			t.Error("decrypted pages remain in memory after a failed open")
 		}
 		return "found"
@@ -283,10 +283,10 @@ func (p *damageTarget) classify(t *testing.T, disk *memfs.FS, h injectedDamage) 
 		wantCorrupt(t, "reading", err)
 		return "found"
 	}
-	if got == p.digests[len(p.digests)-1] {
+	if got == d.digests[len(d.digests)-1] {
 		return "harmless"
 	}
-	if last := len(p.digests); slices.Contains(p.digests[max(0, last-1-h.lostCommitsMax()):], got) {
+	if last := len(d.digests); slices.Contains(d.digests[max(0, last-1-h.lostCommitsMax()):], got) {
 		return "tail lost"
 	}
 	return "wrong"

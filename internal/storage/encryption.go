@@ -57,52 +57,52 @@ func newKeyCache(e *Encryption, algorithm crypt.Algorithm, env journal.EnvID) *k
 
 // acquire returns the keys, deriving them if necessary. They are valid until the matching call to
 // release.
-func (v *keyCache) acquire() *crypt.Keys {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	if v.refs++; v.refs == 1 {
-		v.keys = crypt.NewKeys(v.algorithm, v.key.Open()[:], v.env[:])
-		v.key.Close()
+func (c *keyCache) acquire() *crypt.Keys {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.refs++; c.refs == 1 {
+		c.keys = crypt.NewKeys(c.algorithm, c.key.Open()[:], c.env[:])
+		c.key.Close()
 	}
-	return v.keys
+	return c.keys
 }
 
-func (v *keyCache) release() {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	invariant.Assert(v.refs > 0, "keys released twice")
-	if v.refs--; v.refs == 0 {
-		v.keys.Wipe()
-		v.keys = nil
+func (c *keyCache) release() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	invariant.Assert(c.refs > 0, "keys released twice")
+	if c.refs--; c.refs == 0 {
+		c.keys.Wipe()
+		c.keys = nil
 	}
 }
 
 // headerMAC returns the MAC of the encoded header b.
-func (v *keyCache) headerMAC(b []byte) [crypt.TagBytes]byte {
-	defer v.release()
-	return v.acquire().HeaderMAC(b)
+func (c *keyCache) headerMAC(b []byte) [crypt.TagBytes]byte {
+	defer c.release()
+	return c.acquire().HeaderMAC(b)
 }
 
 // SealRecord encrypts the payload of a journal record; see journal.Cipher.
-func (v *keyCache) SealRecord(payload []byte, tag *[crypt.TagBytes]byte, nonce [crypt.NonceBytes]byte, tx uint64, associated []byte) {
-	defer v.release()
-	v.acquire().SealRecord(payload, tag, nonce, tx, associated)
+func (c *keyCache) SealRecord(payload []byte, tag *[crypt.TagBytes]byte, nonce [crypt.NonceBytes]byte, tx uint64, associated []byte) {
+	defer c.release()
+	c.acquire().SealRecord(payload, tag, nonce, tx, associated)
 }
 
 // OpenRecord decrypts a payload that SealRecord encrypted; see journal.Cipher.
-func (v *keyCache) OpenRecord(payload []byte, tag [crypt.TagBytes]byte, nonce [crypt.NonceBytes]byte, tx uint64, associated []byte) error {
-	defer v.release()
-	return v.acquire().OpenRecord(payload, tag, nonce, tx, associated)
+func (c *keyCache) OpenRecord(payload []byte, tag [crypt.TagBytes]byte, nonce [crypt.NonceBytes]byte, tx uint64, associated []byte) error {
+	defer c.release()
+	return c.acquire().OpenRecord(payload, tag, nonce, tx, associated)
 }
 
 // Nonce returns a random nonce for a journal record.
-func (v *keyCache) Nonce() (nonce [crypt.NonceBytes]byte, err error) {
-	_, err = io.ReadFull(v.random, nonce[:])
+func (c *keyCache) Nonce() (nonce [crypt.NonceBytes]byte, err error) {
+	_, err = io.ReadFull(c.random, nonce[:])
 	return nonce, err
 }
 
 // Algorithm returns the algorithm number that is stored in record headers.
-func (v *keyCache) Algorithm() uint8 { return uint8(v.algorithm) }
+func (c *keyCache) Algorithm() uint8 { return uint8(c.algorithm) }
 
 // A Sealer encrypts data that belongs to an encrypted environment but is stored in separate files.
 type Sealer struct{ keyCache *keyCache }

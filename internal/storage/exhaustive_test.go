@@ -54,8 +54,8 @@ var actions = []struct {
 	{"reopen", func(b *shortRun) { must(b.t, b.env.Close()); b.open() }},
 }
 
-func (b *shortRun) put(structure, key, value string) {
-	b.commit(func(tx *storage.WriteTx) error {
+func (r *shortRun) put(structure, key, value string) {
+	r.commit(func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteTree(structure)
 		if err != nil {
 			return err
@@ -65,13 +65,13 @@ func (b *shortRun) put(structure, key, value string) {
 }
 
 // rotate commits records until a journal is full.
-func (b *shortRun) rotate() {
-	for before := b.env.Stats().Journals.Rotations; b.env.Stats().Journals.Rotations == before; {
+func (r *shortRun) rotate() {
+	for before := r.env.Stats().Journals.Rotations; r.env.Stats().Journals.Rotations == before; {
 		noise := make([]byte, 12<<10)
-		for random, i := rand.New(rand.NewPCG(1, uint64(len(b.states)))), 0; i < len(noise); i++ {
+		for random, i := rand.New(rand.NewPCG(1, uint64(len(r.states)))), 0; i < len(noise); i++ {
 			noise[i] = byte(random.Uint32())
 		}
-		b.put("t", "long", string(noise))
+		r.put("t", "long", string(noise))
 	}
 }
 
@@ -82,30 +82,30 @@ func shortRunOptions(disk *memfs.FS) storage.Options {
 	return opts
 }
 
-func (b *shortRun) compact() {
-	must(b.t, b.env.Close())
+func (r *shortRun) compact() {
+	must(r.t, r.env.Close())
 	var parts []storage.Part
 	for _, name := range []string{"t", "old", "new"} {
 		parts = append(parts, storage.TreePart(name))
 	}
-	opts := shortRunOptions(b.disk)
+	opts := shortRunOptions(r.disk)
 	opts.MaxUnflushedBytes = 16 << 20
 	_, err := compact(opts, parts)
-	must(b.t, err)
-	b.open()
+	must(r.t, err)
+	r.open()
 }
 
-func (b *shortRun) open() {
-	env, err := storage.Open(shortRunOptions(b.disk))
-	must(b.t, err)
-	b.env = env
+func (r *shortRun) open() {
+	env, err := storage.Open(shortRunOptions(r.disk))
+	must(r.t, err)
+	r.env = env
 }
 
-func (b *shortRun) commit(change func(*storage.WriteTx) error) {
-	b.began = append(b.began, b.disk.OpCount())
-	must(b.t, b.env.Update(change))
-	b.acked = append(b.acked, b.disk.OpCount())
-	b.states = append(b.states, entriesOf(b.t, b.env))
+func (r *shortRun) commit(change func(*storage.WriteTx) error) {
+	r.began = append(r.began, r.disk.OpCount())
+	must(r.t, r.env.Update(change))
+	r.acked = append(r.acked, r.disk.OpCount())
+	r.states = append(r.states, entriesOf(r.t, r.env))
 }
 
 // entriesOf renders the entire contents of an environment that holds only trees.
@@ -148,17 +148,17 @@ func playSequence(t *testing.T, start *memfs.FS, sequence []int) *shortRun {
 }
 
 // allowed returns the states that recovery may find after a power cut at operation op.
-func (b *shortRun) allowed(op int) []string {
+func (r *shortRun) allowed(op int) []string {
 	from, to := 0, 0
-	for i := range b.acked {
-		if b.acked[i] <= op {
+	for i := range r.acked {
+		if r.acked[i] <= op {
 			from = i + 1
 		}
-		if b.began[i] <= op {
+		if r.began[i] <= op {
 			to = i + 1
 		}
 	}
-	return b.states[from : to+1]
+	return r.states[from : to+1]
 }
 
 // TestShortSequences_SurvivePowerCut runs every sequence of up to two actions. It cuts the power,
@@ -228,8 +228,8 @@ func sequenceName(sequence []int) string {
 	return strings.Join(names, ", ")
 }
 
-func (b *shortRun) cutEverywhere(name string) (images, replayed int) {
-	for op := b.lastActionOp; op <= b.disk.OpCount(); op++ {
+func (r *shortRun) cutEverywhere(name string) (images, replayed int) {
+	for op := r.lastActionOp; op <= r.disk.OpCount(); op++ {
 		for _, mode := range memfs.CrashModes() {
 			seeds := uint64(2)
 			if mode == memfs.SyncedOnly || mode == memfs.AllWritten {
@@ -237,7 +237,7 @@ func (b *shortRun) cutEverywhere(name string) (images, replayed int) {
 			}
 			for seed := range seeds {
 				at := fmt.Sprintf("%s: operation %d, %v %d", name, op, mode, seed)
-				replayed += b.recover(at, b.disk.CrashAt(op, mode, uint64(op)*2+seed), b.allowed(op))
+				replayed += r.recover(at, r.disk.CrashAt(op, mode, uint64(op)*2+seed), r.allowed(op))
 				images++
 			}
 		}
@@ -246,29 +246,29 @@ func (b *shortRun) cutEverywhere(name string) (images, replayed int) {
 }
 
 // recover opens an image twice, the second time after another power cut.
-func (b *shortRun) recover(at string, crashed *memfs.FS, allowed []string) (replayed int) {
+func (r *shortRun) recover(at string, crashed *memfs.FS, allowed []string) (replayed int) {
 	for i := range 2 {
 		env, err := storage.Open(shortRunOptions(crashed))
 		if err != nil {
-			b.t.Fatalf("%s: open %d: %v", at, i, err)
+			r.t.Fatalf("%s: open %d: %v", at, i, err)
 		}
-		found := entriesOf(b.t, env)
+		found := entriesOf(r.t, env)
 		if !slices.Contains(allowed, found) {
-			b.t.Fatalf("%s: open %d found an unknown state, or lost a confirmed commit", at, i)
+			r.t.Fatalf("%s: open %d found an unknown state, or lost a confirmed commit", at, i)
 		}
 		allowed = []string{found}
-		storagetest.Check(b.t, env)
+		storagetest.Check(r.t, env)
 		if names, _ := crashed.List("env"); slices.ContainsFunc(names, isCompactionFile) {
-			b.t.Fatalf("%s: opening left %q", at, names)
+			r.t.Fatalf("%s: opening left %q", at, names)
 		}
 		if env.Stats().RecoveredRecords > 0 {
 			replayed = 1
 		}
 		crashed = crashed.AfterCrash(memfs.SyncedOnly, 0)
-		must(b.t, env.Close())
+		must(r.t, env.Close())
 	}
-	if b.t.Failed() {
-		b.t.Fatal(at)
+	if r.t.Failed() {
+		r.t.Fatal(at)
 	}
 	return replayed
 }

@@ -30,7 +30,7 @@ func TestCommit_IsRefusedWhenASyncFailedMeanwhile(t *testing.T) {
 			must(t, err)
 			must(t, tree.Put([]byte("key"), []byte("after")))
 			disk.Fail(errorfs.Nth(0, errDisk, errorfs.Sync))
-			time.Sleep(time.Minute) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+			time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 			synctest.Wait()
 			if env.Failed() == nil {
 				t.Error("the sync did not fail")

@@ -92,7 +92,7 @@ func (c *pendingCommit) wait(digests *[]uint64) error {
 // failed with the same error.
 func sameError(failed, next error) error {
 	if next == nil || !errors.Is(next, failed) {
-		return fmt.Errorf("a commit failed (%w), and the one that built on it gave %v", failed, next) //nolint:errorlint // printed
+		return fmt.Errorf("a commit failed (%w), and the one that built on it gave %v", failed, next) //nolint:errorlint // the error is only printed
 	}
 	return failed
 }

@@ -103,7 +103,7 @@ func appendHeader(dst []byte, h header) []byte {
 // corruption is an error that explains why stored bytes are invalid.
 type corruption string
 
-func (d corruption) Error() string { return string(d) }
+func (c corruption) Error() string { return string(c) }
 
 // decodeHeader is the inverse of appendHeader. It returns a corruption error, or a
 // *NewerFormatError whose Dir is not set.

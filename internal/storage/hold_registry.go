@@ -281,15 +281,15 @@ type reclaimingFS struct {
 	holds *holdRegistry
 }
 
-func (y reclaimingFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
-	f, err := y.FS.Open(name, mode)
-	if errors.Is(err, vfs.ErrNoSpace) && y.holds.reclaim() {
-		f, err = y.FS.Open(name, mode)
+func (r reclaimingFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
+	f, err := r.FS.Open(name, mode)
+	if errors.Is(err, vfs.ErrNoSpace) && r.holds.reclaim() {
+		f, err = r.FS.Open(name, mode)
 	}
 	if err != nil || mode&vfs.Write == 0 {
 		return f, err
 	}
-	return &reclaimingFile{File: f, holds: y.holds}, nil
+	return &reclaimingFile{File: f, holds: r.holds}, nil
 }
 
 type reclaimingFile struct {

@@ -157,7 +157,7 @@ func TestJournals_StayBoundedUnderASteadyTrickle(t *testing.T) {
 		h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalsMax(opts)}
 		for began := time.Now(); time.Since(began) < duration; {
 			h.commit(t, 8)
-			time.Sleep(10 * time.Millisecond) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+			time.Sleep(10 * time.Millisecond) //nolint:forbidigo // virtual time
 		}
 		h.wantCoverage(t)
 		must(t, h.env.Close())

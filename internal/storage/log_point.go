@@ -53,11 +53,11 @@ func (e *Env) LastCommit() LogPoint {
 // Point returns the last commit that tx sees.
 func (tx *ReadTx) Point() LogPoint { return tx.snap.point() }
 
-func (m *commitState) point() LogPoint { return LogPoint{Tx: m.tx, Hash: m.hash, Time: timeOf(m.time)} }
+func (s *commitState) point() LogPoint { return LogPoint{Tx: s.tx, Hash: s.hash, Time: timeOf(s.time)} }
 
 // start returns the position at which the log continues after m.
-func (m *commitState) start() journal.Start {
-	return journal.Start{Position: m.end, Tx: uint64(m.tx), Hash: m.hash}
+func (s *commitState) start() journal.Start {
+	return journal.Start{Position: s.end, Tx: uint64(s.tx), Hash: s.hash}
 }
 
 func logRecord(h journal.Header, b []byte) LogRecord {

@@ -12,17 +12,17 @@ type readerMonitor struct {
 }
 
 // check logs any new warnings. The watchdog calls it periodically.
-func (w *readerMonitor) check() {
-	oldest := w.logOldReaders()
-	held, limit := w.env.pool.heldBytes.Load(), w.env.opts.MaxUnflushedBytes
+func (m *readerMonitor) check() {
+	oldest := m.logOldReaders()
+	held, limit := m.env.pool.heldBytes.Load(), m.env.opts.MaxUnflushedBytes
 	switch {
-	case w.env.MemoryIsTight() && !w.warnedMemory:
-		w.warnedMemory = true
-		w.env.opts.Logger.Warn("page versions fill half of their memory", "dir", w.env.opts.Dir, "held_bytes", held, "bound_bytes", limit,
-			"unflushed_bytes", w.env.unflushedBytes(), "tx", uint64(oldest.ID), "readers", oldest.Count,
+	case m.env.MemoryIsTight() && !m.warnedMemory:
+		m.warnedMemory = true
+		m.env.opts.Logger.Warn("page versions fill half of their memory", "dir", m.env.opts.Dir, "held_bytes", held, "bound_bytes", limit,
+			"unflushed_bytes", m.env.unflushedBytes(), "tx", uint64(oldest.ID), "readers", oldest.Count,
 			"age", oldest.ReplacedAge.String(), "pages_held", oldest.PagesHeld)
 	case held < limit/4:
-		w.warnedMemory = false
+		m.warnedMemory = false
 	}
 }
 
@@ -33,18 +33,18 @@ func (e *Env) MemoryIsTight() bool { return e.pool.heldBytes.Load() > e.opts.Max
 
 // logOldReaders logs the readers that have become old. It returns the readers of the oldest
 // snapshot, or the zero Transaction if no superseded snapshot has readers.
-func (w *readerMonitor) logOldReaders() (oldest Transaction) {
-	for _, tx := range w.env.chain.appendReaders(nil, w.env.opts.Now()) {
+func (m *readerMonitor) logOldReaders() (oldest Transaction) {
+	for _, tx := range m.env.chain.appendReaders(nil, m.env.opts.Now()) {
 		if tx.ReplacedAge > oldest.ReplacedAge {
 			oldest = tx // the first match, as later snapshots were superseded later
 		}
-		if limit := w.env.opts.OldReaderAfter; limit < 0 || tx.ReplacedAge < max(limit, time.Nanosecond) || tx.ID <= w.warnedTx {
+		if limit := m.env.opts.OldReaderAfter; limit < 0 || tx.ReplacedAge < max(limit, time.Nanosecond) || tx.ID <= m.warnedTx {
 			continue
 		}
-		w.warnedTx = tx.ID
-		w.env.opts.Logger.Warn("old reader holds page versions and journals", "dir", w.env.opts.Dir, "tx", uint64(tx.ID),
+		m.warnedTx = tx.ID
+		m.env.opts.Logger.Warn("old reader holds page versions and journals", "dir", m.env.opts.Dir, "tx", uint64(tx.ID),
 			"readers", tx.Count, "age", tx.ReplacedAge.String(), "pages_held", tx.PagesHeld,
-			"held_bytes", w.env.pool.heldBytes.Load(), "bound_bytes", w.env.opts.MaxUnflushedBytes)
+			"held_bytes", m.env.pool.heldBytes.Load(), "bound_bytes", m.env.opts.MaxUnflushedBytes)
 	}
 	return oldest
 }

@@ -154,7 +154,7 @@ func TestOldReader_IsLoggedOnce(t *testing.T) {
 		opts.ManualFlush, opts.Now, opts.MaxUnflushedBytes = false, time.Now, 1<<20
 		env := storagetest.OpenWith(t, opts)
 		wait := func(d time.Duration) {
-			time.Sleep(d) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+			time.Sleep(d) //nolint:forbidigo // virtual time
 			synctest.Wait()
 		}
 		count := func(message string) int { return strings.Count(log.String(), message) }

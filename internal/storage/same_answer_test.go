@@ -73,13 +73,13 @@ type variantCoverage struct {
 	pipelined, rolledBack, refused, reopened, cut, compacted, oldRead, renewed, flushed, synced, recycled, replayed, spilled atomic.Int64
 }
 
-func (s *variantCoverage) want(t *testing.T) {
+func (c *variantCoverage) want(t *testing.T) {
 	t.Helper()
 	for name, n := range map[string]*atomic.Int64{
-		"pipelined commit": &s.pipelined, "transaction rolled back": &s.rolledBack, "write refused because of a reader": &s.refused,
-		"reopened": &s.reopened, "power cut": &s.cut, "compacted": &s.compacted, "old state read": &s.oldRead, "reader renewed": &s.renewed,
-		"flushed": &s.flushed, "synced": &s.synced, "journal recycled": &s.recycled, "records replayed": &s.replayed,
-		"recovery spilled pages": &s.spilled,
+		"pipelined commit": &c.pipelined, "transaction rolled back": &c.rolledBack, "write refused because of a reader": &c.refused,
+		"reopened": &c.reopened, "power cut": &c.cut, "compacted": &c.compacted, "old state read": &c.oldRead, "reader renewed": &c.renewed,
+		"flushed": &c.flushed, "synced": &c.synced, "journal recycled": &c.recycled, "records replayed": &c.replayed,
+		"recovery spilled pages": &c.spilled,
 	} {
 		t.Logf("%s: %d", name, n.Load())
 		if n.Load() == 0 {

@@ -50,7 +50,7 @@ func (d *slowDisk) wait(name string, bytes int) error {
 		return nil
 	}
 	latency, err := delay(path.Base(name), bytes)
-	time.Sleep(latency) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+	time.Sleep(latency) //nolint:forbidigo // virtual time
 	return err
 }
 
@@ -86,7 +86,7 @@ func (d *slowDisk) startBlocked(op func() error) <-chan error {
 
 // advance advances the virtual clock and waits until all goroutines are idle.
 func (d *slowDisk) advance(t time.Duration) {
-	time.Sleep(t) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+	time.Sleep(t) //nolint:forbidigo // virtual time
 	synctest.Wait()
 }
 

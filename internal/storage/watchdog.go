@@ -74,19 +74,19 @@ type slowOps struct {
 	count    int
 }
 
-func (l *slowIOLogger) check() {
-	hanging, ended := l.watch.Poll()
-	now := l.env.opts.Now()
+func (i *slowIOLogger) check() {
+	hanging, ended := i.watch.Poll()
+	now := i.env.opts.Now()
 	for _, op := range hanging {
-		l.env.opts.Logger.Warn("disk operation hangs", "dir", l.env.opts.Dir, "kind", op.Kind.String(), "file", op.File,
+		i.env.opts.Logger.Warn("disk operation hangs", "dir", i.env.opts.Dir, "kind", op.Kind.String(), "file", op.File,
 			"duration", now.Sub(op.Start).String(), "bytes", op.Bytes)
 	}
 	for _, e := range ended {
-		l.add(e)
+		i.add(e)
 	}
 	for _, kind := range iometrics.Kinds() {
-		if k := l.kinds[kind]; k != nil && k.count > 0 && (k.loggedAt.IsZero() || now.Sub(k.loggedAt) >= slowLogEvery) {
-			l.env.opts.Logger.Warn("slow disk operation", "dir", l.env.opts.Dir, "kind", kind.String(), "file", k.longest.File,
+		if k := i.kinds[kind]; k != nil && k.count > 0 && (k.loggedAt.IsZero() || now.Sub(k.loggedAt) >= slowLogEvery) {
+			i.env.opts.Logger.Warn("slow disk operation", "dir", i.env.opts.Dir, "kind", kind.String(), "file", k.longest.File,
 				"duration", k.longest.Duration.String(), "bytes", k.longest.Bytes, "count", k.count)
 			*k = slowOps{loggedAt: now}
 		}
@@ -94,14 +94,14 @@ func (l *slowIOLogger) check() {
 }
 
 // add counts e toward the next message for its kind, which shows the longest operation.
-func (l *slowIOLogger) add(e iometrics.Event) {
-	if l.kinds == nil {
-		l.kinds = map[iometrics.Kind]*slowOps{}
+func (i *slowIOLogger) add(e iometrics.Event) {
+	if i.kinds == nil {
+		i.kinds = map[iometrics.Kind]*slowOps{}
 	}
-	k := l.kinds[e.Kind]
+	k := i.kinds[e.Kind]
 	if k == nil {
 		k = &slowOps{}
-		l.kinds[e.Kind] = k
+		i.kinds[e.Kind] = k
 	}
 	k.count++
 	if e.Duration >= k.longest.Duration {

@@ -54,13 +54,13 @@ func (c *testCluster) waitUntil(what string, cond func(*server) bool) {
 }
 
 // field returns the JSON value at the given path of property names in the body.
-func (a httpResponse) field(t *testing.T, names ...string) json.RawMessage {
+func (r httpResponse) field(t *testing.T, names ...string) json.RawMessage {
 	t.Helper()
-	text := json.RawMessage(a.body)
+	text := json.RawMessage(r.body)
 	for _, name := range names {
 		var properties map[string]json.RawMessage
 		if err := json.Unmarshal(text, &properties); err != nil {
-			t.Fatalf("no %s in %s: %v", name, a.body, err)
+			t.Fatalf("no %s in %s: %v", name, r.body, err)
 		}
 		text = properties[name]
 	}

@@ -88,9 +88,9 @@ func compactionState(dir string) string {
 }
 
 // documentCount returns the number of documents in a statistics response.
-func (a httpResponse) documentCount(t *testing.T) (n int64) {
+func (r httpResponse) documentCount(t *testing.T) (n int64) {
 	t.Helper()
 	var stats struct{ CountOfDocuments int64 }
-	a.decode(t, &stats)
+	r.decode(t, &stats)
 	return stats.CountOfDocuments
 }

@@ -199,10 +199,10 @@ type httpResponse struct {
 }
 
 // decode unmarshals the JSON body into to.
-func (a httpResponse) decode(t *testing.T, to any) {
+func (r httpResponse) decode(t *testing.T, to any) {
 	t.Helper()
-	if err := json.Unmarshal(a.body, to); err != nil {
-		t.Fatalf("response with status %d is not the expected JSON: %v\n%s", a.status, err, a.body)
+	if err := json.Unmarshal(r.body, to); err != nil {
+		t.Fatalf("response with status %d is not the expected JSON: %v\n%s", r.status, err, r.body)
 	}
 }
 

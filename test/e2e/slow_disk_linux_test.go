@@ -33,7 +33,7 @@ func newThrottle(t *testing.T, dir string) throttle {
 	if err := syscall.Stat(dir, &stat); err != nil {
 		t.Fatal(err)
 	}
-	device := uint64(stat.Dev) //nolint:unconvert // its width is another one on some processors
+	device := uint64(stat.Dev) //nolint:unconvert // the width differs between architectures
 	g := throttle{
 		dir:    filepath.Join("/sys/fs/cgroup/blkio", "rookery-e2e-"+strconv.Itoa(os.Getpid())),
 		device: fmt.Sprintf("%d:%d", unix.Major(device), unix.Minor(device)),

@@ -36,25 +36,25 @@ type faultyConn struct {
 	close    func()
 }
 
-func (w *faultyConn) Read(p []byte) (int, error) {
-	n, err := w.Conn.Read(p)
-	if w.isSilent() {
-		<-w.closed
+func (c *faultyConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if c.isSilent() {
+		<-c.closed
 		return 0, net.ErrClosed
 	}
 	return n, err
 }
 
-func (w *faultyConn) Write(p []byte) (int, error) {
-	if w.isSilent() {
+func (c *faultyConn) Write(p []byte) (int, error) {
+	if c.isSilent() {
 		return len(p), nil
 	}
-	return w.Conn.Write(p)
+	return c.Conn.Write(p)
 }
 
-func (w *faultyConn) Close() error {
-	w.close()
-	return w.Conn.Close()
+func (c *faultyConn) Close() error {
+	c.close()
+	return c.Conn.Close()
 }
 
 func (c *testCluster) connect() (*pipeCluster, *client.Store) {
@@ -71,42 +71,42 @@ func (c *testCluster) connect() (*pipeCluster, *client.Store) {
 	return w, store
 }
 
-func (w *pipeCluster) hasFault(host string, f fault) bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.faults[host] == f
+func (c *pipeCluster) hasFault(host string, f fault) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.faults[host] == f
 }
 
-func (w *pipeCluster) dial(ctx context.Context, _, address string) (net.Conn, error) {
+func (c *pipeCluster) dial(ctx context.Context, _, address string) (net.Conn, error) {
 	host := strings.TrimSuffix(address, ":80")
-	if w.hasFault(host, down) {
+	if c.hasFault(host, down) {
 		return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 	}
-	conn, err := w.pipes[host].Dial(ctx)
+	conn, err := c.pipes[host].Dial(ctx)
 	if err != nil {
 		return nil, err
 	}
 	closed := make(chan struct{})
-	conn = &faultyConn{Conn: conn, isSilent: func() bool { return w.hasFault(host, silent) }, closed: closed, close: sync.OnceFunc(func() { close(closed) })}
-	w.connsMu.Lock()
-	defer w.connsMu.Unlock()
-	w.conns[host] = append(w.conns[host], conn)
+	conn = &faultyConn{Conn: conn, isSilent: func() bool { return c.hasFault(host, silent) }, closed: closed, close: sync.OnceFunc(func() { close(closed) })}
+	c.connsMu.Lock()
+	defer c.connsMu.Unlock()
+	c.conns[host] = append(c.conns[host], conn)
 	return conn, nil
 }
 
-func (w *pipeCluster) closeConns(host string) {
-	w.connsMu.Lock()
-	defer w.connsMu.Unlock()
-	for _, conn := range w.conns[host] {
+func (c *pipeCluster) closeConns(host string) {
+	c.connsMu.Lock()
+	defer c.connsMu.Unlock()
+	for _, conn := range c.conns[host] {
 		conn.Close()
 	}
 }
 
 // failNode cuts a node off from the others, and applies f to the client's connections.
-func (w *pipeCluster) failNode(host string, f fault) {
-	w.links.Cut(host)
-	if w.setFault(host, f); f == down {
-		w.closeConns(host)
+func (c *pipeCluster) failNode(host string, f fault) {
+	c.links.Cut(host)
+	if c.setFault(host, f); f == down {
+		c.closeConns(host)
 	}
 }
 

@@ -25,70 +25,70 @@ type workloadClient struct {
 	final  bool
 }
 
-func (u *workloadClient) work(ctx context.Context) {
+func (c *workloadClient) work(ctx context.Context) {
 	for ctx.Err() == nil {
-		u.group = u.rec.group(u.rec.steps.Add(1))
-		if err := u.rec.step(ctx, u); err != nil {
+		c.group = c.rec.group(c.rec.steps.Add(1))
+		if err := c.rec.step(ctx, c); err != nil {
 			if status := nodes.Status(err); status == http.StatusBadRequest || status == http.StatusInternalServerError {
-				u.t.Errorf("%s, %s: no fault explains %v", u.group, u.name, err)
+				c.t.Errorf("%s, %s: no fault explains %v", c.group, c.name, err)
 			}
-			u.switchNode()
+			c.switchNode()
 		}
-		u.maybeSwitchNode()
-		<-time.After(time.Duration(u.random.IntN(10_000)) * time.Microsecond)
+		c.maybeSwitchNode()
+		<-time.After(time.Duration(c.random.IntN(10_000)) * time.Microsecond)
 	}
 }
 
-func (u *workloadClient) switchNode() {
-	u.node = (u.node + 1 + u.random.IntN(nodes.Count-1)) % nodes.Count
+func (c *workloadClient) switchNode() {
+	c.node = (c.node + 1 + c.random.IntN(nodes.Count-1)) % nodes.Count
 }
 
 // maybeSwitchNode switches to another node one time in ten. If clients switched constantly, they
 // would all end up waiting for the node that is cut off.
-func (u *workloadClient) maybeSwitchNode() {
-	if u.random.IntN(10) == 0 {
-		u.switchNode()
+func (c *workloadClient) maybeSwitchNode() {
+	if c.random.IntN(10) == 0 {
+		c.switchNode()
 	}
 }
 
 // withRequestTimeout returns the context for one request. Some requests wait long enough to get a
 // response from a node that was paused or cut off.
-func (u *workloadClient) withRequestTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
-	if u.final || u.random.IntN(5) == 0 {
+func (c *workloadClient) withRequestTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	if c.final || c.random.IntN(5) == 0 {
 		return context.WithTimeout(ctx, 4*time.Second)
 	}
 	return context.WithTimeout(ctx, 300*time.Millisecond)
 }
 
 // uniqueNumber returns a number that is unique within the run.
-func (u *workloadClient) uniqueNumber() int { return int(u.numbers.Add(1)) }
+func (c *workloadClient) uniqueNumber() int { return int(c.numbers.Add(1)) }
 
-func (u *workloadClient) id(key string) string { return u.group + "/" + key }
+func (c *workloadClient) id(key string) string { return c.group + "/" + key }
 
 // pick returns n distinct random keys.
-func (u *workloadClient) pick(n int) (picked []string) {
-	for _, i := range u.random.Perm(len(keys))[:n] {
+func (c *workloadClient) pick(n int) (picked []string) {
+	for _, i := range c.random.Perm(len(keys))[:n] {
 		picked = append(picked, keys[i])
 	}
 	return picked
 }
 
-func (u *workloadClient) begin() histories.Op {
+func (c *workloadClient) begin() histories.Op {
 	return histories.Op{
-		Client: u.name, Group: u.group, Final: u.final, Begin: u.now(), Reads: map[string]int{}, Lists: map[string][]int{}, Writes: map[string]int{},
+		Client: c.name, Group: c.group, Final: c.final, Begin: c.now(), Reads: map[string]int{}, Lists: map[string][]int{}, Writes: map[string]int{},
 	}
 }
 
-func (u *workloadClient) record(op histories.Op, outcome histories.Outcome) {
-	if op.End, op.Outcome = u.now(), outcome; op.Node == "" {
-		op.Node = nodes.Tag(u.node)
+func (c *workloadClient) record(op histories.Op, outcome histories.Outcome) {
+	if op.End, op.Outcome = c.now(), outcome; op.Node == "" {
+		op.Node = nodes.Tag(c.node)
 	}
 	if outcome == histories.OK && len(op.Writes) > 0 {
-		u.rec.written.Add(1)
+		c.rec.written.Add(1)
 	}
-	u.rec.mu.Lock()
-	defer u.rec.mu.Unlock()
-	u.rec.history = append(u.rec.history, op)
+	c.rec.mu.Lock()
+	defer c.rec.mu.Unlock()
+	c.rec.history = append(c.rec.history, op)
 }
 
 // sendRaftRequest sends a request that is committed through Raft, and records op. send returns the
@@ -98,61 +98,61 @@ func (u *workloadClient) record(op histories.Op, outcome histories.Outcome) {
 // were applied twice, it would conflict with itself, and the checkers would find a write that took
 // effect although it was refused. Some requests are repeated even though they got a response, and
 // must get the same one.
-func (u *workloadClient) sendRaftRequest(ctx context.Context, op histories.Op, send func(ctx context.Context, requestID string) (int64, error)) error {
-	requestID := fmt.Sprint("request-", u.uniqueNumber())
+func (c *workloadClient) sendRaftRequest(ctx context.Context, op histories.Op, send func(ctx context.Context, requestID string) (int64, error)) error {
+	requestID := fmt.Sprint("request-", c.uniqueNumber())
 	try := func() (int64, error) {
-		ctx, cancel := u.withRequestTimeout(ctx)
+		ctx, cancel := c.withRequestTimeout(ctx)
 		defer cancel()
 		return send(ctx, requestID)
 	}
-	u.maybeSwitchNode()
+	c.maybeSwitchNode()
 	index, err := try()
 	if errors.Is(err, nodes.ErrDown) {
 		return err
 	}
-	for err != nil && ctx.Err() == nil && u.random.IntN(5) > 0 {
-		u.retried.Add(1)
-		u.switchNode()
+	for err != nil && ctx.Err() == nil && c.random.IntN(5) > 0 {
+		c.retried.Add(1)
+		c.switchNode()
 		index, err = try()
 	}
 	switch {
 	case err != nil:
-		u.record(op, histories.Unknown)
+		c.record(op, histories.Unknown)
 		return err
 	case index == 0:
-		u.record(op, histories.Conflict)
+		c.record(op, histories.Conflict)
 	default:
-		u.record(op, histories.OK)
+		c.record(op, histories.OK)
 	}
-	if u.random.IntN(20) > 0 {
+	if c.random.IntN(20) > 0 {
 		return nil
 	}
-	u.switchNode()
+	c.switchNode()
 	again, err := try()
 	if err != nil {
 		return err
 	}
-	if u.repeats.Add(1); again != index {
-		u.t.Errorf("anomaly: different responses in %s\n  %s was written at index %d, and at %d on node %s (0: a conflict)", u.group, requestID, index, again, nodes.Tag(u.node))
+	if c.repeats.Add(1); again != index {
+		c.t.Errorf("anomaly: different responses in %s\n  %s was written at index %d, and at %d on node %s (0: a conflict)", c.group, requestID, index, again, nodes.Tag(c.node))
 	}
 	return nil
 }
 
 // load reads documents with one request, as a cluster-wide session does.
-func (u *workloadClient) load(ctx context.Context, keys []string) ([]nodes.Document, error) {
-	ctx, cancel := u.withRequestTimeout(ctx)
+func (c *workloadClient) load(ctx context.Context, keys []string) ([]nodes.Document, error) {
+	ctx, cancel := c.withRequestTimeout(ctx)
 	defer cancel()
 	var ids []string
 	for _, key := range keys {
-		ids = append(ids, u.id(key))
+		ids = append(ids, c.id(key))
 	}
-	return u.LoadClusterWide(ctx, u.node, ids...)
+	return c.LoadClusterWide(ctx, c.node, ids...)
 }
 
 // save sends a cluster-wide transaction, and records op.
-func (u *workloadClient) save(ctx context.Context, op histories.Op, commands []nodes.Object) error {
-	return u.sendRaftRequest(ctx, op, func(ctx context.Context, requestID string) (int64, error) {
-		index, err := u.Transact(ctx, u.node, requestID, commands...)
+func (c *workloadClient) save(ctx context.Context, op histories.Op, commands []nodes.Object) error {
+	return c.sendRaftRequest(ctx, op, func(ctx context.Context, requestID string) (int64, error) {
+		index, err := c.Transact(ctx, c.node, requestID, commands...)
 		if nodes.Status(err) == http.StatusConflict {
 			return 0, nil
 		}

@@ -79,26 +79,26 @@ func readDocuments(ctx context.Context, u *workloadClient) error {
 }
 
 // loadNumbers calls load, and records it as a read.
-func (u *workloadClient) loadNumbers(ctx context.Context, keys []string) ([]nodes.Document, error) {
-	op := u.begin()
-	docs, err := u.load(ctx, keys)
+func (c *workloadClient) loadNumbers(ctx context.Context, keys []string) ([]nodes.Document, error) {
+	op := c.begin()
+	docs, err := c.load(ctx, keys)
 	if err != nil {
 		return nil, err
 	}
 	for i, key := range keys {
 		op.Reads[key] = docs[i].Value
 	}
-	u.record(op, histories.OK)
+	c.record(op, histories.OK)
 	return docs, nil
 }
 
 // nextValue returns the value with which to overwrite a register: a new number, or sometimes 0,
 // which deletes it.
-func (u *workloadClient) nextValue(old int) int {
-	if old != 0 && u.random.IntN(5) == 0 {
+func (c *workloadClient) nextValue(old int) int {
+	if old != 0 && c.random.IntN(5) == 0 {
 		return 0
 	}
-	return u.uniqueNumber()
+	return c.uniqueNumber()
 }
 
 func swapDocuments(ctx context.Context, u *workloadClient) error {
@@ -149,22 +149,22 @@ func readValues(ctx context.Context, u *workloadClient) error {
 }
 
 // getValues reads and records the compare-exchange values of the group.
-func (u *workloadClient) getValues(ctx context.Context) (map[string]compareExchangeValue, error) {
-	ctx, cancel := u.withRequestTimeout(ctx)
+func (c *workloadClient) getValues(ctx context.Context) (map[string]compareExchangeValue, error) {
+	ctx, cancel := c.withRequestTimeout(ctx)
 	defer cancel()
-	op := u.begin()
+	op := c.begin()
 	var found struct{ Results []compareExchangeValue }
-	if err := u.Do(ctx, u.node, "GET cmpxchg?startsWith="+u.id(""), nil, &found); err != nil {
+	if err := c.Do(ctx, c.node, "GET cmpxchg?startsWith="+c.id(""), nil, &found); err != nil {
 		return nil, err
 	}
 	values := map[string]compareExchangeValue{}
 	for _, x := range found.Results {
-		values[x.Key[len(u.id("")):]] = x
+		values[x.Key[len(c.id("")):]] = x
 	}
 	for _, key := range keys {
 		op.Reads[key] = values[key].Value.Object
 	}
-	u.record(op, histories.OK)
+	c.record(op, histories.OK)
 	return values, nil
 }
 

@@ -21,8 +21,8 @@ type clusterWideDocument struct {
 	changed bool
 }
 
-func (w *harness) newClusterWideSession() *clusterWideSession {
-	return &clusterWideSession{w: w, documents: map[string]*clusterWideDocument{}}
+func (h *harness) newClusterWideSession() *clusterWideSession {
+	return &clusterWideSession{w: h, documents: map[string]*clusterWideDocument{}}
 }
 
 // do sends a request and returns the response status.

@@ -60,18 +60,18 @@ func newHarness(t *testing.T, m mode) *harness {
 	return &harness{t: t, url: url, store: store, mode: m}
 }
 
-func (w *harness) tick() int {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.clock++
-	return w.clock
+func (h *harness) tick() int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.clock++
+	return h.clock
 }
 
-func (w *harness) record(txn isolation.Txn) {
-	txn.End = w.tick()
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.history = append(w.history, txn)
+func (h *harness) record(txn isolation.Txn) {
+	txn.End = h.tick()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.history = append(h.history, txn)
 }
 
 // openTxn is a transaction in progress. In the mode singleRequest, each call of read is a separate
@@ -83,83 +83,83 @@ type openTxn struct {
 	txn         isolation.Txn
 }
 
-func (w *harness) begin(name string) *openTxn {
-	w.t.Helper()
-	u := &openTxn{w: w, clusterWide: w.newClusterWideSession(), txn: isolation.Txn{Name: name, Begin: w.tick()}}
-	switch w.mode {
+func (h *harness) begin(name string) *openTxn {
+	h.t.Helper()
+	u := &openTxn{w: h, clusterWide: h.newClusterWideSession(), txn: isolation.Txn{Name: name, Begin: h.tick()}}
+	switch h.mode {
 	case snapshotSession:
 		var err error
-		if u.s, err = w.store.SnapshotSession(w.t.Context()); err != nil {
-			w.t.Fatal(err)
+		if u.s, err = h.store.SnapshotSession(h.t.Context()); err != nil {
+			h.t.Fatal(err)
 		}
 	case optimisticSession:
-		u.s = w.store.SessionWith(client.SessionOptions{MaxRequests: -1})
+		u.s = h.store.SessionWith(client.SessionOptions{MaxRequests: -1})
 	default:
-		u.s = w.store.SessionWith(client.SessionOptions{MaxRequests: -1, LastWriteWins: true})
+		u.s = h.store.SessionWith(client.SessionOptions{MaxRequests: -1, LastWriteWins: true})
 	}
 	return u
 }
 
 // isSet reports whether a list is stored as one document per element, rather than as a single
 // document. A single request can append to such a list without reading it.
-func (w *harness) isSet(key string) bool {
-	return w.mode == singleRequest || strings.HasPrefix(key, isolation.SetPrefix)
+func (h *harness) isSet(key string) bool {
+	return h.mode == singleRequest || strings.HasPrefix(key, isolation.SetPrefix)
 }
 
 func collection(key string) string { return "List" + strings.ReplaceAll(key, "/", "_") }
 
-func (u *openTxn) read(keys ...string) {
-	u.w.t.Helper()
-	if u.w.mode == singleRequest {
-		u.readAtOnce(keys)
+func (o *openTxn) read(keys ...string) {
+	o.w.t.Helper()
+	if o.w.mode == singleRequest {
+		o.readAtOnce(keys)
 		return
 	}
 	for _, key := range keys {
 		op := isolation.Op{Key: key}
-		if u.w.isSet(key) {
-			rows, err := client.All(client.Query[item](u.w.t.Context(), u.s, "from "+collection(key)))
-			u.must(err)
-			op.Read = u.values(u.s, rows)
-		} else if u.w.mode == clusterSession {
-			op.Read = slices.Clone(u.clusterWide.load(key).values)
-		} else if doc, ok, err := client.Load[list](u.w.t.Context(), u.s, key); ok {
+		if o.w.isSet(key) {
+			rows, err := client.All(client.Query[item](o.w.t.Context(), o.s, "from "+collection(key)))
+			o.must(err)
+			op.Read = o.values(o.s, rows)
+		} else if o.w.mode == clusterSession {
+			op.Read = slices.Clone(o.clusterWide.load(key).values)
+		} else if doc, ok, err := client.Load[list](o.w.t.Context(), o.s, key); ok {
 			op.Read = slices.Clone(doc.Values)
 		} else {
-			u.must(err)
+			o.must(err)
 		}
-		u.txn.Ops = append(u.txn.Ops, op)
+		o.txn.Ops = append(o.txn.Ops, op)
 	}
 }
 
 // readAtOnce reads all keys with one request.
-func (u *openTxn) readAtOnce(keys []string) {
-	u.w.t.Helper()
-	s := u.w.store.Session()
-	txn := isolation.Txn{Name: u.txn.Name + "'s read of " + strings.Join(keys, " and "), Begin: u.w.tick()}
+func (o *openTxn) readAtOnce(keys []string) {
+	o.w.t.Helper()
+	s := o.w.store.Session()
+	txn := isolation.Txn{Name: o.txn.Name + "'s read of " + strings.Join(keys, " and "), Begin: o.w.tick()}
 	batch := s.Lazily()
 	var results []*client.Lazy[[]*item]
 	for _, key := range keys {
 		results = append(results, client.LazyQuery[item](batch, "from "+collection(key)))
 	}
-	u.must(batch.Send(u.w.t.Context()))
+	o.must(batch.Send(o.w.t.Context()))
 	for i, key := range keys {
 		rows, err := results[i].Value()
-		u.must(err)
-		txn.Ops = append(txn.Ops, isolation.Op{Key: key, Read: u.values(s, rows)})
+		o.must(err)
+		txn.Ops = append(txn.Ops, isolation.Op{Key: key, Read: o.values(s, rows)})
 	}
-	u.w.record(txn)
+	o.w.record(txn)
 }
 
 // values returns the elements of a set in the order of their writes, which is the order of their
 // etags.
-func (u *openTxn) values(s *client.Session, rows []*item) (values []int) {
-	u.w.t.Helper()
+func (o *openTxn) values(s *client.Session, rows []*item) (values []int) {
+	o.w.t.Helper()
 	etags := map[int]int{}
 	for _, row := range rows {
 		vector, err := s.ChangeVector(row)
-		u.must(err)
+		o.must(err)
 		etags[row.Value], err = strconv.Atoi(writeOrderPattern.FindStringSubmatch(vector)[1])
-		u.must(err)
+		o.must(err)
 		values = append(values, row.Value)
 	}
 	slices.SortFunc(values, func(a, b int) int { return cmp.Compare(etags[a], etags[b]) })
@@ -170,69 +170,69 @@ func (u *openTxn) values(s *client.Session, rows []*item) (values []int) {
 // the Raft index.
 var writeOrderPattern = regexp.MustCompile(`(?:A|RAFT):(\d+)-`)
 
-func (u *openTxn) append(key string, value int) {
-	u.w.t.Helper()
-	if !u.w.isSet(key) && !slices.ContainsFunc(u.txn.Ops, func(op isolation.Op) bool { return op.Key == key }) {
-		u.read(key) // appending to a document requires loading it
+func (o *openTxn) append(key string, value int) {
+	o.w.t.Helper()
+	if !o.w.isSet(key) && !slices.ContainsFunc(o.txn.Ops, func(op isolation.Op) bool { return op.Key == key }) {
+		o.read(key) // appending to a document requires loading it
 	}
 	id := fmt.Sprint(collection(key), "/", value)
 	switch {
-	case u.w.isSet(key) && u.w.mode == clusterSession:
+	case o.w.isSet(key) && o.w.mode == clusterSession:
 		metadata := map[string]any{"@collection": collection(key)}
-		u.clusterWide.put(id, nil, map[string]any{"Value": value, "@metadata": metadata})
-	case u.w.isSet(key):
-		u.must(u.s.Store(u.w.t.Context(), &item{value}, id, client.InCollection(collection(key))))
-	case u.w.mode == clusterSession:
-		doc := u.clusterWide.load(key)
+		o.clusterWide.put(id, nil, map[string]any{"Value": value, "@metadata": metadata})
+	case o.w.isSet(key):
+		o.must(o.s.Store(o.w.t.Context(), &item{value}, id, client.InCollection(collection(key))))
+	case o.w.mode == clusterSession:
+		doc := o.clusterWide.load(key)
 		doc.values, doc.changed = append(doc.values, value), true
 	default:
-		u.appendTo(key, value)
+		o.appendTo(key, value)
 	}
-	u.txn.Ops = append(u.txn.Ops, isolation.Op{Key: key, Append: value})
+	o.txn.Ops = append(o.txn.Ops, isolation.Op{Key: key, Append: value})
 }
 
-func (u *openTxn) appendTo(id string, value int) {
-	u.w.t.Helper()
-	doc, ok, err := client.Load[list](u.w.t.Context(), u.s, id)
-	u.must(err)
+func (o *openTxn) appendTo(id string, value int) {
+	o.w.t.Helper()
+	doc, ok, err := client.Load[list](o.w.t.Context(), o.s, id)
+	o.must(err)
 	if !ok {
 		doc = &list{}
-		u.must(u.s.Store(u.w.t.Context(), doc, id))
+		o.must(o.s.Store(o.w.t.Context(), doc, id))
 	}
 	doc.Values = append(doc.Values, value)
 }
 
 // commit saves the transaction, and reports whether it succeeded.
-func (u *openTxn) commit() bool {
-	u.w.t.Helper()
-	if u.w.mode == singleRequest {
-		u.txn.Begin = u.w.tick()
+func (o *openTxn) commit() bool {
+	o.w.t.Helper()
+	if o.w.mode == singleRequest {
+		o.txn.Begin = o.w.tick()
 	}
-	if u.w.mode == clusterSession {
-		u.txn.Aborted = !u.clusterWide.save()
-	} else if err := u.s.SaveChanges(u.w.t.Context()); isError[*client.ConcurrencyError](err) {
-		u.txn.Aborted = true
+	if o.w.mode == clusterSession {
+		o.txn.Aborted = !o.clusterWide.save()
+	} else if err := o.s.SaveChanges(o.w.t.Context()); isError[*client.ConcurrencyError](err) {
+		o.txn.Aborted = true
 	} else {
-		u.must(err)
+		o.must(err)
 	}
-	u.s.End()
-	u.w.record(u.txn)
-	return !u.txn.Aborted
+	o.s.End()
+	o.w.record(o.txn)
+	return !o.txn.Aborted
 }
 
 // commitFailing commits the transaction together with a command that the server rejects.
-func (u *openTxn) commitFailing() {
-	u.w.t.Helper()
-	u.clusterWide.addFailingCommand()
-	u.must(u.s.DeleteID("none", client.ExpectChangeVector("A:1-none")))
-	if u.commit() {
-		u.w.t.Error("a batch with a wrong change vector was saved")
+func (o *openTxn) commitFailing() {
+	o.w.t.Helper()
+	o.clusterWide.addFailingCommand()
+	o.must(o.s.DeleteID("none", client.ExpectChangeVector("A:1-none")))
+	if o.commit() {
+		o.w.t.Error("a batch with a wrong change vector was saved")
 	}
 }
 
-func (u *openTxn) must(err error) {
-	u.w.t.Helper()
+func (o *openTxn) must(err error) {
+	o.w.t.Helper()
 	if err != nil {
-		u.w.t.Errorf("%s: %v", u.txn.Name, err)
+		o.w.t.Errorf("%s: %v", o.txn.Name, err)
 	}
 }

@@ -112,10 +112,10 @@ func readInTxn(w *harness, name string, keys ...string) {
 }
 
 // check reads all lists one last time, and returns the anomalies in the history.
-func (w *harness) check() []isolation.Anomaly {
-	w.t.Helper()
-	readInTxn(w, "last", "x", "y", set, isolation.SetPrefix+"r")
-	return isolation.Check(w.history)
+func (h *harness) check() []isolation.Anomaly {
+	h.t.Helper()
+	readInTxn(h, "last", "x", "y", set, isolation.SetPrefix+"r")
+	return isolation.Check(h.history)
 }
 
 // readMatrix parses the table under a heading of docs/isolation.md. The result says, for each mode
@@ -217,11 +217,11 @@ func TestMatrix_ManyClients(t *testing.T) {
 }
 
 // runRandomTxns runs random transactions of one to four steps, as client c.
-func (w *harness) runRandomTxns(c, transactions int) {
+func (h *harness) runRandomTxns(c, transactions int) {
 	random := rand.New(rand.NewPCG(7, uint64(c)))
 	keys := []string{"x", "y", set, isolation.SetPrefix + "r"}
 	for i := range transactions {
-		u := w.begin(fmt.Sprintf("T%d.%d", c, i))
+		u := h.begin(fmt.Sprintf("T%d.%d", c, i))
 		random.Shuffle(len(keys), func(i, j int) { keys[i], keys[j] = keys[j], keys[i] })
 		for j, key := range keys[:1+random.IntN(len(keys))] {
 			if random.IntN(2) == 0 {

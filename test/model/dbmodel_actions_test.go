@@ -63,8 +63,8 @@ func newGenerator(c randomSource) *generator {
 	return &generator{randomSource: c, now: time.Unix(1_700_000_000, 0).UTC()}
 }
 
-func (a *generator) id() (id, collection string) {
-	id = pick(a, "users/1", "users/2", "users/11", "orders/1", "Orders/2", "x")
+func (g *generator) id() (id, collection string) {
+	id = pick(g, "users/1", "users/2", "users/11", "orders/1", "Orders/2", "x")
 	switch id[0] {
 	case 'u':
 		return id, "Users"
@@ -76,10 +76,10 @@ func (a *generator) id() (id, collection string) {
 
 func pick[T any](a randomSource, choices ...T) T { return choices[a.IntN(len(choices))] }
 
-func (a *generator) text(collection string) string {
-	pad := pick(a, 0, 3, 60, 60, 900, 9000)
-	text := fmt.Sprintf(`{"n":%d,"pad":"%s"`, a.IntN(1e6), strings.Repeat("lorem ", pad/6))
-	first, dates := fmt.Sprintf(`"@collection":%q`, collection), a.date(docstore.Expiration)+a.date(docstore.Refresh)
+func (g *generator) text(collection string) string {
+	pad := pick(g, 0, 3, 60, 60, 900, 9000)
+	text := fmt.Sprintf(`{"n":%d,"pad":"%s"`, g.IntN(1e6), strings.Repeat("lorem ", pad/6))
+	first, dates := fmt.Sprintf(`"@collection":%q`, collection), g.date(docstore.Expiration)+g.date(docstore.Refresh)
 	if collection == docstore.EmptyCollection {
 		if dates == "" {
 			return text + "}"
@@ -90,60 +90,60 @@ func (a *generator) text(collection string) string {
 }
 
 // next draws an action of any kind.
-func (a *generator) next() action {
-	a.advanceClock()
-	if a.IntN(5) == 0 {
-		return a.batch()
+func (g *generator) next() action {
+	g.advanceClock()
+	if g.IntN(5) == 0 {
+		return g.batch()
 	}
-	return a.single()
+	return g.single()
 }
 
-func (a *generator) single() action {
-	switch n := a.IntN(118); {
+func (g *generator) single() action {
+	switch n := g.IntN(118); {
 	case n >= 116:
-		return a.purgeTombstones()
-	case n >= 108 && !a.replayed:
-		return a.rollUp()
-	case n >= 104 && !a.replayed:
-		return a.addConflict()
+		return g.purgeTombstones()
+	case n >= 108 && !g.replayed:
+		return g.rollUp()
+	case n >= 104 && !g.replayed:
+		return g.addConflict()
 	case n >= 100:
-		return a.applySchedule()
+		return g.applySchedule()
 	case n < 26:
-		return a.put()
+		return g.put()
 	case n < 33:
-		return a.delete()
+		return g.delete()
 	case n < 35:
-		return a.deletePrefix()
+		return g.deletePrefix()
 	case n < 39:
-		return a.saveRevision()
+		return g.saveRevision()
 	case n < 41:
-		return a.hiLo()
+		return g.hiLo()
 	case n < 44:
-		return a.applyClusterTx()
+		return g.applyClusterTx()
 	case n < 54:
-		return a.attach()
+		return g.attach()
 	case n < 58:
-		return a.detach()
+		return g.detach()
 	case n < 65:
-		return a.transfer()
+		return g.transfer()
 	case n < 77:
-		return a.changeCounters()
+		return g.changeCounters()
 	case n < 90:
-		return a.changeSeries()
+		return g.changeSeries()
 	case n < 93:
-		return a.copySeries()
-	case n < 95 || !a.scripts:
-		return a.invalid()
+		return g.copySeries()
+	case n < 95 || !g.scripts:
+		return g.invalid()
 	}
-	return a.patch()
+	return g.patch()
 }
 
-func (a *generator) put() action {
-	id, collection := a.id()
-	text := a.text(collection)
+func (g *generator) put() action {
+	id, collection := g.id()
+	text := g.text(collection)
 	cmd := putCommand(id, text, docstore.Any())
-	cmd.In.SaveBefore, cmd.In.SkipUnchanged = a.IntN(6) == 0, a.IntN(6) == 0
-	missing := a.IntN(8) == 0
+	cmd.In.SaveBefore, cmd.In.SkipUnchanged = g.IntN(6) == 0, g.IntN(6) == 0
+	missing := g.IntN(8) == 0
 	if missing {
 		cmd.In.Expected = docstore.Missing()
 	}
@@ -159,8 +159,8 @@ func (a *generator) put() action {
 	}}
 }
 
-func (a *generator) delete() action {
-	id, _ := a.id()
+func (g *generator) delete() action {
+	id, _ := g.id()
 	cmd := &database.Delete{ID: strings.ToUpper(id)}
 	return action{what: "delete " + id, cmd: cmd, apply: func(e *dbModel) error {
 		if existed := e.delete(id); existed != cmd.Out.Existed {
@@ -170,8 +170,8 @@ func (a *generator) delete() action {
 	}}
 }
 
-func (a *generator) deletePrefix() action {
-	cmd := &database.DeletePrefix{Prefix: pick(a, "users/1", "ORDERS/")}
+func (g *generator) deletePrefix() action {
+	cmd := &database.DeletePrefix{Prefix: pick(g, "users/1", "ORDERS/")}
 	return action{what: "delete all of " + cmd.Prefix, cmd: cmd, apply: func(e *dbModel) error {
 		n := 0
 		for _, key := range sorted(e.documents) {
@@ -189,7 +189,7 @@ func (a *generator) deletePrefix() action {
 
 // purgeTombstones purges all tombstones, and with them the knowledge of remote writes to deleted
 // documents.
-func (a *generator) purgeTombstones() action {
+func (g *generator) purgeTombstones() action {
 	cmd := &database.PurgeTombstones{Limits: bundle.PurgeLimitsAt(math.MaxInt64), BatchMax: math.MaxInt}
 	return action{what: "purge tombstones", cmd: cmd, apply: func(e *dbModel) error {
 		if n := len(e.tombstones); n != cmd.Out.Tombstones {
@@ -202,8 +202,8 @@ func (a *generator) purgeTombstones() action {
 	}}
 }
 
-func (a *generator) saveRevision() action {
-	id, _ := a.id()
+func (g *generator) saveRevision() action {
+	id, _ := g.id()
 	return action{what: "save a revision of " + id, cmd: &database.SaveRevision{ID: id}, apply: func(e *dbModel) error { return refusedUnless(e.saveRevision(id)) }}
 }
 
@@ -214,7 +214,7 @@ func refusedUnless(done bool) error {
 	return nil
 }
 
-func (a *generator) hiLo() action {
+func (g *generator) hiLo() action {
 	cmd := &database.NextHiLo{In: docstore.HiLoRequest{Tag: "users"}}
 	return action{what: "take a range", cmd: cmd, apply: func(e *dbModel) error {
 		if cmd.Out.Low != e.hiLo+1 {
@@ -228,17 +228,17 @@ func (a *generator) hiLo() action {
 
 // applyClusterTx draws a cluster-wide transaction. Sometimes it repeats an index, which must be
 // applied only once.
-func (a *generator) applyClusterTx() action {
-	if a.IntN(4) > 0 || a.clusterTx == 0 {
-		a.clusterTx++
+func (g *generator) applyClusterTx() action {
+	if g.IntN(4) > 0 || g.clusterTx == 0 {
+		g.clusterTx++
 	}
-	index := a.clusterTx
+	index := g.clusterTx
 	cmd := &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: index, ID: "decisions0123456789012", At: time.Unix(1_700_000_000, 0)}}
-	for range 1 + a.IntN(2) {
-		id, collection := a.id()
+	for range 1 + g.IntN(2) {
+		id, collection := g.id()
 		w := database.ClusterTxWrite{ID: id}
-		if a.IntN(3) > 0 {
-			w.Data = putCommand(id, a.text(collection), docstore.Any()).In.Data
+		if g.IntN(3) > 0 {
+			w.Data = putCommand(id, g.text(collection), docstore.Any()).In.Data
 		}
 		cmd.Writes = append(cmd.Writes, w)
 	}
@@ -263,23 +263,23 @@ func collectionOf(id string) string {
 	return map[byte]string{'u': "Users", 'o': "Orders", 'O': "Orders", 'x': docstore.EmptyCollection}[id[0]]
 }
 
-func (a *generator) name() string { return pick(a, "a.png", "A.png", "b", "ß ünï") }
+func (g *generator) name() string { return pick(g, "a.png", "A.png", "b", "ß ünï") }
 
 // content draws from a small set of contents, so that they often repeat. One is too long to be
 // buffered until its command runs.
-func (a *generator) content() string {
-	length := pick(a, 0, 9, 9, 9, 3000, bundle.ChunkBytes+1)
-	if a.IntN(20) == 0 {
+func (g *generator) content() string {
+	length := pick(g, 0, 9, 9, 9, 3000, bundle.ChunkBytes+1)
+	if g.IntN(20) == 0 {
 		length = 4*bundle.ChunkBytes + 3
 	}
 	b := make([]byte, length)
-	_, _ = rand.NewChaCha8([32]byte{byte(a.IntN(2))}).Read(b)
+	_, _ = rand.NewChaCha8([32]byte{byte(g.IntN(2))}).Read(b)
 	return string(b)
 }
 
-func (a *generator) attach() action {
-	id, _ := a.id()
-	attachment := attached{name: a.name(), contentType: pick(a, "", "x/y"), content: a.content()}
+func (g *generator) attach() action {
+	id, _ := g.id()
+	attachment := attached{name: g.name(), contentType: pick(g, "", "x/y"), content: g.content()}
 	cmd := &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: attachment.name, ContentType: attachment.contentType}}
 	return action{what: fmt.Sprintf("attach %s to %s", attachment.name, id), cmd: cmd, uploads: []upload{{cmd, attachment.content}}, apply: func(e *dbModel) error {
 		key := strings.ToLower(id)
@@ -293,9 +293,9 @@ func (a *generator) attach() action {
 	}}
 }
 
-func (a *generator) detach() action {
-	id, _ := a.id()
-	name := a.name()
+func (g *generator) detach() action {
+	id, _ := g.id()
+	name := g.name()
 	return action{what: fmt.Sprintf("detach %s from %s", name, id), cmd: &database.DeleteAttachment{DocumentID: id, Name: name}, apply: func(e *dbModel) error {
 		key, nameKey := strings.ToLower(id), strings.ToLower(name)
 		d := e.documents[key]
@@ -316,21 +316,21 @@ func (a *generator) detach() action {
 }
 
 // transfer copies or moves an attachment.
-func (a *generator) transfer() action {
-	from, _ := a.id()
-	to, _ := a.id()
-	in := bundle.AttachmentTransfer{DocumentID: from, Name: a.name(), ToID: to, ToName: a.name()}
+func (g *generator) transfer() action {
+	from, _ := g.id()
+	to, _ := g.id()
+	in := bundle.AttachmentTransfer{DocumentID: from, Name: g.name(), ToID: to, ToName: g.name()}
 	var cmd database.Command = &database.CopyAttachment{In: in}
-	moves := a.IntN(2) == 0
+	moves := g.IntN(2) == 0
 	if moves {
 		cmd = &database.MoveAttachment{In: in}
 	}
 	return action{what: fmt.Sprintf("take %+v, move %v", in, moves), cmd: cmd, apply: func(e *dbModel) error { return e.transfer(in, moves) }}
 }
 
-func (e *dbModel) transfer(in bundle.AttachmentTransfer, moves bool) error {
+func (m *dbModel) transfer(in bundle.AttachmentTransfer, moves bool) error {
 	fromKey, toKey := strings.ToLower(in.DocumentID), strings.ToLower(in.ToID)
-	from, to := e.documents[fromKey], e.documents[toKey]
+	from, to := m.documents[fromKey], m.documents[toKey]
 	if from == nil || to == nil {
 		return errRefused
 	}
@@ -348,22 +348,22 @@ func (e *dbModel) transfer(in bundle.AttachmentTransfer, moves bool) error {
 		from.beginWrite()
 		delete(from.attachments, key)
 		if from != to {
-			e.endWrite(fromKey)
+			m.endWrite(fromKey)
 		}
 	}
 	one.name = in.ToName
 	to.attachments[newKey] = one
-	e.endWrite(toKey)
+	m.endWrite(toKey)
 	return nil
 }
 
-func (a *generator) changeCounters() action {
-	id, _ := a.id()
+func (g *generator) changeCounters() action {
+	id, _ := g.id()
 	cmd := &database.ChangeCounters{ID: id}
-	for range 1 + a.IntN(4) {
+	for range 1 + g.IntN(4) {
 		cmd.Ops = append(cmd.Ops, counter.Op{
-			Kind: pick(a, counter.Get, counter.Increment, counter.Increment, counter.Increment, counter.Put, counter.Delete),
-			Name: pick(a, "likes", "shares", "a/b"), Value: int64(a.IntN(19) - 9),
+			Kind: pick(g, counter.Get, counter.Increment, counter.Increment, counter.Increment, counter.Put, counter.Delete),
+			Name: pick(g, "likes", "shares", "a/b"), Value: int64(g.IntN(19) - 9),
 		})
 	}
 	return action{what: fmt.Sprintf("counters of %s: %+v", id, cmd.Ops), cmd: cmd, apply: func(e *dbModel) error {
@@ -405,27 +405,27 @@ const minute = timeseries.Instant(60_000)
 // expired entries and incomplete intervals.
 const seriesBegin = timeseries.Instant(1_699_984_800_000)
 
-func (a *generator) at() timeseries.Instant {
-	return seriesBegin + minute*timeseries.Instant(a.IntN(400))
+func (g *generator) at() timeseries.Instant {
+	return seriesBegin + minute*timeseries.Instant(g.IntN(400))
 }
 
-func (a *generator) span() bundle.SeriesRange {
-	if a.IntN(4) == 0 {
+func (g *generator) span() bundle.SeriesRange {
+	if g.IntN(4) == 0 {
 		return bundle.SeriesRange{From: timeseries.InstantMin, To: timeseries.InstantMax}
 	}
-	from := a.at()
-	return bundle.SeriesRange{From: from, To: from + minute*timeseries.Instant(a.IntN(200))}
+	from := g.at()
+	return bundle.SeriesRange{From: from, To: from + minute*timeseries.Instant(g.IntN(200))}
 }
 
-func (a *generator) changeSeries() action {
-	id, _ := a.id()
-	cmd := &database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: pick(a, "HR", "HRV", "INC:Likes")}}
-	if a.IntN(4) == 0 {
-		cmd.In.Deletes = []bundle.SeriesRange{a.span()}
+func (g *generator) changeSeries() action {
+	id, _ := g.id()
+	cmd := &database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: pick(g, "HR", "HRV", "INC:Likes")}}
+	if g.IntN(4) == 0 {
+		cmd.In.Deletes = []bundle.SeriesRange{g.span()}
 	}
 	var list []timeseries.Entry
-	if n := pick(a, 0, 1, 5, 200); n > 0 {
-		seed := a.IntN(1000)
+	if n := pick(g, 0, 1, 5, 200); n > 0 {
+		seed := g.IntN(1000)
 		// drawing each entry from rapid would make shrinking too slow
 		random := rand.New(rand.NewPCG(uint64(seed), 5))
 		for range n {
@@ -443,9 +443,9 @@ func (a *generator) changeSeries() action {
 	}
 }
 
-func (e *dbModel) changeSeries(in *bundle.SeriesChange) error {
+func (m *dbModel) changeSeries(in *bundle.SeriesChange) error {
 	key := strings.ToLower(in.ID)
-	d := e.documents[key]
+	d := m.documents[key]
 	if d == nil {
 		return errRefused
 	}
@@ -471,26 +471,26 @@ func (e *dbModel) changeSeries(in *bundle.SeriesChange) error {
 		}
 		s[one.At] = []float64{sum}
 	}
-	e.storeSeries(key, in.Name, s, existed)
+	m.storeSeries(key, in.Name, s, existed)
 	return nil
 }
 
 // storeSeries stores a series, or removes it if it is empty. The document is written if the series
 // was created or removed.
-func (e *dbModel) storeSeries(key, name string, s entries, existed bool) {
-	d := e.documents[key]
+func (m *dbModel) storeSeries(key, name string, s entries, existed bool) {
+	d := m.documents[key]
 	if delete(d.series, name); len(s) > 0 {
 		d.series[name] = s
 	}
 	if existed != (len(s) > 0) {
-		e.endWrite(key)
+		m.endWrite(key)
 	}
 }
 
-func (a *generator) copySeries() action {
-	from, _ := a.id()
-	to, _ := a.id()
-	in := bundle.SeriesCopy{ID: from, Name: "HR", TargetID: to, TargetName: "HRV", Range: a.span()}
+func (g *generator) copySeries() action {
+	from, _ := g.id()
+	to, _ := g.id()
+	in := bundle.SeriesCopy{ID: from, Name: "HR", TargetID: to, TargetName: "HRV", Range: g.span()}
 	return action{what: fmt.Sprintf("copy series %+v", in), cmd: &database.CopySeries{In: in}, apply: func(e *dbModel) error {
 		source, target := e.documents[strings.ToLower(from)], e.documents[strings.ToLower(to)]
 		if source == nil || target == nil {
@@ -512,25 +512,25 @@ func (a *generator) copySeries() action {
 }
 
 // invalid draws a command that is rejected, if possible after it has already changed something.
-func (a *generator) invalid() action {
-	id, _ := a.id()
+func (g *generator) invalid() action {
+	id, _ := g.id()
 	always := func(*dbModel) error { return errRefused }
-	if a.IntN(2) == 0 {
+	if g.IntN(2) == 0 {
 		return action{what: "a counter without a name", apply: always, cmd: &database.ChangeCounters{ID: id, Ops: []counter.Op{
 			{Kind: counter.Increment, Name: "likes", Value: 1}, {Kind: counter.Increment, Value: 1},
 		}}}
 	}
 	return action{what: "an entry without values", apply: always, cmd: &database.ChangeSeries{In: bundle.SeriesChange{
-		ID: id, Name: "HR", Deletes: []bundle.SeriesRange{a.span()}, Appends: []timeseries.Entry{{At: 1}},
+		ID: id, Name: "HR", Deletes: []bundle.SeriesRange{g.span()}, Appends: []timeseries.Entry{{At: 1}},
 	}}}
 }
 
 // patch draws a script that changes a document or one of its counters.
-func (a *generator) patch() action {
-	id, _ := a.id()
-	n := a.IntN(1000)
+func (g *generator) patch() action {
+	id, _ := g.id()
+	n := g.IntN(1000)
 	cmd := patchOf(id, `this.n = args.n`, fmt.Sprintf(`{"n":%d}`, n))
-	if a.IntN(2) == 0 {
+	if g.IntN(2) == 0 {
 		cmd.In.Change.Script = `incrementCounter(this, 'likes', args.n + 1)`
 		return action{what: "patch a counter of " + id, cmd: cmd, apply: func(e *dbModel) error {
 			key := strings.ToLower(id)
@@ -561,19 +561,19 @@ func (a *generator) patch() action {
 }
 
 // batch draws several actions that run as one batch, sometimes with a read set.
-func (a *generator) batch() action {
+func (g *generator) batch() action {
 	cmd := &database.Batch{}
 	whole := action{cmd: cmd}
 	var parts []action
-	for range 2 + a.IntN(6) {
-		one := a.single()
+	for range 2 + g.IntN(6) {
+		one := g.single()
 		parts = append(parts, one)
 		cmd.Commands = append(cmd.Commands, one.cmd)
 		whole.uploads = append(whole.uploads, one.uploads...)
 		whole.what += one.what + "; "
 	}
-	reads := a.IntN(6)
-	id, _ := a.id()
+	reads := g.IntN(6)
+	id, _ := g.id()
 	switch reads {
 	case 0:
 		cmd.Reads.Documents = []database.ReadDocument{{ID: id, Seen: docstore.Missing()}}
@@ -600,15 +600,15 @@ func (a *generator) batch() action {
 // readSetChanged reports whether a batch's read set is violated. The batch claims to have seen
 // nothing under a document ID (reads 0), a prefix (1) or a collection (2). For the last two,
 // deleted documents count too.
-func (e *dbModel) readSetChanged(reads int, id string) bool {
+func (m *dbModel) readSetChanged(reads int, id string) bool {
 	key := strings.ToLower(id)
 	if reads == 0 {
-		return e.documents[key] != nil || e.conflicts[key] != nil
+		return m.documents[key] != nil || m.conflicts[key] != nil
 	}
-	if e.purged && reads <= 2 {
+	if m.purged && reads <= 2 {
 		return true
 	}
-	keys := slices.Concat(sorted(e.documents), sorted(e.tombstones), sorted(e.conflicts))
+	keys := slices.Concat(sorted(m.documents), sorted(m.tombstones), sorted(m.conflicts))
 	for _, other := range keys {
 		if reads == 1 && strings.HasPrefix(other, key) || reads == 2 && other[0] == key[0] {
 			return true

@@ -30,7 +30,7 @@ type modelVersion struct {
 	version int    // identifies the write, as in revisions; negative for the number of a remote write
 }
 
-func (e *dbModel) inConflict(id string) bool { return e.conflicts[strings.ToLower(id)] != nil }
+func (m *dbModel) inConflict(id string) bool { return m.conflicts[strings.ToLower(id)] != nil }
 
 // remoteWrite is a write by another replica. Sending it again sends the same data. An empty text is
 // a delete.
@@ -40,15 +40,15 @@ type remoteWrite struct {
 }
 
 // addConflict draws a remote write: usually a new one, and sometimes a repeat of the last.
-func (a *generator) addConflict() action {
-	if a.IntN(4) > 0 || a.lastRemote.number == 0 {
-		id, collection := a.id()
-		a.lastRemote = remoteWrite{number: a.lastRemote.number + 1, id: id, replica: pick(a, "B", "C")}
-		if a.IntN(4) > 0 {
-			a.lastRemote.text = a.text(collection)
+func (g *generator) addConflict() action {
+	if g.IntN(4) > 0 || g.lastRemote.number == 0 {
+		id, collection := g.id()
+		g.lastRemote = remoteWrite{number: g.lastRemote.number + 1, id: id, replica: pick(g, "B", "C")}
+		if g.IntN(4) > 0 {
+			g.lastRemote.text = g.text(collection)
 		}
 	}
-	remote := a.lastRemote
+	remote := g.lastRemote
 	v := docstore.Version{Deleted: remote.text == "", Document: docstore.Document{
 		ID: remote.id, Collection: collectionOf(remote.id), ChangeVector: fmt.Sprintf("%s:%d-%s123456789012345678901", remote.replica, remote.number, remote.replica),
 		LastModified: time.Unix(1_600_000_000, 0),
@@ -67,25 +67,25 @@ func (a *generator) addConflict() action {
 
 // addConflict adds a conflicting version, unless it is already known or nothing is stored under its
 // ID.
-func (e *dbModel) addConflict(remote remoteWrite) (added bool) {
+func (m *dbModel) addConflict(remote remoteWrite) (added bool) {
 	key := strings.ToLower(remote.id)
-	d, c := e.documents[key], e.conflicts[key]
-	deleted, wasDeleted := e.tombstones[key]
+	d, c := m.documents[key], m.conflicts[key]
+	deleted, wasDeleted := m.tombstones[key]
 	from := remoteKey{key, remote.replica}
-	if d == nil && c == nil && !wasDeleted || remote.number <= e.remoteSeen[from] {
+	if d == nil && c == nil && !wasDeleted || remote.number <= m.remoteSeen[from] {
 		return false
 	}
-	e.remoteSeen[from] = remote.number
+	m.remoteSeen[from] = remote.number
 	switch {
 	case d != nil:
 		c = &modelConflict{document: d, versions: []modelVersion{{text: d.text, version: d.version}}}
 	case wasDeleted:
 		c = &modelConflict{document: newModelDocument(deleted, collectionOf(deleted)), versions: []modelVersion{{}}}
 	}
-	delete(e.documents, key)
-	delete(e.tombstones, key)
-	e.conflicts[key] = c
-	e.writes++
+	delete(m.documents, key)
+	delete(m.tombstones, key)
+	m.conflicts[key] = c
+	m.writes++
 	c.versions = slices.DeleteFunc(c.versions, func(old modelVersion) bool { return old.replica == remote.replica })
 	c.versions = append(c.versions, modelVersion{replica: remote.replica, text: remote.text, version: -remote.number})
 	return true
@@ -93,19 +93,19 @@ func (e *dbModel) addConflict(remote remoteWrite) (added bool) {
 
 // resolveConflict ends a conflict, as every write does. The versions become revisions, and the next
 // version inherits the extensions.
-func (e *dbModel) resolveConflict(key string) (wasInConflict bool) {
-	c := e.conflicts[key]
+func (m *dbModel) resolveConflict(key string) (wasInConflict bool) {
+	c := m.conflicts[key]
 	if c == nil {
 		return false
 	}
-	delete(e.conflicts, key)
-	e.documents[key] = c.document
-	if e.noConflictRevisions {
+	delete(m.conflicts, key)
+	m.documents[key] = c.document
+	if m.noConflictRevisions {
 		return true
 	}
 	c.document.revised = true
 	for _, v := range c.versions {
-		known := slices.ContainsFunc(e.revisions[key], func(r modelRevision) bool { return r.version == v.version })
+		known := slices.ContainsFunc(m.revisions[key], func(r modelRevision) bool { return r.version == v.version })
 		if v.text == "" || known {
 			continue
 		}
@@ -114,7 +114,7 @@ func (e *dbModel) resolveConflict(key string) (wasInConflict bool) {
 			doc = c.document.clone()
 		}
 		doc.text, doc.version = v.text, v.version
-		e.revisions[key] = append(e.revisions[key], doc.revision())
+		m.revisions[key] = append(m.revisions[key], doc.revision())
 	}
 	return true
 }
@@ -137,9 +137,9 @@ func versionText(text string) string {
 }
 
 // conflicts dumps the versions of all documents in conflict.
-func (s *dumper) conflicts() error {
+func (du *dumper) conflicts() error {
 	versions := map[string][]docstore.Version{}
-	for v, err := range s.store.VersionsSince(s.tx, 0) {
+	for v, err := range du.store.VersionsSince(du.tx, 0) {
 		if err != nil {
 			return err
 		}
@@ -147,20 +147,20 @@ func (s *dumper) conflicts() error {
 		versions[key] = append(versions[key], v)
 	}
 	for _, key := range slices.Sorted(maps.Keys(versions)) {
-		if _, _, err := s.store.Get(s.tx, key); err == nil {
+		if _, _, err := du.store.Get(du.tx, key); err == nil {
 			return fmt.Errorf("%s is in conflict, and can be read", key)
 		}
 		first := &versions[key][0]
-		fmt.Fprintf(&s.text, "conflict about %s in %s\n", first.ID, first.Collection)
+		fmt.Fprintf(&du.text, "conflict about %s in %s\n", first.ID, first.Collection)
 		var lists docstore.Extensions
 		for _, v := range versions[key] {
-			fmt.Fprintf(&s.text, "  version %s\n", versionText(string(v.Data.Text())))
-			s.stamp("  version", v.Etag, v.ChangeVector)
+			fmt.Fprintf(&du.text, "  version %s\n", versionText(string(v.Data.Text())))
+			du.stamp("  version", v.Etag, v.ChangeVector)
 			if v.Extensions.Flags() != 0 {
 				lists = v.Extensions
 			}
 		}
-		if err := s.extensions(first.ID, lists.Attachments); err != nil {
+		if err := du.extensions(first.ID, lists.Attachments); err != nil {
 			return fmt.Errorf("%s, in conflict: %w", key, err)
 		}
 	}

@@ -18,43 +18,43 @@ import (
 
 // imported returns the model of an imported copy. It has no record of deletes, remote writes or
 // cluster-wide transactions.
-func (e *dbModel) imported() *dbModel {
-	c := e.clone()
+func (m *dbModel) imported() *dbModel {
+	c := m.clone()
 	c.tombstones, c.remoteSeen, c.clusterTx, c.purged = map[string]string{}, map[remoteKey]int{}, 0, false
 	return c
 }
 
 // migrate exports the database and imports it into a new one with the opposite encryption and
 // compression settings. The history continues in the new database.
-func (l *harness) migrate() {
-	l.t.Helper()
+func (h *harness) migrate() {
+	h.t.Helper()
 	// deletes reach the rollup series with the next pass, and a dump does not carry them
-	l.runBackgroundJobs()
-	for _, key := range sorted(l.want.conflicts) { // an import would give the versions new change vectors
-		l.must("resolve a conflict", l.db.Do(context.Background(), &database.Delete{ID: key}))
-		l.want.delete(key)
+	h.runBackgroundJobs()
+	for _, key := range sorted(h.want.conflicts) { // an import would give the versions new change vectors
+		h.must("resolve a conflict", h.db.Do(context.Background(), &database.Delete{ID: key}))
+		h.want.delete(key)
 	}
-	l.actions = append(l.actions, "migrate")
-	old := l.db
-	l.migrations++
-	l.options.FS, l.options.DatabaseID = memfs.New(memfs.WithoutCrashes()), fmt.Sprintf("%022d", l.migrations)
-	if l.options.Encryption != nil {
-		l.options.Encryption = nil
+	h.actions = append(h.actions, "migrate")
+	old := h.db
+	h.migrations++
+	h.options.FS, h.options.DatabaseID = memfs.New(memfs.WithoutCrashes()), fmt.Sprintf("%022d", h.migrations)
+	if h.options.Encryption != nil {
+		h.options.Encryption = nil
 	} else {
-		l.options.Encryption = storagetest.Encryption(0, 1)
+		h.options.Encryption = storagetest.Encryption(0, 1)
 	}
-	l.compress = docstore.CompressionPolicy{All: !l.compress.All, Revisions: !l.compress.Revisions}
-	db, err := database.Open(l.options)
-	l.must("open a copy", err)
-	db.Store().SetCompressionPolicy(&l.compress)
-	report, err := exportAndImport(old, db, l.gen.now)
-	l.must("copy", err)
+	h.compress = docstore.CompressionPolicy{All: !h.compress.All, Revisions: !h.compress.Revisions}
+	db, err := database.Open(h.options)
+	h.must("open a copy", err)
+	db.Store().SetCompressionPolicy(&h.compress)
+	report, err := exportAndImport(old, db, h.gen.now)
+	h.must("copy", err)
 	if report.ProblemCount > 0 {
-		l.must("copy", fmt.Errorf("problems: %+v", report))
+		h.must("copy", fmt.Errorf("problems: %+v", report))
 	}
-	l.must("close the original", old.Close())
-	l.db, l.leases, l.want = db, nil, l.want.imported()
-	l.applyPolicies()
+	h.must("close the original", old.Close())
+	h.db, h.leases, h.want = db, nil, h.want.imported()
+	h.applyPolicies()
 }
 
 // exportAndImport copies one database into another through an export file. The file holds

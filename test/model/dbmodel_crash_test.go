@@ -61,8 +61,8 @@ func recordRun(t *testing.T, seed uint64, actions int) *recordedRun {
 	return c
 }
 
-func (c *recordedRun) addState(l *harness) {
-	c.states, c.texts = append(c.states, l.want), append(c.texts, l.want.text())
+func (r *recordedRun) addState(l *harness) {
+	r.states, r.texts = append(r.states, l.want), append(r.texts, l.want.text())
 }
 
 // After a power cut, all acknowledged writes of documents and extensions are present. Each batch is
@@ -89,30 +89,30 @@ func TestDatabase_SurvivesPowerCut(t *testing.T) {
 }
 
 // recover opens the disk image after a power cut, and continues the history on it.
-func (c *recordedRun) recover(t *testing.T, op int, mode memfs.CrashMode, random *rand.Rand) {
+func (r *recordedRun) recover(t *testing.T, op int, mode memfs.CrashMode, random *rand.Rand) {
 	t.Helper()
 	crashSeed := random.Uint64()
-	name := fmt.Sprintf("%s, operation %d, %v %#x", c.name, op, mode, crashSeed)
-	l := &harness{t: t, gen: newGenerator(random), options: c.options}
-	l.options.FS = c.disk.CrashAt(op, mode, crashSeed)
-	answered, begun := answeredAndBegun(c.acked, c.began, op)
-	l.want = c.states[answered]
+	name := fmt.Sprintf("%s, operation %d, %v %#x", r.name, op, mode, crashSeed)
+	l := &harness{t: t, gen: newGenerator(random), options: r.options}
+	l.options.FS = r.disk.CrashAt(op, mode, crashSeed)
+	answered, begun := answeredAndBegun(r.acked, r.began, op)
+	l.want = r.states[answered]
 	l.open()
 	must(t, l.db.View(func(tx *storage.ReadTx) error {
 		found, err := dumpDatabase(tx, l.db.Store(), false)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		at := slices.Index(c.texts[answered:begun+1], found)
+		at := slices.Index(r.texts[answered:begun+1], found)
 		if at < 0 {
-			t.Fatalf("%s: %d states are allowed; found another one (-found +acknowledged):\n%s", name, begun+1-answered, clip(cmp.Diff(found, c.texts[answered])))
+			t.Fatalf("%s: %d states are allowed; found another one (-found +acknowledged):\n%s", name, begun+1-answered, clip(cmp.Diff(found, r.texts[answered])))
 		}
-		l.want = c.states[answered+at]
+		l.want = r.states[answered+at]
 		wantNoProblems(t, name, l.db, tx)
 		return nil
 	}))
 	l.actions = append(l.actions, name)
-	l.gen.clusterTx, l.gen.now, l.gen.lastRemote = l.want.clusterTx, c.end.now, c.end.lastRemote
+	l.gen.clusterTx, l.gen.now, l.gen.lastRemote = l.want.clusterTx, r.end.now, r.end.lastRemote
 	l.runBackgroundJobs() // must finish interrupted work without repeating any
 	for range 3 {
 		l.runAlone(l.gen.next())

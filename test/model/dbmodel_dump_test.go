@@ -58,55 +58,55 @@ func dumpDatabase(tx *storage.ReadTx, store *bundle.Store, vectors bool) (string
 	return s.text.String(), err
 }
 
-func (s *dumper) stamp(what string, etag int64, vector string) {
-	if s.vectors {
-		fmt.Fprintf(&s.text, "%s: %d, %s\n", what, etag, vector)
+func (du *dumper) stamp(what string, etag int64, vector string) {
+	if du.vectors {
+		fmt.Fprintf(&du.text, "%s: %d, %s\n", what, etag, vector)
 	}
 }
 
-func (s *dumper) document(id string) error {
-	d, ok, err := s.store.Get(s.tx, strings.ToUpper(id))
+func (du *dumper) document(id string) error {
+	d, ok, err := du.store.Get(du.tx, strings.ToUpper(id))
 	if err != nil || !ok {
 		return fmt.Errorf("it is there: %v, %w", ok, err)
 	}
 	saved := false
-	for r, err := range s.store.Revisions(s.tx, id) {
+	for r, err := range du.store.Revisions(du.tx, id) {
 		if err != nil {
 			return err
 		}
 		saved = r.ChangeVector == d.ChangeVector
 		break
 	}
-	fmt.Fprintf(&s.text, "document %s in %s, revised %v, saved %v: %s\n", d.ID, d.Collection, d.Flags&docstore.HasRevisions != 0, saved, d.Data.Text())
-	s.stamp("document", d.Etag, d.ChangeVector)
-	return s.extensions(id, d.Extensions.Attachments)
+	fmt.Fprintf(&du.text, "document %s in %s, revised %v, saved %v: %s\n", d.ID, d.Collection, d.Flags&docstore.HasRevisions != 0, saved, d.Data.Text())
+	du.stamp("document", d.Etag, d.ChangeVector)
+	return du.extensions(id, d.Extensions.Attachments)
 }
 
 // extensions dumps the extensions of a document with the given attachment list.
-func (s *dumper) extensions(id string, attachments []byte) error {
+func (du *dumper) extensions(id string, attachments []byte) error {
 	list, err := attachment.ParseList(attachments)
 	if err != nil {
 		return err
 	}
 	for _, listed := range list {
-		a, ok, err := s.store.Attachment(s.tx, id, listed.Name)
+		a, ok, err := du.store.Attachment(du.tx, id, listed.Name)
 		if err != nil || !ok || a.Hash != listed.Hash {
 			return fmt.Errorf("attachment %s is there: %v, with hash %s, %w", listed.Name, ok, a.Hash, err)
 		}
-		if err := s.verifyContent(a.Hash); err != nil {
+		if err := du.verifyContent(a.Hash); err != nil {
 			return err
 		}
-		fmt.Fprintf(&s.text, "  attachment %s\n", attachmentText(&a))
-		s.stamp("  attachment", a.Etag, a.ChangeVector)
+		fmt.Fprintf(&du.text, "  attachment %s\n", attachmentText(&a))
+		du.stamp("  attachment", a.Etag, a.ChangeVector)
 	}
-	for c, err := range s.store.Counters(s.tx, id) {
+	for c, err := range du.store.Counters(du.tx, id) {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(&s.text, "  counter %s: %d\n", c.Name, c.Total)
-		s.stamp("  counter", c.Etag, c.ChangeVector)
+		fmt.Fprintf(&du.text, "  counter %s: %d\n", c.Name, c.Total)
+		du.stamp("  counter", c.Etag, c.ChangeVector)
 	}
-	return s.series(id)
+	return du.series(id)
 }
 
 func attachmentText(a *attachment.Attachment) string {
@@ -114,12 +114,12 @@ func attachmentText(a *attachment.Attachment) string {
 }
 
 // verifyContent reads a content once, and checks its hash.
-func (s *dumper) verifyContent(h blob.Hash) error {
-	if s.contents[h] {
+func (du *dumper) verifyContent(h blob.Hash) error {
+	if du.contents[h] {
 		return nil
 	}
-	s.contents[h] = true
-	r, err := s.store.Blobs().Open(s.tx, h)
+	du.contents[h] = true
+	r, err := du.store.Blobs().Open(du.tx, h)
 	if err != nil {
 		return err
 	}
@@ -133,43 +133,43 @@ func (s *dumper) verifyContent(h blob.Hash) error {
 	return nil
 }
 
-func (s *dumper) series(id string) error {
-	for r, err := range s.store.SeriesOf(s.tx, id) {
+func (du *dumper) series(id string) error {
+	for r, err := range du.store.SeriesOf(du.tx, id) {
 		if err != nil {
 			return err
 		}
-		view, record, ok, err := s.store.Series(s.tx, id, strings.ToUpper(r.Name))
+		view, record, ok, err := du.store.Series(du.tx, id, strings.ToUpper(r.Name))
 		if err != nil || !ok || record.Entries != r.Entries {
 			return fmt.Errorf("series %s is there: %v, with %d entries, not %d, %w", r.Name, ok, record.Entries, r.Entries, err)
 		}
-		fmt.Fprintf(&s.text, "  series %s:", r.Name)
+		fmt.Fprintf(&du.text, "  series %s:", r.Name)
 		// Page sums the increments of all replicas
 		for e, err := range view.Page(timeseries.InstantMin, timeseries.InstantMax, 0, -1) {
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(&s.text, " %d=%v", e.At, e.Values)
+			fmt.Fprintf(&du.text, " %d=%v", e.At, e.Values)
 		}
-		s.text.WriteString("\n")
+		du.text.WriteString("\n")
 	}
 	return nil
 }
 
 // revisions dumps the revisions of all documents, including deleted ones.
-func (s *dumper) revisions() error {
+func (du *dumper) revisions() error {
 	ids := map[string]bool{}
-	for r, err := range s.store.RevisionsSince(s.tx, 0) {
+	for r, err := range du.store.RevisionsSince(du.tx, 0) {
 		if err != nil {
 			return err
 		}
 		ids[strings.ToLower(r.ID)] = true
 	}
 	for _, key := range sorted(ids) {
-		for r, err := range s.store.Revisions(s.tx, key) {
+		for r, err := range du.store.Revisions(du.tx, key) {
 			if err != nil {
 				return err
 			}
-			if err := s.revision(key, &r); err != nil {
+			if err := du.revision(key, &r); err != nil {
 				return fmt.Errorf("revision of %s at %s: %w", key, r.ChangeVector, err)
 			}
 		}
@@ -177,18 +177,18 @@ func (s *dumper) revisions() error {
 	return nil
 }
 
-func (s *dumper) revision(key string, r *docstore.Document) error {
+func (du *dumper) revision(key string, r *docstore.Document) error {
 	list, err := attachment.ParseList(r.Extensions.Attachments)
 	if err != nil {
 		return err
 	}
 	var texts []string
 	for _, listed := range list {
-		a, ok, err := s.store.AttachmentOfRevision(s.tx, key, listed.Name, r.ChangeVector)
+		a, ok, err := du.store.AttachmentOfRevision(du.tx, key, listed.Name, r.ChangeVector)
 		if err != nil || !ok || a.Hash != listed.Hash {
 			return fmt.Errorf("attachment %s is there: %v, with hash %s, %w", listed.Name, ok, a.Hash, err)
 		}
-		if err := s.verifyContent(a.Hash); err != nil {
+		if err := du.verifyContent(a.Hash); err != nil {
 			return err
 		}
 		texts = append(texts, attachmentText(&listed))
@@ -197,22 +197,22 @@ func (s *dumper) revision(key string, r *docstore.Document) error {
 	if r.Flags&docstore.DeleteRevision != 0 {
 		deleted = "deleted "
 	}
-	fmt.Fprintf(&s.text, "revision of %s: %s%s", key, deleted,
+	fmt.Fprintf(&du.text, "revision of %s: %s%s", key, deleted,
 		revisionText(string(r.Data.Text()), texts, string(r.Extensions.Counters), string(r.Extensions.TimeSeries)))
-	s.stamp("revision", r.Etag, r.ChangeVector)
+	du.stamp("revision", r.Etag, r.ChangeVector)
 	return nil
 }
 
 // counts dumps the tombstones and the stored counts. documents is the actual number of documents.
-func (s *dumper) counts(documents int64, deleted map[string]string) error {
+func (du *dumper) counts(documents int64, deleted map[string]string) error {
 	for _, key := range sorted(deleted) {
-		fmt.Fprintf(&s.text, "tombstone %s\n", deleted[key])
+		fmt.Fprintf(&du.text, "tombstone %s\n", deleted[key])
 	}
-	stats, err := s.store.Stats(s.tx)
+	stats, err := du.store.Stats(du.tx)
 	if err != nil {
 		return err
 	}
-	attachments, err := s.store.AttachmentStats(s.tx)
+	attachments, err := du.store.AttachmentStats(du.tx)
 	if err != nil {
 		return err
 	}
@@ -220,7 +220,7 @@ func (s *dumper) counts(documents int64, deleted map[string]string) error {
 		documents: stats.Documents, tombstones: stats.Tombstones, conflicts: stats.Conflicts, versions: stats.Versions, attachments: attachments.Attachments, contents: attachments.Unique,
 		revisions: stats.Revisions,
 	}
-	collections, err := s.store.Collections(s.tx)
+	collections, err := du.store.Collections(du.tx)
 	if err != nil {
 		return err
 	}
@@ -230,8 +230,8 @@ func (s *dumper) counts(documents int64, deleted map[string]string) error {
 	if documents != 0 {
 		return fmt.Errorf("there are %d documents more than collections count", documents)
 	}
-	s.text.WriteString(c.line())
-	s.stamp("database", stats.LastEtag, stats.ChangeVector)
+	du.text.WriteString(c.line())
+	du.stamp("database", stats.LastEtag, stats.ChangeVector)
 	return nil
 }
 

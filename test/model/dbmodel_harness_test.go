@@ -65,214 +65,214 @@ func drawOptions(c randomSource, engine *script.Engine) (o database.Options, com
 	return o, docstore.CompressionPolicy{All: c.IntN(2) == 0, Revisions: c.IntN(2) == 0}
 }
 
-func (l *harness) open() {
-	l.t.Helper()
-	db, err := database.Open(l.options)
-	l.must("open", err)
-	l.db, l.leases, l.gen.scripts = db, nil, l.options.Scripts != nil
-	db.Store().SetCompressionPolicy(&l.compress)
-	l.applyPolicies()
+func (h *harness) open() {
+	h.t.Helper()
+	db, err := database.Open(h.options)
+	h.must("open", err)
+	h.db, h.leases, h.gen.scripts = db, nil, h.options.Scripts != nil
+	db.Store().SetCompressionPolicy(&h.compress)
+	h.applyPolicies()
 }
 
 // applyPolicies sets the model's revision policies on the database.
-func (l *harness) applyPolicies() {
-	l.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: l.want.policy})
-	if l.db.Store().SetConflictPolicy(nil); l.want.noConflictRevisions {
-		l.db.Store().SetConflictPolicy(&docstore.RevisionPolicy{Disabled: true})
+func (h *harness) applyPolicies() {
+	h.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: h.want.policy})
+	if h.db.Store().SetConflictPolicy(nil); h.want.noConflictRevisions {
+		h.db.Store().SetConflictPolicy(&docstore.RevisionPolicy{Disabled: true})
 	}
 }
 
-func (l *harness) must(what string, err error) {
-	l.t.Helper()
+func (h *harness) must(what string, err error) {
+	h.t.Helper()
 	if err != nil {
-		l.t.Fatalf("%s: %v, after\n%s", what, err, strings.Join(l.actions[max(0, len(l.actions)-8):], "\n"))
+		h.t.Fatalf("%s: %v, after\n%s", what, err, strings.Join(h.actions[max(0, len(h.actions)-8):], "\n"))
 	}
 }
 
 // prepare logs an action and uploads its contents.
-func (l *harness) prepare(a action) (done func()) {
-	l.t.Helper()
-	l.actions = append(l.actions, a.what)
-	uploads := l.db.NewUploads()
+func (h *harness) prepare(a action) (done func()) {
+	h.t.Helper()
+	h.actions = append(h.actions, a.what)
+	uploads := h.db.NewUploads()
 	for _, u := range a.uploads {
 		content, err := uploads.Read(context.Background(), strings.NewReader(u.content))
-		l.must("upload", err)
+		h.must("upload", err)
 		u.cmd.In.Content = content
 	}
 	return uploads.Close
 }
 
 // applyToModel applies an action that returned err to the model, and checks that the two agree.
-func (l *harness) applyToModel(a action, err error) {
-	l.t.Helper()
-	after := l.want.clone()
+func (h *harness) applyToModel(a action, err error) {
+	h.t.Helper()
+	after := h.want.clone()
 	switch wanted := a.apply(after); {
 	case errors.Is(wanted, errRefused) && err != nil:
 		if kind := fault.Of(err); kind == fault.Internal || kind == fault.Corrupt {
-			l.must(a.what, err)
+			h.must(a.what, err)
 		}
 	case wanted != nil || err != nil:
-		l.must(a.what, fmt.Errorf("got %w, but the model says: %w", err, wanted))
+		h.must(a.what, fmt.Errorf("got %w, but the model says: %w", err, wanted))
 	default:
-		l.want = after
+		h.want = after
 	}
 }
 
-func (l *harness) runAlone(a action) {
-	l.t.Helper()
-	defer l.prepare(a)()
-	l.applyToModel(a, l.db.Do(context.Background(), a.cmd))
+func (h *harness) runAlone(a action) {
+	h.t.Helper()
+	defer h.prepare(a)()
+	h.applyToModel(a, h.db.Do(context.Background(), a.cmd))
 }
 
 // runMerged runs actions in order in one transaction. An action that is rejected before it is
 // queued is checked against the state before all of them.
-func (l *harness) runMerged(actions []action) {
-	l.t.Helper()
+func (h *harness) runMerged(actions []action) {
+	h.t.Helper()
 	errs := make([]error, len(actions))
 	b, held := newBlocker(), make(chan error, 1)
 	for _, a := range actions {
-		defer l.prepare(a)()
+		defer h.prepare(a)()
 	}
-	go func() { held <- l.db.Do(context.Background(), b) }()
+	go func() { held <- h.db.Do(context.Background(), b) }()
 	<-b.started
 	var all sync.WaitGroup
 	var refused atomic.Int64 // actions rejected before they were queued
 	for i, a := range actions {
 		before := refused.Load()
 		all.Go(func() {
-			errs[i] = l.db.Do(context.Background(), a.cmd)
+			errs[i] = h.db.Do(context.Background(), a.cmd)
 			refused.Add(1)
 		})
-		l.waitQueued(i+1, &refused)
+		h.waitQueued(i+1, &refused)
 		if refused.Load() > before {
-			l.applyToModel(a, errs[i])
+			h.applyToModel(a, errs[i])
 			actions[i].cmd = nil
 		}
 	}
 	close(b.release)
 	all.Wait()
-	l.must("hold the writer", <-held)
+	h.must("hold the writer", <-held)
 	for i, a := range actions {
 		if a.cmd != nil {
-			l.applyToModel(a, errs[i])
+			h.applyToModel(a, errs[i])
 		}
 	}
 }
 
 // waitQueued waits until n commands are queued or rejected. The cleaner must be idle: its command
 // would be counted too, and the actions could be reordered.
-func (l *harness) waitQueued(n int, refused *atomic.Int64) {
-	l.t.Helper()
+func (h *harness) waitQueued(n int, refused *atomic.Int64) {
+	h.t.Helper()
 	for deadline := time.Now().Add(20 * time.Second); ; {
-		s, err := l.db.Stats()
-		l.must("stats", err)
+		s, err := h.db.Stats()
+		h.must("stats", err)
 		if s.WritesQueued+int(refused.Load()) >= n {
 			return
 		}
 		if time.Now().After(deadline) {
-			l.t.Fatalf("%d commands wait, want %d", s.WritesQueued, n)
+			h.t.Fatalf("%d commands wait, want %d", s.WritesQueued, n)
 		}
 	}
 }
 
 // step performs one random operation on the database.
-func (l *harness) step() {
-	l.t.Helper()
-	switch n := l.gen.IntN(105); {
+func (h *harness) step() {
+	h.t.Helper()
+	switch n := h.gen.IntN(105); {
 	case n >= 103:
-		l.migrate()
+		h.migrate()
 	case n >= 100:
-		l.runBackgroundJobs()
+		h.runBackgroundJobs()
 	case n < 62:
-		l.runAlone(l.gen.next())
+		h.runAlone(h.gen.next())
 	case n < 72:
-		l.db.WaitCleaned()
-		actions := []action{l.gen.next(), l.gen.next(), l.gen.next()}
-		l.runMerged(actions)
+		h.db.WaitCleaned()
+		actions := []action{h.gen.next(), h.gen.next(), h.gen.next()}
+		h.runMerged(actions)
 	case n < 78:
-		l.must("flush", l.db.Env().Flush())
+		h.must("flush", h.db.Env().Flush())
 	case n < 82:
-		l.must("sync", errors.Join(l.db.Env().Flush(), l.db.Env().Sync()))
+		h.must("sync", errors.Join(h.db.Env().Flush(), h.db.Env().Sync()))
 	case n < 87:
-		l.setPolicy()
+		h.setPolicy()
 	case n < 93:
-		l.lease()
+		h.lease()
 	case n < 97:
-		l.reopen(nil)
+		h.reopen(nil)
 	default:
-		l.reopen(func() error {
-			_, err := database.Compact(context.Background(), l.options, nil)
+		h.reopen(func() error {
+			_, err := database.Compact(context.Background(), h.options, nil)
 			return err
 		})
 	}
 }
 
-func (l *harness) setPolicy() {
-	l.want.policy = nil
-	if l.gen.IntN(4) > 0 {
-		l.want.policy = &docstore.RevisionPolicy{PurgeOnDelete: l.gen.IntN(3) == 0}
-		if keep := int64(l.gen.IntN(4)); keep > 0 {
-			l.want.policy.Keep = &keep
+func (h *harness) setPolicy() {
+	h.want.policy = nil
+	if h.gen.IntN(4) > 0 {
+		h.want.policy = &docstore.RevisionPolicy{PurgeOnDelete: h.gen.IntN(3) == 0}
+		if keep := int64(h.gen.IntN(4)); keep > 0 {
+			h.want.policy.Keep = &keep
 		}
 	}
-	l.want.noConflictRevisions = l.gen.IntN(4) == 0
-	l.actions = append(l.actions, fmt.Sprintf("revisions %+v, none of conflicts %v", l.want.policy, l.want.noConflictRevisions))
-	l.applyPolicies()
+	h.want.noConflictRevisions = h.gen.IntN(4) == 0
+	h.actions = append(h.actions, fmt.Sprintf("revisions %+v, none of conflicts %v", h.want.policy, h.want.noConflictRevisions))
+	h.applyPolicies()
 }
 
 // lease leases a snapshot, and ends the oldest lease if there are more than two.
-func (l *harness) lease() {
-	l.t.Helper()
-	lease, err := l.db.BeginLease(database.LeaseMax)
-	l.must("lease", err)
-	if l.leases = append(l.leases, leasedSnapshot{lease.Token, l.want.text()}); len(l.leases) > 2 {
-		l.must("end lease", l.db.EndLease(l.leases[0].token))
-		l.leases = l.leases[1:]
+func (h *harness) lease() {
+	h.t.Helper()
+	lease, err := h.db.BeginLease(database.LeaseMax)
+	h.must("lease", err)
+	if h.leases = append(h.leases, leasedSnapshot{lease.Token, h.want.text()}); len(h.leases) > 2 {
+		h.must("end lease", h.db.EndLease(h.leases[0].token))
+		h.leases = h.leases[1:]
 	}
 }
 
-func (l *harness) reopen(between func() error) {
-	l.t.Helper()
-	l.actions = append(l.actions, "reopen")
-	l.must("close", l.db.Close())
+func (h *harness) reopen(between func() error) {
+	h.t.Helper()
+	h.actions = append(h.actions, "reopen")
+	h.must("close", h.db.Close())
 	if between != nil {
-		l.must("compact", between())
+		h.must("compact", between())
 	}
-	l.open()
+	h.open()
 }
 
 // check compares the newest state and all leased snapshots with the model.
-func (l *harness) check() {
-	l.t.Helper()
-	at := "after\n" + strings.Join(l.actions[max(0, len(l.actions)-6):], "\n") + "\n"
-	l.must("view", l.db.View(func(tx *storage.ReadTx) error {
-		wantDump(l.t, at, l.db, tx, l.want.text())
+func (h *harness) check() {
+	h.t.Helper()
+	at := "after\n" + strings.Join(h.actions[max(0, len(h.actions)-6):], "\n") + "\n"
+	h.must("view", h.db.View(func(tx *storage.ReadTx) error {
+		wantDump(h.t, at, h.db, tx, h.want.text())
 		return nil
 	}))
-	for _, old := range l.leases {
-		l.must("view a lease", l.db.ViewLease(old.token, func(tx *storage.ReadTx) error {
-			wantDump(l.t, "a leased snapshot, "+at, l.db, tx, old.text)
+	for _, old := range h.leases {
+		h.must("view a lease", h.db.ViewLease(old.token, func(tx *storage.ReadTx) error {
+			wantDump(h.t, "a leased snapshot, "+at, h.db, tx, old.text)
 			return nil
 		}))
 	}
 }
 
 // clear deletes all documents and revisions, and checks that nothing of them remains.
-func (l *harness) clear() {
-	l.t.Helper()
-	l.want.policy = &docstore.RevisionPolicy{PurgeOnDelete: true}
-	l.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{
-		Default: l.want.policy, Collections: map[string]docstore.RevisionPolicy{docstore.HiLoCollection: *l.want.policy},
+func (h *harness) clear() {
+	h.t.Helper()
+	h.want.policy = &docstore.RevisionPolicy{PurgeOnDelete: true}
+	h.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{
+		Default: h.want.policy, Collections: map[string]docstore.RevisionPolicy{docstore.HiLoCollection: *h.want.policy},
 	})
-	for _, key := range slices.Concat(sorted(l.want.documents), sorted(l.want.conflicts), sorted(l.want.revisions)) {
-		if l.want.documents[key] == nil {
-			l.must("put", l.db.Do(context.Background(), putCommand(key, `{"@metadata":{"@collection":"`+collectionOf(key)+`"}}`, docstore.Any())))
+	for _, key := range slices.Concat(sorted(h.want.documents), sorted(h.want.conflicts), sorted(h.want.revisions)) {
+		if h.want.documents[key] == nil {
+			h.must("put", h.db.Do(context.Background(), putCommand(key, `{"@metadata":{"@collection":"`+collectionOf(key)+`"}}`, docstore.Any())))
 		}
-		l.must("delete", l.db.Do(context.Background(), &database.Delete{ID: key}))
-		delete(l.want.documents, key)
-		delete(l.want.conflicts, key)
+		h.must("delete", h.db.Do(context.Background(), &database.Delete{ID: key}))
+		delete(h.want.documents, key)
+		delete(h.want.conflicts, key)
 	}
-	wantNothingLeft(l.t, l.db)
+	wantNothingLeft(h.t, h.db)
 }
 
 // All commands, run singly, in batches or merged, leave the database equal to the model. This holds

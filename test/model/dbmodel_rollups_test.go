@@ -60,9 +60,9 @@ func seriesPolicies() *timeseries.Configuration {
 }
 
 // rollUp draws the policy work for one series.
-func (a *generator) rollUp() action {
-	id, _ := a.id()
-	cmd := &database.ApplySeriesPolicies{ID: id, Name: pick(a, "HR", "HRV", "INC:Likes"), Policies: seriesPolicies(), Now: timeseries.InstantOf(a.now)}
+func (g *generator) rollUp() action {
+	id, _ := g.id()
+	cmd := &database.ApplySeriesPolicies{ID: id, Name: pick(g, "HR", "HRV", "INC:Likes"), Policies: seriesPolicies(), Now: timeseries.InstantOf(g.now)}
 	return action{what: fmt.Sprintf("roll up %s of %s at %s", cmd.Name, id, cmd.Now), cmd: cmd, apply: func(e *dbModel) error {
 		if e.rollUp(strings.ToLower(id), cmd.Name, cmd.Now); cmd.More {
 			return errors.New("there is more to do")
@@ -72,8 +72,8 @@ func (a *generator) rollUp() action {
 }
 
 // rollUp applies the policies to one series of the model.
-func (e *dbModel) rollUp(key, series string, now timeseries.Instant) {
-	d := e.documents[key]
+func (m *dbModel) rollUp(key, series string, now timeseries.Instant) {
+	d := m.documents[key]
 	if d == nil {
 		return
 	}
@@ -104,7 +104,7 @@ func (e *dbModel) rollUp(key, series string, now timeseries.Instant) {
 		set(name, left)
 	}
 	if changed {
-		e.endWrite(key)
+		m.endWrite(key)
 	}
 }
 
@@ -136,19 +136,19 @@ func rolledUp(from, known entries, frame, cutoff, now timeseries.Instant) entrie
 }
 
 // rollUpAll runs all due time series policies on the model and the database.
-func (l *harness) rollUpAll() {
-	l.t.Helper()
-	now := timeseries.InstantOf(l.gen.now)
-	for _, key := range sorted(l.want.documents) {
+func (h *harness) rollUpAll() {
+	h.t.Helper()
+	now := timeseries.InstantOf(h.gen.now)
+	for _, key := range sorted(h.want.documents) {
 		series := map[string]bool{}
-		for name := range l.want.documents[key].series {
+		for name := range h.want.documents[key].series {
 			name, _, _ = strings.Cut(name, "@")
 			series[name] = true
 		}
 		for _, name := range sorted(series) {
-			l.want.rollUp(key, name, now)
+			h.want.rollUp(key, name, now)
 		}
 	}
-	_, err := rollup.Apply(context.Background(), l.db, seriesPolicies(), l.gen.now)
-	l.must("roll up", err)
+	_, err := rollup.Apply(context.Background(), h.db, seriesPolicies(), h.gen.now)
+	h.must("roll up", err)
 }

@@ -79,10 +79,10 @@ func TestDatabase_GivesTheSameAnswerUnderAllOptions(t *testing.T) {
 }
 
 // dump returns the complete contents of the newest state.
-func (l *harness) dump() (text string) {
-	l.t.Helper()
-	l.must("view", l.db.View(func(tx *storage.ReadTx) (err error) {
-		text, err = dumpDatabase(tx, l.db.Store(), true)
+func (h *harness) dump() (text string) {
+	h.t.Helper()
+	h.must("view", h.db.View(func(tx *storage.ReadTx) (err error) {
+		text, err = dumpDatabase(tx, h.db.Store(), true)
 		return err
 	}))
 	return text

@@ -20,16 +20,16 @@ import (
 var scheduleKeys = map[docstore.Schedule]string{docstore.Expiration: "@expires", docstore.Refresh: "@refresh"}
 
 // advanceClock moves the generator's clock forward.
-func (a *generator) advanceClock() {
-	a.now = a.now.Add(time.Duration(pick(a, 0, 0, 1, 20, 150)) * time.Second)
+func (g *generator) advanceClock() {
+	g.now = g.now.Add(time.Duration(pick(g, 0, 0, 1, 20, 150)) * time.Second)
 }
 
 // date draws a metadata property with a time, or returns "".
-func (a *generator) date(schedule docstore.Schedule) string {
-	if a.IntN(4) > 0 {
+func (g *generator) date(schedule docstore.Schedule) string {
+	if g.IntN(4) > 0 {
 		return ""
 	}
-	at := a.now.Add(time.Duration(a.IntN(300)-20) * time.Second)
+	at := g.now.Add(time.Duration(g.IntN(300)-20) * time.Second)
 	return dateProperty(schedule, at.Format(time.RFC3339))
 }
 
@@ -45,8 +45,8 @@ func dateOf(text string, schedule docstore.Schedule) string {
 }
 
 // applySchedule draws one batch of an expiration or refresh job.
-func (a *generator) applySchedule() action {
-	cmd := &database.ApplySchedule{Schedule: pick(a, docstore.Expiration, docstore.Refresh), Now: a.now, Limit: pick(a, 1, 2, 256)}
+func (g *generator) applySchedule() action {
+	cmd := &database.ApplySchedule{Schedule: pick(g, docstore.Expiration, docstore.Refresh), Now: g.now, Limit: pick(g, 1, 2, 256)}
 	return action{what: fmt.Sprintf("apply %s at %s, at most %d", scheduleKeys[cmd.Schedule], cmd.Now, cmd.Limit), cmd: cmd, apply: func(e *dbModel) error {
 		if n := e.applySchedule(cmd.Schedule, cmd.Now, cmd.Limit); n != cmd.Done {
 			return fmt.Errorf("it was done for %d documents, not %d", cmd.Done, n)
@@ -57,23 +57,23 @@ func (a *generator) applySchedule() action {
 
 // applySchedule processes up to limit due documents, the longest overdue first, and returns their
 // number.
-func (e *dbModel) applySchedule(schedule docstore.Schedule, now time.Time, limit int) int {
+func (m *dbModel) applySchedule(schedule docstore.Schedule, now time.Time, limit int) int {
 	var due []string
-	for _, key := range sorted(e.documents) {
-		if at := dateOf(e.documents[key].text, schedule); at != "" && at <= now.Format(time.RFC3339) {
+	for _, key := range sorted(m.documents) {
+		if at := dateOf(m.documents[key].text, schedule); at != "" && at <= now.Format(time.RFC3339) {
 			due = append(due, key)
 		}
 	}
 	slices.SortStableFunc(due, func(a, b string) int {
-		return cmp.Compare(dateOf(e.documents[a].text, schedule), dateOf(e.documents[b].text, schedule))
+		return cmp.Compare(dateOf(m.documents[a].text, schedule), dateOf(m.documents[b].text, schedule))
 	})
 	due = due[:min(len(due), limit)]
 	for _, key := range due {
-		d := e.documents[key]
+		d := m.documents[key]
 		if schedule == docstore.Expiration {
-			e.delete(key)
+			m.delete(key)
 		} else {
-			e.put(d.id, d.collection, strings.Replace(d.text, dateProperty(schedule, dateOf(d.text, schedule)), "", 1), false)
+			m.put(d.id, d.collection, strings.Replace(d.text, dateProperty(schedule, dateOf(d.text, schedule)), "", 1), false)
 		}
 	}
 	return len(due)
@@ -81,17 +81,17 @@ func (e *dbModel) applySchedule(schedule docstore.Schedule, now time.Time, limit
 
 // runBackgroundJobs does all due expiration, refresh and rollup work. Each item must be processed
 // once, whatever ran before.
-func (l *harness) runBackgroundJobs() {
-	l.t.Helper()
-	l.actions = append(l.actions, fmt.Sprint("pass at ", l.gen.now))
-	l.want = l.want.clone()
+func (h *harness) runBackgroundJobs() {
+	h.t.Helper()
+	h.actions = append(h.actions, fmt.Sprint("pass at ", h.gen.now))
+	h.want = h.want.clone()
 	for _, schedule := range []docstore.Schedule{docstore.Refresh, docstore.Expiration} {
-		want := int64(l.want.applySchedule(schedule, l.gen.now, len(l.want.documents)))
-		got, err := expiry.Apply(context.Background(), l.db, schedule, l.gen.now, 0)
-		l.must("apply a schedule", err)
+		want := int64(h.want.applySchedule(schedule, h.gen.now, len(h.want.documents)))
+		got, err := expiry.Apply(context.Background(), h.db, schedule, h.gen.now, 0)
+		h.must("apply a schedule", err)
 		if got != want {
-			l.must("apply a schedule", fmt.Errorf("%s was applied to %d documents, want %d", scheduleKeys[schedule], got, want))
+			h.must("apply a schedule", fmt.Errorf("%s was applied to %d documents, want %d", scheduleKeys[schedule], got, want))
 		}
 	}
-	l.rollUpAll()
+	h.rollUpAll()
 }

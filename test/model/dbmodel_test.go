@@ -58,17 +58,17 @@ func newDBModel() *dbModel {
 }
 
 // clone copies everything that the methods modify.
-func (e *dbModel) clone() *dbModel {
-	c := *e
-	c.documents, c.revisions, c.tombstones = make(map[string]*modelDocument, len(e.documents)), maps.Clone(e.revisions), maps.Clone(e.tombstones)
-	c.conflicts, c.remoteSeen = make(map[string]*modelConflict, len(e.conflicts)), maps.Clone(e.remoteSeen)
+func (m *dbModel) clone() *dbModel {
+	c := *m
+	c.documents, c.revisions, c.tombstones = make(map[string]*modelDocument, len(m.documents)), maps.Clone(m.revisions), maps.Clone(m.tombstones)
+	c.conflicts, c.remoteSeen = make(map[string]*modelConflict, len(m.conflicts)), maps.Clone(m.remoteSeen)
 	for key, list := range c.revisions {
 		c.revisions[key] = slices.Clone(list)
 	}
-	for key, d := range e.documents {
+	for key, d := range m.documents {
 		c.documents[key] = d.clone()
 	}
-	for key, d := range e.conflicts {
+	for key, d := range m.conflicts {
 		c.conflicts[key] = &modelConflict{document: d.document.clone(), versions: slices.Clone(d.versions)}
 	}
 	return &c
@@ -87,11 +87,11 @@ func (d *modelDocument) clone() *modelDocument {
 	return &c
 }
 
-func (e *dbModel) policyOf(collection string) *docstore.RevisionPolicy {
+func (m *dbModel) policyOf(collection string) *docstore.RevisionPolicy {
 	if collection == docstore.HiLoCollection {
 		return nil
 	}
-	return e.policy
+	return m.policy
 }
 
 // beginWrite records the state of the document before an action changes it.
@@ -102,24 +102,24 @@ func (d *modelDocument) beginWrite() {
 
 // endWrite runs after each write of a document. It saves the previous state as a revision if
 // necessary, and then the new one.
-func (e *dbModel) endWrite(key string) {
-	d := e.documents[key]
-	if d.before != nil && e.policyOf(d.collection) != nil && !e.hasRevision(key, d.version) {
-		e.revisions[key] = append(e.revisions[key], *d.before)
+func (m *dbModel) endWrite(key string) {
+	d := m.documents[key]
+	if d.before != nil && m.policyOf(d.collection) != nil && !m.hasRevision(key, d.version) {
+		m.revisions[key] = append(m.revisions[key], *d.before)
 	}
 	d.before = nil
-	e.writes++
-	d.version = e.writes
-	if p := e.policyOf(d.collection); p != nil {
+	m.writes++
+	d.version = m.writes
+	if p := m.policyOf(d.collection); p != nil {
 		d.revised = true
-		e.addRevision(key)
-		e.purge(key, p)
+		m.addRevision(key)
+		m.purge(key, p)
 	}
 }
 
 // addRevision saves the current state of a document as a revision.
-func (e *dbModel) addRevision(key string) {
-	e.revisions[key] = append(e.revisions[key], e.documents[key].revision())
+func (m *dbModel) addRevision(key string) {
+	m.revisions[key] = append(m.revisions[key], m.documents[key].revision())
 }
 
 func (d *modelDocument) revision() modelRevision {
@@ -131,85 +131,85 @@ func (d *modelDocument) revision() modelRevision {
 }
 
 // hasRevision reports whether the given write of a document has a revision.
-func (e *dbModel) hasRevision(key string, version int) bool {
-	return slices.ContainsFunc(e.revisions[key], func(r modelRevision) bool { return r.version == version })
+func (m *dbModel) hasRevision(key string, version int) bool {
+	return slices.ContainsFunc(m.revisions[key], func(r modelRevision) bool { return r.version == version })
 }
 
 // isSaved reports whether the newest revision is the document's current state.
-func (e *dbModel) isSaved(key string) bool {
-	list := e.revisions[key]
-	return len(list) > 0 && list[len(list)-1].version == e.documents[key].version
+func (m *dbModel) isSaved(key string) bool {
+	list := m.revisions[key]
+	return len(list) > 0 && list[len(list)-1].version == m.documents[key].version
 }
 
-func (e *dbModel) purge(key string, p *docstore.RevisionPolicy) {
+func (m *dbModel) purge(key string, p *docstore.RevisionPolicy) {
 	if p.Keep != nil {
-		list := e.revisions[key]
-		e.revisions[key] = list[max(0, len(list)-int(*p.Keep)):]
+		list := m.revisions[key]
+		m.revisions[key] = list[max(0, len(list)-int(*p.Keep)):]
 	}
 }
 
-func (e *dbModel) put(id, collection, text string, saveBefore bool) {
+func (m *dbModel) put(id, collection, text string, saveBefore bool) {
 	key := strings.ToLower(id)
-	resolved := e.resolveConflict(key)
-	d := e.documents[key]
+	resolved := m.resolveConflict(key)
+	d := m.documents[key]
 	if d == nil {
 		d = newModelDocument(id, collection)
-		e.documents[key] = d
-		delete(e.tombstones, key)
+		m.documents[key] = d
+		delete(m.tombstones, key)
 	} else if !resolved {
 		d.beginWrite()
-		if saveBefore && !e.isSaved(key) {
-			e.addRevision(key)
+		if saveBefore && !m.isSaved(key) {
+			m.addRevision(key)
 			d.revised = true
 		}
 	}
 	d.text = text
-	e.endWrite(key)
+	m.endWrite(key)
 }
 
-func (e *dbModel) delete(id string) (existed bool) {
+func (m *dbModel) delete(id string) (existed bool) {
 	key := strings.ToLower(id)
-	resolved := e.resolveConflict(key)
-	d := e.documents[key]
+	resolved := m.resolveConflict(key)
+	d := m.documents[key]
 	if d == nil {
 		return false
 	}
-	p := e.policyOf(d.collection)
-	if p != nil && !p.PurgeOnDelete && !resolved && !e.hasRevision(key, d.version) {
-		e.addRevision(key)
+	p := m.policyOf(d.collection)
+	if p != nil && !p.PurgeOnDelete && !resolved && !m.hasRevision(key, d.version) {
+		m.addRevision(key)
 	}
-	delete(e.documents, key)
-	e.tombstones[key] = d.id
-	e.writes++
+	delete(m.documents, key)
+	m.tombstones[key] = d.id
+	m.writes++
 	switch {
 	case p != nil && p.PurgeOnDelete:
-		delete(e.revisions, key)
+		delete(m.revisions, key)
 	case p != nil || d.revised:
 		deleted := modelDocument{text: "{}"}
 		if d.collection != docstore.EmptyCollection {
 			deleted.text = fmt.Sprintf(`{"@metadata":{"@collection":%q}}`, d.collection)
 		}
-		e.revisions[key] = append(e.revisions[key], modelRevision{text: "deleted " + deleted.revisionText(), version: e.writes})
+		m.revisions[key] = append(m.revisions[key], modelRevision{text: "deleted " + deleted.revisionText(), version: m.writes})
 		if p != nil {
-			e.purge(key, p)
+			m.purge(key, p)
 		}
 	}
 	return true
 }
 
 // saveRevision saves a revision on request. It returns false if the document does not exist.
-func (e *dbModel) saveRevision(id string) bool {
+func (m *dbModel) saveRevision(id string) bool {
 	key := strings.ToLower(id)
-	d := e.documents[key]
+	d := m.documents[key]
 	switch {
 	case d == nil:
 		return false
 	case !d.revised:
-		e.writes++
-		d.version, d.revised = e.writes, true
-		e.addRevision(key)
-	case !e.isSaved(key):
-		e.addRevision(key)
+		m.writes++
+		d.version, d.revised = m.writes, true
+		m.addRevision(key)
+	case !m.isSaved(key):
+		m.addRevision(key)
 	}
 	return true
 }
@@ -223,23 +223,23 @@ func sorted[V any](m map[string]V) []string {
 // what it is.
 
 // text returns the dump of the whole model.
-func (e *dbModel) text() string {
+func (m *dbModel) text() string {
 	var b strings.Builder
-	for _, key := range sorted(e.documents) {
-		b.WriteString(e.documents[key].string(e.isSaved(key)))
+	for _, key := range sorted(m.documents) {
+		b.WriteString(m.documents[key].string(m.isSaved(key)))
 	}
-	for _, key := range sorted(e.conflicts) {
-		b.WriteString(e.conflicts[key].string())
+	for _, key := range sorted(m.conflicts) {
+		b.WriteString(m.conflicts[key].string())
 	}
-	for _, key := range sorted(e.revisions) {
-		for _, r := range slices.Backward(e.revisions[key]) {
+	for _, key := range sorted(m.revisions) {
+		for _, r := range slices.Backward(m.revisions[key]) {
 			fmt.Fprintf(&b, "revision of %s: %s", key, r.text)
 		}
 	}
-	for _, key := range sorted(e.tombstones) {
-		fmt.Fprintf(&b, "tombstone %s\n", e.tombstones[key])
+	for _, key := range sorted(m.tombstones) {
+		fmt.Fprintf(&b, "tombstone %s\n", m.tombstones[key])
 	}
-	b.WriteString(e.counts().line())
+	b.WriteString(m.counts().line())
 	return b.String()
 }
 
@@ -305,8 +305,8 @@ type counts struct{ documents, tombstones, conflicts, versions, attachments, con
 
 func (c counts) line() string { return fmt.Sprintf("counts %+v\n", c) }
 
-func (e *dbModel) counts() counts {
-	c := counts{documents: int64(len(e.documents)), tombstones: int64(len(e.tombstones)), conflicts: int64(len(e.conflicts))}
+func (m *dbModel) counts() counts {
+	c := counts{documents: int64(len(m.documents)), tombstones: int64(len(m.tombstones)), conflicts: int64(len(m.conflicts))}
 	unique := map[string]bool{}
 	add := func(d *modelDocument) {
 		for _, a := range d.attachments {
@@ -314,14 +314,14 @@ func (e *dbModel) counts() counts {
 			unique[a.content] = true
 		}
 	}
-	for _, d := range e.documents {
+	for _, d := range m.documents {
 		add(d)
 	}
-	for _, d := range e.conflicts {
+	for _, d := range m.conflicts {
 		add(d.document)
 		c.versions += int64(len(d.versions))
 	}
-	for _, list := range e.revisions {
+	for _, list := range m.revisions {
 		c.revisions += int64(len(list))
 		for _, r := range list {
 			c.attachments += int64(len(r.contents))

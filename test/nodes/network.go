@@ -191,11 +191,11 @@ type helloRequest struct {
 	From    struct{ Address string }
 }
 
-func (g *helloRequest) read(r io.Reader) error {
+func (h *helloRequest) read(r io.Reader) error {
 	const preambleBytes, frameHeadBytes = 8, 12
 	var head [preambleBytes + frameHeadBytes]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		return err
 	}
-	return json.NewDecoder(io.LimitReader(r, int64(binary.BigEndian.Uint32(head[preambleBytes:])))).Decode(g)
+	return json.NewDecoder(io.LimitReader(r, int64(binary.BigEndian.Uint32(head[preambleBytes:])))).Decode(h)
 }

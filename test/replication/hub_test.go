@@ -132,23 +132,23 @@ func startHubAndSink(t *testing.T) (hub, sink testCluster) {
 	return hub, sink
 }
 
-func (g testCluster) do(node int, request string, body any) {
-	g.t.Helper()
-	g.WaitUntil(request, func() error { return g.Do(g.t.Context(), node, request, body, nil) })
+func (c testCluster) do(node int, request string, body any) {
+	c.t.Helper()
+	c.WaitUntil(request, func() error { return c.Do(c.t.Context(), node, request, body, nil) })
 }
 
-func (g testCluster) addSink(name string, node int, url string) {
-	g.t.Helper()
-	g.do(0, "PUT admin/connection-strings", nodes.Object{"Name": name, "Type": "Raven", "Database": nodes.Database, "TopologyDiscoveryUrls": []string{url}})
-	g.do(0, "POST admin/tasks/sink-pull-replication?raft-request-id="+name, nodes.Object{"PullReplicationAsSink": nodes.Object{
+func (c testCluster) addSink(name string, node int, url string) {
+	c.t.Helper()
+	c.do(0, "PUT admin/connection-strings", nodes.Object{"Name": name, "Type": "Raven", "Database": nodes.Database, "TopologyDiscoveryUrls": []string{url}})
+	c.do(0, "POST admin/tasks/sink-pull-replication?raft-request-id="+name, nodes.Object{"PullReplicationAsSink": nodes.Object{
 		"Name": name, "ConnectionStringName": name, "HubName": "stores", "Mode": "HubToSink,SinkToHub", "MentorNode": nodes.Tag(node),
 	}})
 }
 
-func (g testCluster) await(node int, id string, value int) {
-	g.t.Helper()
-	g.WaitUntil(id+" arrives at node "+nodes.Tag(node), func() error {
-		docs, err := g.Load(g.t.Context(), node, id)
+func (c testCluster) await(node int, id string, value int) {
+	c.t.Helper()
+	c.WaitUntil(id+" arrives at node "+nodes.Tag(node), func() error {
+		docs, err := c.Load(c.t.Context(), node, id)
 		if err == nil && docs[0].Value != value {
 			err = fmt.Errorf("it is %d, not %d", docs[0].Value, value)
 		}
@@ -157,11 +157,11 @@ func (g testCluster) await(node int, id string, value int) {
 }
 
 // awaitConnected waits until a node reports that a sink task is connected to the hub's node at url.
-func (g testCluster) awaitConnected(node int, task, url string) {
-	g.t.Helper()
-	g.WaitUntil(task+" is connected to "+url, func() error {
+func (c testCluster) awaitConnected(node int, task, url string) {
+	c.t.Helper()
+	c.WaitUntil(task+" is connected to "+url, func() error {
 		var info struct{ DestinationURL, Error string }
-		err := g.Do(g.t.Context(), node, "GET task?type=PullReplicationAsSink&taskName="+task, nil, &info)
+		err := c.Do(c.t.Context(), node, "GET task?type=PullReplicationAsSink&taskName="+task, nil, &info)
 		if err == nil && info.DestinationURL != url {
 			err = fmt.Errorf("%+v", info)
 		}

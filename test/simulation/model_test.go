@@ -92,7 +92,7 @@ func (m *model) delete(f *trackedItem, run func() error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	f.deleted = err == nil
-	f.deleting = err != errSkipped //nolint:errorlint // ours, never wrapped
+	f.deleting = err != errSkipped //nolint:errorlint // this package never wraps the error
 	return err
 }
 
@@ -108,7 +108,7 @@ func (m *model) add(key string, n int64, run func() error) error {
 	switch {
 	case err == nil:
 		s.acked += n
-	case err == errSkipped: //nolint:errorlint // ours, never wrapped
+	case err == errSkipped: //nolint:errorlint // this package never wraps the error
 	case n > 0:
 		s.unackedIncrements += n
 	default:

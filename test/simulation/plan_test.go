@@ -104,7 +104,7 @@ type client struct {
 	w           *world
 	l           *process
 	db          *database.DB
-	ctx         context.Context //nolint:containedctx // of the one thing that it does
+	ctx         context.Context //nolint:containedctx // the struct lives for one operation
 	rand        *rand.Rand
 	number      int
 	traceDetail string // appended to the action's line in the trace
@@ -115,8 +115,8 @@ var errNodeDied = errors.New("the node lost power during the request")
 
 // outcome returns err, or errNodeDied if the process has died meanwhile. A real client would never
 // have received a response that a node produces after its death.
-func (l *process) outcome(err error) error {
-	if l.dead.Load() {
+func (p *process) outcome(err error) error {
+	if p.dead.Load() {
 		return errNodeDied
 	}
 	return err

@@ -231,22 +231,22 @@ func (n *node) kill(mode memfs.CrashMode, seed uint64, opts ...memfs.Option) {
 }
 
 // die marks the process as dead. Nothing that it does from now on counts.
-func (l *process) die() {
-	l.dead.Store(true)
-	l.port.Crash()
+func (p *process) die() {
+	p.dead.Store(true)
+	p.port.Crash()
 }
 
 // close stops the goroutines of l.
-func (l *process) close() {
-	if l.Server == nil {
+func (p *process) close() {
+	if p.Server == nil {
 		return
 	}
-	_ = l.port.Close()
-	err := l.Close()
-	if err != nil && !l.dead.Load() && !l.node.w.model.diskFailed(l.node) {
-		l.node.w.t.Errorf("%s does not close: %v", l.node.address, err)
+	_ = p.port.Close()
+	err := p.Close()
+	if err != nil && !p.dead.Load() && !p.node.w.model.diskFailed(p.node) {
+		p.node.w.t.Errorf("%s does not close: %v", p.node.address, err)
 	}
-	close(l.ended)
+	close(p.ended)
 }
 
 // stop shuts n's process down gracefully.
@@ -266,11 +266,11 @@ func (n *node) stop() {
 }
 
 // db returns l's open replica of the checked database, or nil.
-func (l *process) db(ctx context.Context) *database.DB {
-	if l == nil || l.Server == nil {
+func (p *process) db(ctx context.Context) *database.DB {
+	if p == nil || p.Server == nil {
 		return nil
 	}
-	db, err := l.Database(ctx, dbName)
+	db, err := p.Database(ctx, dbName)
 	if err != nil {
 		return nil
 	}
@@ -321,7 +321,7 @@ func (w *world) waitUntil(what string, limit time.Duration, missing func() strin
 }
 
 // pause advances virtual time by d.
-func pause(d time.Duration) { time.Sleep(d) } //nolint:forbidigo // of the bubble
+func pause(d time.Duration) { time.Sleep(d) } //nolint:forbidigo // virtual time
 
 // close stops all nodes, and waits for their goroutines.
 func (w *world) close() {
@@ -380,16 +380,16 @@ type logChecker struct {
 }
 
 // record compares an applied entry with what other nodes applied at the same index.
-func (g *logChecker) record(w *world, l *process, d cluster.AppliedCommand) {
+func (c *logChecker) record(w *world, l *process, d cluster.AppliedCommand) {
 	if l.dead.Load() {
 		return
 	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.entries == nil {
-		g.entries, g.tickets, g.seen, g.cluster = map[uint64]string{}, map[uint64]uint64{}, map[string]int{}, d.ClusterID
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.entries == nil {
+		c.entries, c.tickets, c.seen, c.cluster = map[uint64]string{}, map[uint64]uint64{}, map[string]int{}, d.ClusterID
 	}
-	if d.ClusterID != g.cluster {
+	if d.ClusterID != c.cluster {
 		return // from a node that has not joined yet
 	}
 	command, err := json.Marshal(d.Command)
@@ -402,25 +402,25 @@ func (g *logChecker) record(w *world, l *process, d cluster.AppliedCommand) {
 		d.Err = nil
 	}
 	text := fmt.Sprintf("%d %s %s %v", d.Term, d.Command.Type(), command, d.Err)
-	if before, ok := g.entries[d.Index]; ok && before != text {
+	if before, ok := c.entries[d.Index]; ok && before != text {
 		w.t.Errorf("entry %d is\n%s\non %s, and elsewhere\n%s", d.Index, text, l.node.address, before)
 	}
-	g.entries[d.Index] = text
-	if before, ok := g.tickets[d.Ticket]; ok && before != d.Index {
+	c.entries[d.Index] = text
+	if before, ok := c.tickets[d.Ticket]; ok && before != d.Index {
 		w.t.Errorf("one %s was applied at entry %d and at %d", d.Command.Type(), before, d.Index)
 	}
-	g.tickets[d.Ticket] = d.Index
+	c.tickets[d.Ticket] = d.Index
 	if d.Err == nil {
-		g.seen[d.Command.Type()]++
+		c.seen[d.Command.Type()]++
 	}
 }
 
 // reset drops the recorded entries, because a recovered cluster may reuse their indexes.
-func (g *logChecker) reset() {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	clear(g.entries)
-	clear(g.tickets)
+func (c *logChecker) reset() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	clear(c.entries)
+	clear(c.tickets)
 }
 
 var errSkipped = errors.New("skipped: the action does not apply")

@@ -33,8 +33,8 @@ type item struct {
 	entry Entry
 }
 
-func (k *item) size() int64 {
-	return int64(len(k.key)+len(k.entry.ETag)+len(k.entry.Body)) + entryOverheadBytes
+func (i *item) size() int64 {
+	return int64(len(i.key)+len(i.entry.ETag)+len(i.entry.Body)) + entryOverheadBytes
 }
 
 // New returns a cache that holds at most bytesMax bytes. If bytesMax is not positive, it caches

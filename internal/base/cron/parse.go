@@ -25,7 +25,7 @@ type Schedule struct {
 // bitset has one bit for each value of a field.
 type bitset uint64
 
-func (s bitset) has(value int) bool { return s&(1<<value) != 0 }
+func (b bitset) has(value int) bool { return b&(1<<value) != 0 }
 
 // field describes the values that one field of an expression accepts.
 type field struct {
@@ -67,13 +67,13 @@ type token struct {
 	offset int
 }
 
-func (w token) cut(separator string) (before, after token, found bool) {
-	left, right, found := strings.Cut(w.text, separator)
-	return token{left, w.offset}, token{right, w.offset + len(left) + len(separator)}, found
+func (t token) cut(separator string) (before, after token, found bool) {
+	left, right, found := strings.Cut(t.text, separator)
+	return token{left, t.offset}, token{right, t.offset + len(left) + len(separator)}, found
 }
 
-func (w token) syntaxError(what, hint string) *SyntaxError {
-	return &SyntaxError{Position: w.offset, What: what, Hint: hint}
+func (t token) syntaxError(what, hint string) *SyntaxError {
+	return &SyntaxError{Position: t.offset, What: what, Hint: hint}
 }
 
 // Parse parses five fields, or a shortcut such as @daily. It also rejects an expression that

@@ -52,19 +52,19 @@ func addressLimit(root fs.FS, wordBits int) int64 {
 type AddressMonitor struct{ warned bool }
 
 // Warned reports whether the warning was active after the last reading.
-func (w *AddressMonitor) Warned() bool { return w.warned }
+func (m *AddressMonitor) Warned() bool { return m.warned }
 
 // Step processes a reading, and reports whether it starts a new warning. A warning starts at 75%
 // usage, and stays active until usage falls below 65%.
-func (w *AddressMonitor) Step(a AddressSpace) bool {
+func (m *AddressMonitor) Step(a AddressSpace) bool {
 	if a.LimitBytes <= 0 {
 		return false
 	}
 	share := a.UsedBytes / (a.LimitBytes/100 + 1)
-	if w.warned {
-		w.warned = share >= addressClearPercent
+	if m.warned {
+		m.warned = share >= addressClearPercent
 		return false
 	}
-	w.warned = share >= addressWarnPercent
-	return w.warned
+	m.warned = share >= addressWarnPercent
+	return m.warned
 }

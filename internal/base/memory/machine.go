@@ -116,16 +116,16 @@ func machineBytes(root fs.FS) int64 {
 
 // usedBytes returns the cgroup's memory usage, excluding inactive file pages, which the kernel
 // reclaims first.
-func (g cgroup) usedBytes(root fs.FS) (int64, bool) {
+func (c cgroup) usedBytes(root fs.FS) (int64, bool) {
 	usage, inactive := "memory.usage_in_bytes", "total_inactive_file"
-	if g.v2 {
+	if c.v2 {
 		usage, inactive = "memory.current", "inactive_file"
 	}
-	used, ok := readNumber(root, path.Join(g.dir, usage))
+	used, ok := readNumber(root, path.Join(c.dir, usage))
 	if !ok {
 		return 0, false
 	}
-	cached, _ := lookupNumber(readFile(root, path.Join(g.dir, "memory.stat")), inactive)
+	cached, _ := lookupNumber(readFile(root, path.Join(c.dir, "memory.stat")), inactive)
 	return used - cached, true
 }
 

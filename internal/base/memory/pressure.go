@@ -40,15 +40,15 @@ type Status struct {
 type StatusHolder struct{ status atomic.Pointer[Status] }
 
 // Status returns the latest status. Its Changes slice is shared, and must not be modified.
-func (b *StatusHolder) Status() Status {
-	if s := b.status.Load(); s != nil {
+func (h *StatusHolder) Status() Status {
+	if s := h.status.Load(); s != nil {
 		return *s
 	}
 	return Status{}
 }
 
 // Publish replaces the status.
-func (b *StatusHolder) Publish(s Status) { b.status.Store(&s) }
+func (h *StatusHolder) Publish(s Status) { h.status.Store(&s) }
 
 // A PressureMonitor decides from readings of the available memory whether memory is low. It is a
 // step function, so it reads neither the clock nor any file.
@@ -67,42 +67,42 @@ func NewPressureMonitor(lowBytes int64) *PressureMonitor {
 }
 
 // Status returns the state after the last step.
-func (w *PressureMonitor) Status() Status { return w.status }
+func (m *PressureMonitor) Status() Status { return m.status }
 
 // Step processes a reading of the available bytes taken at now, and reports whether the severity
 // changed.
-func (w *PressureMonitor) Step(available int64, now time.Time) (changed bool) {
-	w.status.AvailableBytes = available
-	worse, better := w.severity(available), w.severity(available*2/3)
+func (m *PressureMonitor) Step(available int64, now time.Time) (changed bool) {
+	m.status.AvailableBytes = available
+	worse, better := m.severity(available), m.severity(available*2/3)
 	switch {
-	case worse > w.status.Severity:
-		w.setSeverity(worse, available, now)
+	case worse > m.status.Severity:
+		m.setSeverity(worse, available, now)
 		return true
-	case better >= w.status.Severity:
-		w.goodReadings = 0
+	case better >= m.status.Severity:
+		m.goodReadings = 0
 		return false
 	}
-	if w.goodReadings++; w.goodReadings < recoveryReadings {
+	if m.goodReadings++; m.goodReadings < recoveryReadings {
 		return false
 	}
-	w.setSeverity(better, available, now)
+	m.setSeverity(better, available, now)
 	return true
 }
 
 // severity returns the severity of a single reading, without hysteresis.
-func (w *PressureMonitor) severity(available int64) Severity {
+func (m *PressureMonitor) severity(available int64) Severity {
 	switch {
-	case available < w.status.LowBytes/4:
+	case available < m.status.LowBytes/4:
 		return ExtremelyLow
-	case available < w.status.LowBytes:
+	case available < m.status.LowBytes:
 		return Low
 	}
 	return Normal
 }
 
-func (w *PressureMonitor) setSeverity(to Severity, available int64, now time.Time) {
-	w.goodReadings = 0
-	w.status.Severity = to
-	changes := append(slices.Clone(w.status.Changes), Change{At: now, Severity: to, AvailableBytes: available})
-	w.status.Changes = changes[max(0, len(changes)-changesMax):]
+func (m *PressureMonitor) setSeverity(to Severity, available int64, now time.Time) {
+	m.goodReadings = 0
+	m.status.Severity = to
+	changes := append(slices.Clone(m.status.Changes), Change{At: now, Severity: to, AvailableBytes: available})
+	m.status.Changes = changes[max(0, len(changes)-changesMax):]
 }

@@ -25,25 +25,25 @@ func NewScavenger(idleFor time.Duration) *Scavenger { return &Scavenger{idleFor:
 
 // Step takes the total number of bytes that the process has allocated, and reports whether memory
 // should be released now.
-func (g *Scavenger) Step(allocated uint64, now time.Time) bool {
-	if g.lastAt.IsZero() {
-		g.busyAt, g.lastAt = now, now
+func (s *Scavenger) Step(allocated uint64, now time.Time) bool {
+	if s.lastAt.IsZero() {
+		s.busyAt, s.lastAt = now, now
 	}
-	grown, elapsed := allocated-g.last, now.Sub(g.lastAt)
-	g.last, g.lastAt = allocated, now
-	g.sinceRelease += grown
+	grown, elapsed := allocated-s.last, now.Sub(s.lastAt)
+	s.last, s.lastAt = allocated, now
+	s.sinceRelease += grown
 	if float64(grown) > elapsed.Seconds()*idleBytesPerSecond {
-		g.busyAt = now
+		s.busyAt = now
 	}
-	if g.sinceRelease < scavengeBytesMin || now.Sub(g.busyAt) < g.idleFor {
+	if s.sinceRelease < scavengeBytesMin || now.Sub(s.busyAt) < s.idleFor {
 		return false
 	}
-	g.sinceRelease = 0
+	s.sinceRelease = 0
 	return true
 }
 
 // MarkReleased records that the caller has released memory for another reason.
-func (g *Scavenger) MarkReleased() { g.sinceRelease = 0 }
+func (s *Scavenger) MarkReleased() { s.sinceRelease = 0 }
 
 // AllocatedBytes returns the total number of bytes that the process has allocated on the heap since
 // it started.

@@ -119,12 +119,12 @@ type fixedBuffer struct {
 	full  bool
 }
 
-func (h *fixedBuffer) Write(p []byte) (int, error) {
-	if len(h.bytes)+len(p) > cap(h.bytes) {
-		h.full = true
+func (b *fixedBuffer) Write(p []byte) (int, error) {
+	if len(b.bytes)+len(p) > cap(b.bytes) {
+		b.full = true
 		return 0, errors.New("too much output")
 	}
-	h.bytes = append(h.bytes, p...)
+	b.bytes = append(b.bytes, p...)
 	return len(p), nil
 }
 

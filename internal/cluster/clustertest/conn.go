@@ -38,18 +38,18 @@ type writeOutcome struct {
 
 // Write silently drops b while the link is cut. The first write after the cut has healed resets the
 // connection.
-func (w *memConn) Write(b []byte) (int, error) {
-	v := w.planWrite(b)
+func (c *memConn) Write(b []byte) (int, error) {
+	v := c.planWrite(b)
 	if v.reset {
-		w.in.end(errReset)
-		w.out.end(errReset)
+		c.in.end(errReset)
+		c.out.end(errReset)
 		return 0, errReset
 	}
 	if v.lost {
 		return len(b), nil
 	}
 	for _, p := range v.packets {
-		if err := w.out.put(p); err != nil {
+		if err := c.out.put(p); err != nil {
 			return 0, err
 		}
 	}
@@ -57,18 +57,18 @@ func (w *memConn) Write(b []byte) (int, error) {
 }
 
 // planWrite decides at random whether and when b arrives.
-func (w *memConn) planWrite(b []byte) (v writeOutcome) {
-	n := w.network
+func (c *memConn) planWrite(b []byte) (v writeOutcome) {
+	n := c.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if !w.shared.sawHandshake {
-		w.shared.sawHandshake, w.shared.isLane = true, bytes.Contains(b, []byte(`"Service":"messages"`))
+	if !c.shared.sawHandshake {
+		c.shared.sawHandshake, c.shared.isLane = true, bytes.Contains(b, []byte(`"Service":"messages"`))
 	}
 	switch {
-	case w.local.dead || n.isCut(w.local.address, w.remote.address) || w.remote.dead && n.ports[w.remote.address] == w.remote:
-		w.shared.lost = true
+	case c.local.dead || n.isCut(c.local.address, c.remote.address) || c.remote.dead && n.ports[c.remote.address] == c.remote:
+		c.shared.lost = true
 		return writeOutcome{lost: true}
-	case w.shared.lost || w.remote.dead:
+	case c.shared.lost || c.remote.dead:
 		return writeOutcome{reset: true}
 	}
 	at := time.Now()
@@ -81,61 +81,61 @@ func (w *memConn) planWrite(b []byte) (v writeOutcome) {
 			return writeOutcome{reset: true}
 		}
 	}
-	if at.Before(w.lastArrival) {
-		at = w.lastArrival
+	if at.Before(c.lastArrival) {
+		at = c.lastArrival
 	}
-	if rate := n.rates[[2]string{w.local.address, w.remote.address}]; rate > 0 {
+	if rate := n.rates[[2]string{c.local.address, c.remote.address}]; rate > 0 {
 		at = at.Add(time.Duration(len(b)) * time.Second / time.Duration(rate))
 	}
-	w.lastArrival = at
+	c.lastArrival = at
 	whole := packet{at: at, bytes: bytes.Clone(b)}
-	if !w.shared.isLane || n.rand == nil || bytes.HasPrefix(b, []byte("ROOKERY")) {
+	if !c.shared.isLane || n.rand == nil || bytes.HasPrefix(b, []byte("ROOKERY")) {
 		return writeOutcome{packets: []packet{whole}}
 	}
-	return writeOutcome{packets: w.applyMessageFaults(whole)}
+	return writeOutcome{packets: c.applyMessageFaults(whole)}
 }
 
 // applyMessageFaults drops, duplicates or reorders a packet of posted messages. Each write contains
 // only whole messages.
-func (w *memConn) applyMessageFaults(p packet) (list []packet) {
-	chance, faults := w.network.rand.IntN(1000), w.network.faults
+func (c *memConn) applyMessageFaults(p packet) (list []packet) {
+	chance, faults := c.network.rand.IntN(1000), c.network.faults
 	switch {
 	case chance < faults.Dropped:
 	case chance < faults.Dropped+faults.Duplicated:
 		list = []packet{p, p}
-	case chance < faults.Dropped+faults.Duplicated+faults.Reordered && w.delayed == nil:
-		w.delayed = p.bytes
+	case chance < faults.Dropped+faults.Duplicated+faults.Reordered && c.delayed == nil:
+		c.delayed = p.bytes
 		return nil
 	default:
 		list = []packet{p}
 	}
-	if w.delayed != nil {
-		list, w.delayed = append(list, packet{at: p.at, bytes: w.delayed}), nil
+	if c.delayed != nil {
+		list, c.delayed = append(list, packet{at: p.at, bytes: c.delayed}), nil
 	}
 	return list
 }
 
-func (w *memConn) Read(b []byte) (int, error) { return w.in.read(b) }
+func (c *memConn) Read(b []byte) (int, error) { return c.in.read(b) }
 
-func (w *memConn) Close() error {
-	w.in.end(net.ErrClosed)
-	if v := w.planWrite(nil); !v.lost { // a close can be lost like any other write
-		w.out.end(io.EOF)
+func (c *memConn) Close() error {
+	c.in.end(net.ErrClosed)
+	if v := c.planWrite(nil); !v.lost { // a close can be lost like any other write
+		c.out.end(io.EOF)
 	}
 	return nil
 }
 
-func (w *memConn) LocalAddr() net.Addr { return memAddr(w.local.address) }
+func (c *memConn) LocalAddr() net.Addr { return memAddr(c.local.address) }
 
-func (w *memConn) RemoteAddr() net.Addr { return memAddr(w.remote.address) }
+func (c *memConn) RemoteAddr() net.Addr { return memAddr(c.remote.address) }
 
-func (w *memConn) SetDeadline(t time.Time) error {
-	return errors.Join(w.SetReadDeadline(t), w.SetWriteDeadline(t))
+func (c *memConn) SetDeadline(t time.Time) error {
+	return errors.Join(c.SetReadDeadline(t), c.SetWriteDeadline(t))
 }
 
-func (w *memConn) SetReadDeadline(t time.Time) error { return w.in.setDeadline(true, t) }
+func (c *memConn) SetReadDeadline(t time.Time) error { return c.in.setDeadline(true, t) }
 
-func (w *memConn) SetWriteDeadline(t time.Time) error { return w.out.setDeadline(false, t) }
+func (c *memConn) SetWriteDeadline(t time.Time) error { return c.out.setDeadline(false, t) }
 
 // packet is the data of one write.
 type packet struct {
@@ -223,7 +223,7 @@ func (s *stream) read(b []byte) (int, error) {
 	for {
 		until := s.deadlines[0]
 		switch {
-		case s.ended != nil && (s.ended != io.EOF || len(s.packets) == 0): //nolint:errorlint // set here
+		case s.ended != nil && (s.ended != io.EOF || len(s.packets) == 0): //nolint:errorlint // this function sets the error, unwrapped
 			return 0, s.ended
 		case s.deadlineExceeded(true):
 			return 0, os.ErrDeadlineExceeded
@@ -251,7 +251,7 @@ func (s *stream) read(b []byte) (int, error) {
 func (s *stream) end(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ended == nil || s.ended == io.EOF { //nolint:errorlint // set here
+	if s.ended == nil || s.ended == io.EOF { //nolint:errorlint // this function sets the error, unwrapped
 		s.ended = err
 	}
 	s.changed.Broadcast()

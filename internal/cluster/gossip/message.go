@@ -79,10 +79,10 @@ func (m *message) encode() []byte {
 	return b
 }
 
-func (h digestEntry) append(b []byte) []byte {
-	b = binary.BigEndian.AppendUint64(b, h.id)
-	b = binary.AppendUvarint(b, h.generation)
-	return binary.AppendUvarint(b, h.counter)
+func (e digestEntry) append(b []byte) []byte {
+	b = binary.BigEndian.AppendUint64(b, e.id)
+	b = binary.AppendUvarint(b, e.generation)
+	return binary.AppendUvarint(b, e.counter)
 }
 
 // decodeMessage decodes a message. The payloads of the result point into b. The error is a

@@ -61,50 +61,50 @@ func newTestCluster(t *testing.T, o observer.Options, tags, members string, dyna
 	return w
 }
 
-func (w *testCluster) elect() { w.detector = observer.NewFailureDetector(w.o, w.now, "") }
+func (c *testCluster) elect() { c.detector = observer.NewFailureDetector(c.o, c.now, "") }
 
-func (w *testCluster) apply(cmd state.Command) state.Result {
-	w.t.Helper()
-	next, result := state.Apply(w.state, state.Entry{Index: w.state.Index + 1, Term: 1, At: w.now, Command: cmd})
-	if w.state = next; result.Err != nil {
-		w.t.Fatalf("%+v: %v", cmd, result.Err)
+func (c *testCluster) apply(cmd state.Command) state.Result {
+	c.t.Helper()
+	next, result := state.Apply(c.state, state.Entry{Index: c.state.Index + 1, Term: 1, At: c.now, Command: cmd})
+	if c.state = next; result.Err != nil {
+		c.t.Fatalf("%+v: %v", cmd, result.Err)
 	}
 	return result
 }
 
-func (w *testCluster) group() *state.Topology {
-	d, _ := w.state.Database("db")
+func (c *testCluster) group() *state.Topology {
+	d, _ := c.state.Database("db")
 	return &d.Topology
 }
 
 // advance lets d pass. The leader checks the nodes in each step. It evaluates the group every few
 // seconds, and in each of the last steps.
-func (w *testCluster) advance(d time.Duration) {
-	w.t.Helper()
+func (c *testCluster) advance(d time.Duration) {
+	c.t.Helper()
 	const step = 250 * time.Millisecond
 	for i := int(d/step) - 1; i >= 0; i-- {
-		w.now = w.now.Add(step)
-		for j := range w.state.Nodes {
-			if n := &w.state.Nodes[j]; !w.nodes[n.Tag].down {
-				w.lastContact[n.ID()] = w.now
+		c.now = c.now.Add(step)
+		for j := range c.state.Nodes {
+			if n := &c.state.Nodes[j]; !c.nodes[n.Tag].down {
+				c.lastContact[n.ID()] = c.now
 			}
 		}
-		for _, cmd := range w.detector.Check(w.state, w.now, func(id uint64) time.Time { return w.lastContact[id] }) {
-			w.apply(cmd)
+		for _, cmd := range c.detector.Check(c.state, c.now, func(id uint64) time.Time { return c.lastContact[id] }) {
+			c.apply(cmd)
 		}
 		if i < 16 || i%16 == 0 {
-			w.decide()
+			c.decide()
 		}
 	}
 }
 
-func (w *testCluster) decide() {
-	w.t.Helper()
+func (c *testCluster) decide() {
+	c.t.Helper()
 	reports := map[string]*gossip.Record{}
-	for tag, n := range w.nodes {
+	for tag, n := range c.nodes {
 		r := &gossip.Record{
 			Databases:  []gossip.Database{{Name: "db", Links: n.links}},
-			CatchingUp: []gossip.CatchUp{{ID: id, Stamp: w.group().Stamp.Index, Data: n.data, Indexes: n.indexes}},
+			CatchingUp: []gossip.CatchUp{{ID: id, Stamp: c.group().Stamp.Index, Data: n.data, Indexes: n.indexes}},
 		}
 		if n.failed {
 			r.Problems = []gossip.Problem{{Kind: gossip.DatabaseFailed, Database: "db", Text: "broken"}}
@@ -116,16 +116,16 @@ func (w *testCluster) decide() {
 			reports[tag] = r
 		}
 	}
-	if changes := observer.Decide(w.detector.View(w.state, reports), w.o); len(changes) > 0 {
-		if result := w.apply(state.Regroup{Term: 1, Changes: changes}); !result.Outcomes[0].Done {
-			w.t.Fatalf("%+v on %s: %s", changes, w.text(), result.Outcomes[0].Reason)
+	if changes := observer.Decide(c.detector.View(c.state, reports), c.o); len(changes) > 0 {
+		if result := c.apply(state.Regroup{Term: 1, Changes: changes}); !result.Outcomes[0].Done {
+			c.t.Fatalf("%+v on %s: %s", changes, c.text(), result.Outcomes[0].Reason)
 		}
 	}
 }
 
 // text formats the group: the members, then +promotables, ~rehabs and -leaving replicas.
-func (w *testCluster) text() string {
-	g := w.group()
+func (c *testCluster) text() string {
+	g := c.group()
 	text := strings.Join(g.Members, "")
 	for _, tag := range g.Promotables {
 		text += " +" + tag
@@ -141,17 +141,17 @@ func (w *testCluster) text() string {
 
 // play runs a script. Each step is either a duration followed by the expected group, or a verb
 // followed by a tag.
-func (w *testCluster) play(script string) {
-	w.t.Helper()
+func (c *testCluster) play(script string) {
+	c.t.Helper()
 	for step := range strings.SplitSeq(script, "; ") {
 		verb, arg, _ := strings.Cut(step, " ")
 		if d, err := time.ParseDuration(verb); err == nil {
-			if w.advance(d); w.text() != arg {
-				w.t.Fatalf("%q: the group is %q, after %+v", step, w.text(), w.state.Decisions())
+			if c.advance(d); c.text() != arg {
+				c.t.Fatalf("%q: the group is %q, after %+v", step, c.text(), c.state.Decisions())
 			}
 			continue
 		}
-		switch n := w.nodes[arg]; verb {
+		switch n := c.nodes[arg]; verb {
 		case "stop", "start":
 			n.down = verb == "stop"
 		case "break", "repair":
@@ -167,27 +167,27 @@ func (w *testCluster) play(script string) {
 			if verb != "reaches" {
 				l.Items, l.Lag = 10_001, 5*time.Second
 			}
-			w.nodes[arg[:1]].links = append(w.nodes[arg[:1]].links, l)
+			c.nodes[arg[:1]].links = append(c.nodes[arg[:1]].links, l)
 		case "relays":
-			w.nodes[arg[:1]].links = append(w.nodes[arg[:1]].links, gossip.Link{To: arg[1:], Relays: true})
+			c.nodes[arg[:1]].links = append(c.nodes[arg[:1]].links, gossip.Link{To: arg[1:], Relays: true})
 		case "drain":
-			w.apply(state.SetDraining{Tag: arg, Draining: true})
+			c.apply(state.SetDraining{Tag: arg, Draining: true})
 		case "add":
-			w.apply(state.AddReplica{Name: "db", Tag: arg})
+			c.apply(state.AddReplica{Name: "db", Tag: arg})
 		case "promote":
-			w.apply(state.PromoteReplica{Name: "db", Tag: arg})
+			c.apply(state.PromoteReplica{Name: "db", Tag: arg})
 		case "fix":
-			w.apply(state.ReorderMembers{Name: "db", Order: strings.Split(arg, ""), Fixed: true})
+			c.apply(state.ReorderMembers{Name: "db", Order: strings.Split(arg, ""), Fixed: true})
 		case "suspend", "resume":
-			w.apply(state.SuspendObserver{Suspended: verb == "suspend"})
+			c.apply(state.SuspendObserver{Suspended: verb == "suspend"})
 		case "static":
-			w.apply(state.SetDynamicDistribution{Name: "db"})
+			c.apply(state.SetDynamicDistribution{Name: "db"})
 		case "disable":
-			w.apply(state.SetDisabled{Names: []string{"db"}, Disabled: true})
+			c.apply(state.SetDisabled{Names: []string{"db"}, Disabled: true})
 		case "elect":
-			w.elect()
+			c.elect()
 		default:
-			w.t.Fatalf("no such step: %q", step)
+			c.t.Fatalf("no such step: %q", step)
 		}
 	}
 }

@@ -40,14 +40,14 @@ func NewFailureDetector(o Options, now time.Time, formerLeader string) *FailureD
 // Check returns a command for each node that has gone away or come back. lastContact returns the
 // time of the last message from the node with a Raft ID; for the leader itself it must return the
 // current time. Call Check several times per election timeout.
-func (w *FailureDetector) Check(s *state.State, now time.Time, lastContact func(id uint64) time.Time) (list []state.SetAway) {
-	awayAfter := awayElectionTimeouts * w.o.ElectionTimeout
-	stalled := now.Sub(w.lastCheck) > w.o.ElectionTimeout // the leader itself was paused, and has sent no heartbeats
+func (f *FailureDetector) Check(s *state.State, now time.Time, lastContact func(id uint64) time.Time) (list []state.SetAway) {
+	awayAfter := awayElectionTimeouts * f.o.ElectionTimeout
+	stalled := now.Sub(f.lastCheck) > f.o.ElectionTimeout // the leader itself was paused, and has sent no heartbeats
 	nodes := make(map[uint64]*nodeHistory, len(s.Nodes))
 	for _, node := range s.Nodes {
-		n := w.nodes[node.ID()]
+		n := f.nodes[node.ID()]
 		if n == nil {
-			n = &nodeHistory{graceUntil: now.Add(w.grace(node.Tag))}
+			n = &nodeHistory{graceUntil: now.Add(f.grace(node.Tag))}
 		}
 		nodes[node.ID()] = n
 		if !node.IsAway() {
@@ -66,35 +66,35 @@ func (w *FailureDetector) Check(s *state.State, now time.Time, lastContact func(
 		switch {
 		case n.silent && !node.IsAway():
 			list = append(list, state.SetAway{Tag: node.Tag, Away: true})
-		case node.IsAway() && !quiet && now.Sub(n.steadySince) >= max(w.o.Stabilization, awayAfter):
+		case node.IsAway() && !quiet && now.Sub(n.steadySince) >= max(f.o.Stabilization, awayAfter):
 			list = append(list, state.SetAway{Tag: node.Tag})
 		}
 	}
-	w.nodes, w.lastCheck = nodes, now
+	f.nodes, f.lastCheck = nodes, now
 	return list
 }
 
 // grace returns how long after now the silence of a node starts to count, for a node that Check
 // sees for the first time. The result may be negative.
-func (w *FailureDetector) grace(tag string) time.Duration {
+func (f *FailureDetector) grace(tag string) time.Duration {
 	switch {
-	case w.nodes != nil: // the node is joining, and has to connect first
-		return w.o.ReportAgeMax()
-	case tag == w.formerLeader:
+	case f.nodes != nil: // the node is joining, and has to connect first
+		return f.o.ReportAgeMax()
+	case tag == f.formerLeader:
 		// followers track their leader, so its silence is known: it only gets time to answer one
 		// heartbeat
-		return w.o.ElectionTimeout/2 - awayElectionTimeouts*w.o.ElectionTimeout
+		return f.o.ElectionTimeout/2 - awayElectionTimeouts*f.o.ElectionTimeout
 	}
 	return 0
 }
 
 // View returns the leader's knowledge as of the last Check. reports holds the recent reports, by
 // tag.
-func (w *FailureDetector) View(s *state.State, reports map[string]*gossip.Record) View {
-	now := w.lastCheck
-	v := View{State: s, Now: now, LeaderFor: now.Sub(w.termStart), Nodes: map[string]Sample{}, Changed: map[string]time.Time{}}
+func (f *FailureDetector) View(s *state.State, reports map[string]*gossip.Record) View {
+	now := f.lastCheck
+	v := View{State: s, Now: now, LeaderFor: now.Sub(f.termStart), Nodes: map[string]Sample{}, Changed: map[string]time.Time{}}
 	for _, node := range s.Nodes {
-		n, report := w.nodes[node.ID()], reports[node.Tag]
+		n, report := f.nodes[node.ID()], reports[node.Tag]
 		if n == nil {
 			continue
 		}
@@ -109,15 +109,15 @@ func (w *FailureDetector) View(s *state.State, reports map[string]*gossip.Record
 		}
 		v.Nodes[node.Tag] = Sample{Silent: n.silent, AwaySince: n.awaySince, Report: report, Failed: n.failed}
 	}
-	groups := make(map[string]groupStamp, len(w.groups))
+	groups := make(map[string]groupStamp, len(f.groups))
 	for d := range s.Databases() {
-		g := w.groups[d.ID]
+		g := f.groups[d.ID]
 		if g.index != d.Topology.Stamp.Index { // use the local clock, because the stamp's time is from another node
 			g = groupStamp{index: d.Topology.Stamp.Index, at: now}
 		}
 		groups[d.ID], v.Changed[d.ID] = g, g.at
 	}
-	w.groups = groups
+	f.groups = groups
 	return v
 }
 

@@ -110,16 +110,16 @@ type simTransport struct {
 	from uint64
 }
 
-func (p simTransport) Send(to uint64, message []byte, _ bool) bool {
-	p.sim.members[to-1].sent += len(message)
-	p.sim.inFlight = append(p.sim.inFlight, simMessage{from: p.from, to: to, bytes: message})
+func (s simTransport) Send(to uint64, message []byte, _ bool) bool {
+	s.sim.members[to-1].sent += len(message)
+	s.sim.inFlight = append(s.sim.inFlight, simMessage{from: s.from, to: to, bytes: message})
 	return true
 }
 
-func (p simTransport) Received() <-chan []byte { return nil }
+func (s simTransport) Received() <-chan []byte { return nil }
 
-func (p simTransport) SendSnapshot(to uint64, message []byte) {
-	p.sim.inFlight = append(p.sim.inFlight, simMessage{from: p.from, to: to, bytes: message, snapshot: true})
+func (s simTransport) SendSnapshot(to uint64, message []byte) {
+	s.sim.inFlight = append(s.sim.inFlight, simMessage{from: s.from, to: to, bytes: message, snapshot: true})
 }
 
 func openStore(t testing.TB, disk *memfs.FS) (*raftstore.Store, *storage.Env) {

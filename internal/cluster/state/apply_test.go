@@ -40,51 +40,51 @@ type fixture struct {
 	state *state.State
 }
 
-func (s *fixture) apply(cmd state.Command) state.Result { return s.applyAs("", cmd) }
+func (f *fixture) apply(cmd state.Command) state.Result { return f.applyAs("", cmd) }
 
-func (s *fixture) applyAs(requestID string, cmd state.Command) state.Result {
-	s.t.Helper()
+func (f *fixture) applyAs(requestID string, cmd state.Command) state.Result {
+	f.t.Helper()
 	var r state.Result
-	before := string(state.AppendState(nil, s.state))
-	next, r := state.Apply(s.state, state.Entry{
-		Index: s.state.Index + 1, Term: 2, Command: cmd, RequestID: requestID, At: noon,
+	before := string(state.AppendState(nil, f.state))
+	next, r := state.Apply(f.state, state.Entry{
+		Index: f.state.Index + 1, Term: 2, Command: cmd, RequestID: requestID, At: noon,
 	})
-	if got := string(state.AppendState(nil, s.state)); got != before {
-		s.t.Fatalf("%#v changed the State it was applied to:\n%s\n%s", cmd, before, got)
+	if got := string(state.AppendState(nil, f.state)); got != before {
+		f.t.Fatalf("%#v changed the State it was applied to:\n%s\n%s", cmd, before, got)
 	}
-	s.state = next
+	f.state = next
 	return r
 }
 
-func (s *fixture) mustApply(cmd state.Command) state.Result {
-	s.t.Helper()
-	r := s.apply(cmd)
+func (f *fixture) mustApply(cmd state.Command) state.Result {
+	f.t.Helper()
+	r := f.apply(cmd)
 	if r.Err != nil {
-		s.t.Fatalf("%#v: %v", cmd, r.Err)
+		f.t.Fatalf("%#v: %v", cmd, r.Err)
 	}
 	return r
 }
 
-func (s *fixture) create(name string, record string) state.Result {
-	s.t.Helper()
-	return s.mustApply(state.CreateDatabase{
+func (f *fixture) create(name string, record string) state.Result {
+	f.t.Helper()
+	return f.mustApply(state.CreateDatabase{
 		Name: name, Record: json.RawMessage(record), DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3,
 	})
 }
 
-func (s *fixture) database(name string) *state.Database {
-	s.t.Helper()
-	d, ok := s.state.Database(name)
+func (f *fixture) database(name string) *state.Database {
+	f.t.Helper()
+	d, ok := f.state.Database(name)
 	if !ok {
-		s.t.Fatalf("there is no database %q", name)
+		f.t.Fatalf("there is no database %q", name)
 	}
 	return d
 }
 
 // names lists the databases, with * after the ones that are being deleted.
-func (s *fixture) names() string {
+func (f *fixture) names() string {
 	var list []string
-	for d := range s.state.AllDatabases() {
+	for d := range f.state.AllDatabases() {
 		name := d.Name
 		if d.Deletion != state.NotDeleting {
 			name += "*"

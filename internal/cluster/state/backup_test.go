@@ -15,16 +15,16 @@ func backupNamed(name string) state.Backup {
 	return state.Backup{Name: name, Definition: json.RawMessage(`{"FullBackupFrequency":"@daily"}`)}
 }
 
-func (s *fixture) putBackup(database string, b state.Backup) state.Result {
-	return s.apply(state.PutBackup{Name: database, DatabaseID: id1, Backup: b})
+func (f *fixture) putBackup(database string, b state.Backup) state.Result {
+	return f.apply(state.PutBackup{Name: database, DatabaseID: id1, Backup: b})
 }
 
 // backups lists the schedules of a database with their owners.
-func (s *fixture) backups(database string) string {
-	s.t.Helper()
-	again, err := state.DecodeState(state.AppendState(nil, s.state))
-	if err != nil || !bytes.Equal(state.AppendState(nil, again), state.AppendState(nil, s.state)) {
-		s.t.Fatalf("the state does not survive a snapshot: %v", err)
+func (f *fixture) backups(database string) string {
+	f.t.Helper()
+	again, err := state.DecodeState(state.AppendState(nil, f.state))
+	if err != nil || !bytes.Equal(state.AppendState(nil, again), state.AppendState(nil, f.state)) {
+		f.t.Fatalf("the state does not survive a snapshot: %v", err)
 	}
 	d, _ := again.Database(database)
 	var list []string
@@ -32,15 +32,15 @@ func (s *fixture) backups(database string) string {
 		list = append(list, b.Name+"@"+again.TaskOwner(d, d.Task(b.Task())).Tag)
 	}
 	if len(d.Tasks) != len(list) {
-		s.t.Errorf("%d tasks for %d schedules", len(d.Tasks), len(list))
+		f.t.Errorf("%d tasks for %d schedules", len(d.Tasks), len(list))
 	}
 	return strings.Join(list, "; ")
 }
 
-func (s *fixture) wantBackups(database, want string) {
-	s.t.Helper()
-	if got := s.backups(database); got != want {
-		s.t.Errorf("backups of %s are %q, want %q", database, got, want)
+func (f *fixture) wantBackups(database, want string) {
+	f.t.Helper()
+	if got := f.backups(database); got != want {
+		f.t.Errorf("backups of %s are %q, want %q", database, got, want)
 	}
 }
 

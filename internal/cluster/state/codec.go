@@ -8,17 +8,17 @@ import (
 	"slices"
 )
 
-// Format versions of storedState. A reader rejects a version above newestFormat. AppendState writes
+// Format versions of storedState. A reader rejects a version above newestFormatVersion. AppendState writes
 // the lowest version from which older readers lose nothing.
 const (
-	singleNodeFormat     = 1 // one node, which never had peers
-	multiNodeFormat      = 2
-	recoveredFormat      = 3 // recovered from the loss of a majority
-	securedFormat        = 4
-	clusterVersionFormat = 5 // with a raised cluster version
-	subscriptionsFormat  = 6 // with cluster version 3
-	backupsFormat        = 7 // with cluster version 4
-	newestFormat         = 8 // with cluster version 5 or later
+	singleNodeFormatVersion    = 1 // one node, which never had peers
+	multiNodeFormatVersion     = 2
+	recoveredFormatVersion     = 3 // recovered from the loss of a majority
+	securedFormatVersion       = 4
+	raisedFormatVersion        = 5 // with a raised cluster version
+	subscriptionsFormatVersion = 6 // with cluster version 3
+	backupsFormatVersion       = 7 // with cluster version 4
+	newestFormatVersion        = 8 // with cluster version 5 or later
 )
 
 // storedState is the form of a State in snapshots. It is documented in docs/format/raft.md.
@@ -74,31 +74,31 @@ type storedDatabase struct {
 // AppendState appends the snapshot encoding of s to dst. Equal States have equal encodings.
 func AppendState(dst []byte, s *State) []byte {
 	stored := storedState{
-		Version: singleNodeFormat, Index: s.Index, ClusterID: s.ClusterID, Nodes: s.Nodes, TopologyEtag: s.TopologyEtag, LastTag: s.LastTag, Removed: s.Removed,
+		Version: singleNodeFormatVersion, Index: s.Index, ClusterID: s.ClusterID, Nodes: s.Nodes, TopologyEtag: s.TopologyEtag, LastTag: s.LastTag, Removed: s.Removed,
 		Recoveries: s.Recoveries, Client: s.Client, Databases: []storedDatabase{}, Requests: s.requests,
 	}
 	stored.Observer = s.observer
 	if s.LastTag != "" {
-		stored.Version = multiNodeFormat
+		stored.Version = multiNodeFormatVersion
 	}
 	if len(s.Recoveries) > 0 {
-		stored.Version = recoveredFormat
+		stored.Version = recoveredFormatVersion
 	}
 	if s.Secured() {
-		stored.Version, stored.Security = securedFormat, s.security
+		stored.Version, stored.Security = securedFormatVersion, s.security
 	}
 	if s.version > 0 {
-		stored.Version, stored.ClusterVersion = clusterVersionFormat, s.version
+		stored.Version, stored.ClusterVersion = raisedFormatVersion, s.version
 		stored.Reserved = s.reserved
 	}
 	if s.version >= SubscriptionsVersion {
-		stored.Version = subscriptionsFormat
+		stored.Version = subscriptionsFormatVersion
 	}
 	if s.version >= BackupsVersion {
-		stored.Version, stored.Backups = backupsFormat, s.ServerWideBackups
+		stored.Version, stored.Backups = backupsFormatVersion, s.ServerWideBackups
 	}
 	if s.version >= OngoingVersion {
-		stored.Version, stored.Replications = newestFormat, s.ServerWideReplications
+		stored.Version, stored.Replications = newestFormatVersion, s.ServerWideReplications
 	}
 	if s.CodeEtag > 0 {
 		stored.CodeEtag, stored.Analyzers, stored.Sorters = s.CodeEtag, s.Code(nil, Analyzers), s.Code(nil, Sorters)
@@ -120,8 +120,8 @@ func DecodeState(data []byte) (*State, error) {
 	if err != nil { // a later format may use other types for its fields, so decode only the version
 		stored.Version = versionOf(data)
 	}
-	if stored.Version > newestFormat {
-		return nil, &NewerVersionError{What: "cluster state", Version: stored.Version, Known: newestFormat}
+	if stored.Version > newestFormatVersion {
+		return nil, &NewerVersionError{What: "cluster state", Version: stored.Version, Known: newestFormatVersion}
 	}
 	if err != nil {
 		return nil, &DecodeError{What: "cluster state", Cause: err}

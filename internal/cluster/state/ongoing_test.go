@@ -35,11 +35,11 @@ func newOngoingFixture(t *testing.T, record string) *fixture {
 
 // wantOngoing checks the ongoing tasks and connection strings of a database, after a round trip
 // through a snapshot.
-func (s *fixture) wantOngoing(database, want string) {
-	s.t.Helper()
-	again, err := state.DecodeState(state.AppendState(nil, s.state))
-	if err != nil || !bytes.Equal(state.AppendState(nil, again), state.AppendState(nil, s.state)) || len(again.ServerWideReplications) != len(s.state.ServerWideReplications) {
-		s.t.Fatalf("the state does not survive a snapshot: %v", err)
+func (f *fixture) wantOngoing(database, want string) {
+	f.t.Helper()
+	again, err := state.DecodeState(state.AppendState(nil, f.state))
+	if err != nil || !bytes.Equal(state.AppendState(nil, again), state.AppendState(nil, f.state)) || len(again.ServerWideReplications) != len(f.state.ServerWideReplications) {
+		f.t.Fatalf("the state does not survive a snapshot: %v", err)
 	}
 	d, _ := again.Database(database)
 	var list []string
@@ -50,7 +50,7 @@ func (s *fixture) wantOngoing(database, want string) {
 		list = append(list, c.Type+":"+c.Name)
 	}
 	if got := strings.Join(list, "; "); got != want || len(d.Tasks) != len(d.Ongoing) {
-		s.t.Errorf("%s has %q and %d tasks, want %q", database, got, len(d.Tasks), want)
+		f.t.Errorf("%s has %q and %d tasks, want %q", database, got, len(d.Tasks), want)
 	}
 }
 

@@ -24,23 +24,23 @@ func createSubscription(name, start string) state.CreateSubscription {
 	return state.CreateSubscription{Name: "db", DatabaseID: id1, Subscription: state.Subscription{Name: name, Query: "from Orders"}, Progress: []byte(start)}
 }
 
-func (s *fixture) subscription(name string) (state.Subscription, state.Task) {
-	s.t.Helper()
-	def, ok := s.database("db").Subscription(name)
+func (f *fixture) subscription(name string) (state.Subscription, state.Task) {
+	f.t.Helper()
+	def, ok := f.database("db").Subscription(name)
 	if !ok {
-		s.t.Fatalf("there is no subscription %q", name)
+		f.t.Fatalf("there is no subscription %q", name)
 	}
-	return def, s.database("db").Task(def.Task())
+	return def, f.database("db").Task(def.Task())
 }
 
 // tryClaim and trySave report whether node A's claim or save is accepted.
-func (s *fixture) tryClaim(t state.Task) bool {
-	return s.mustApply(state.ClaimTasks{Name: "db", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: t.TaskName, After: t.Term}}}).Outcomes[0].Done
+func (f *fixture) tryClaim(t state.Task) bool {
+	return f.mustApply(state.ClaimTasks{Name: "db", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: t.TaskName, After: t.Term}}}).Outcomes[0].Done
 }
 
-func (s *fixture) trySave(t state.Task, progress string) bool {
-	save := state.TaskSave{Task: t.TaskName, Term: t.Term, Sequence: s.state.Index, Progress: []byte(progress)}
-	return s.mustApply(state.SaveTasks{Name: "db", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{save}}).Outcomes[0].Done
+func (f *fixture) trySave(t state.Task, progress string) bool {
+	save := state.TaskSave{Task: t.TaskName, Term: t.Term, Sequence: f.state.Index, Progress: []byte(progress)}
+	return f.mustApply(state.SaveTasks{Name: "db", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{save}}).Outcomes[0].Done
 }
 
 func wantErrorType[E error](t *testing.T, r state.Result) {

@@ -35,18 +35,18 @@ type idleTimeoutConn struct {
 	timeout time.Duration
 }
 
-func (l *idleTimeoutConn) Read(b []byte) (int, error) {
-	if err := l.SetReadDeadline(time.Now().Add(l.timeout)); err != nil {
+func (c *idleTimeoutConn) Read(b []byte) (int, error) {
+	if err := c.SetReadDeadline(time.Now().Add(c.timeout)); err != nil {
 		return 0, err
 	}
-	return l.Conn.Read(b)
+	return c.Conn.Read(b)
 }
 
-func (l *idleTimeoutConn) Write(b []byte) (int, error) {
-	if err := l.SetWriteDeadline(time.Now().Add(l.timeout)); err != nil {
+func (c *idleTimeoutConn) Write(b []byte) (int, error) {
+	if err := c.SetWriteDeadline(time.Now().Add(c.timeout)); err != nil {
 		return 0, err
 	}
-	return l.Conn.Write(b)
+	return c.Conn.Write(b)
 }
 
 func (e *Endpoint) newConn(conn net.Conn, r *bufio.Reader, idleTimeout time.Duration) *Conn {

@@ -78,7 +78,7 @@ const (
 // concurrent use.
 type Endpoint struct {
 	o          Options
-	ctx        context.Context //nolint:containedctx // the life of all goroutines, which Close ends
+	ctx        context.Context //nolint:containedctx // Close cancels it to stop all goroutines
 	stop       context.CancelFunc
 	wg         sync.WaitGroup
 	handshakes chan struct{} // semaphore with one element for each incoming handshake in progress

@@ -25,7 +25,7 @@ func TestReadMessage_Damaged(t *testing.T) {
 			t.Errorf("cut after %d bytes: error %v", n, err)
 		}
 	}
-	if _, _, err := readMessage(bytes.NewReader(nil), nil, MessageBytesMax); err != io.EOF { //nolint:errorlint // it must be that very value
+	if _, _, err := readMessage(bytes.NewReader(nil), nil, MessageBytesMax); err != io.EOF { //nolint:errorlint // the error must not be wrapped
 		t.Errorf("nothing: error %v", err)
 	}
 	if _, _, err := readMessage(&whole, nil, 1_000_000); !errors.As(err, new(*MessageTooLargeError)) {

@@ -46,12 +46,12 @@ func (w *Writer) hasTransactions(id string) (bool, error) {
 }
 
 // HasDropped reports whether values of deleted databases may remain.
-func (v *Store) HasDropped() bool { return v.hasDropped }
+func (s *Store) HasDropped() bool { return s.hasDropped }
 
 // PurgeStep purges some values of a deleted database. HasDropped reports false once nothing is
 // left.
-func (v *Store) PurgeStep() error {
-	w, err := v.Begin()
+func (s *Store) PurgeStep() error {
+	w, err := s.Begin()
 	if err != nil {
 		return err
 	}
@@ -60,10 +60,10 @@ func (v *Store) PurgeStep() error {
 		w.tx.Rollback()
 		return fmt.Errorf("remove values of a database that is gone: %w", err)
 	}
-	if err := v.Commit(w); err != nil {
+	if err := s.Commit(w); err != nil {
 		return err
 	}
-	v.hasDropped = more
+	s.hasDropped = more
 	return nil
 }
 

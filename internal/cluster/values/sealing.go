@@ -256,7 +256,7 @@ func (s *Sealer) OpenResult(r *Result, cmd state.Command) (err error) {
 		opened.Value = stored.Value
 		r.Exchange = &opened
 	}
-	switch rejected := r.Err.(type) { //nolint:errorlint // it is as Apply has made it
+	switch rejected := r.Err.(type) { //nolint:errorlint // Apply returns the error unwrapped
 	case *TransactionConflictError:
 		opened := *rejected
 		for _, name := range []*string{&opened.ID, &opened.Key} {

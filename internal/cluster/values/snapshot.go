@@ -42,12 +42,12 @@ type Snapshot struct {
 }
 
 // Snapshot returns a snapshot of the store's current contents. The caller must close it.
-func (v *Store) Snapshot() (*Snapshot, error) {
-	tx, err := v.env.Read()
+func (s *Store) Snapshot() (*Snapshot, error) {
+	tx, err := s.env.Read()
 	if err != nil {
 		return nil, fmt.Errorf("open a snapshot of values: %w", err)
 	}
-	return &Snapshot{tx: tx, store: v}, nil
+	return &Snapshot{tx: tx, store: s}, nil
 }
 
 // Close releases the snapshot.
@@ -121,8 +121,8 @@ func appendField(dst, field []byte) []byte {
 }
 
 // DropStaged discards the chunks that have been staged so far.
-func (v *Store) DropStaged() error {
-	return v.env.Update(func(tx *storage.WriteTx) error {
+func (s *Store) DropStaged() error {
+	return s.env.Update(func(tx *storage.WriteTx) error {
 		for _, name := range structures() {
 			if err := tx.Drop(stagingPrefix + name); err != nil {
 				return err
@@ -134,8 +134,8 @@ func (v *Store) DropStaged() error {
 
 // StageChunk stages a chunk of another node's snapshot. It returns a *state.DecodeError for a
 // corrupt chunk, or a storage error.
-func (v *Store) StageChunk(chunk []byte) error {
-	return v.env.Update(func(tx *storage.WriteTx) error {
+func (s *Store) StageChunk(chunk []byte) error {
+	return s.env.Update(func(tx *storage.WriteTx) error {
 		tables := map[byte]*table.Table{exchangeRecord: exchangeTableNamed(stagingPrefix + exchangeTable), transactionRecord: transactionTableNamed(stagingPrefix + transactionTable)}
 		counts := map[byte]int{exchangeRecord: exchangeFields, transactionRecord: transactionFields}
 		for len(chunk) > 0 {
@@ -185,7 +185,7 @@ func decodeFields(b []byte, n int) (fields [][]byte, rest []byte, err error) {
 }
 
 // Clear deletes all values, including staged ones. tx is the transaction that also deletes the log.
-func (v *Store) Clear(tx *storage.WriteTx) error {
+func (s *Store) Clear(tx *storage.WriteTx) error {
 	for _, name := range structures() {
 		if err := errors.Join(tx.Drop(name), tx.Drop(stagingPrefix+name)); err != nil {
 			return err
@@ -196,7 +196,7 @@ func (v *Store) Clear(tx *storage.WriteTx) error {
 
 // Install replaces the store's contents with the staged ones. tx is the transaction that installs
 // the Raft snapshot. Call Reload after it has committed.
-func (v *Store) Install(tx *storage.WriteTx) error {
+func (s *Store) Install(tx *storage.WriteTx) error {
 	for _, name := range structures() {
 		if err := errors.Join(tx.Drop(name), tx.Rename(stagingPrefix+name, name)); err != nil {
 			return err
@@ -207,12 +207,12 @@ func (v *Store) Install(tx *storage.WriteTx) error {
 
 // Reload reloads the store's cached state, after Install or Clear has been committed. index is the
 // index of the new Raft snapshot.
-func (v *Store) Reload(index uint64) error {
-	return v.env.View(func(tx *storage.ReadTx) (err error) {
+func (s *Store) Reload(index uint64) error {
+	return s.env.View(func(tx *storage.ReadTx) (err error) {
 		view, ok := tx.Tree(droppedTree)
-		v.hasDropped = ok && view.Entries() > 0
-		v.tracker.reset(index)
-		v.applied, err = readApplied(tx)
+		s.hasDropped = ok && view.Entries() > 0
+		s.tracker.reset(index)
+		s.applied, err = readApplied(tx)
 		return err
 	})
 }

@@ -34,8 +34,8 @@ type Reader struct {
 }
 
 // Reader returns a reader for the store, which uses e to open sealed data.
-func (v *Store) Reader(e Encryption) *Reader {
-	return &Reader{env: v.env, exchange: newExchangeTable(), transactions: newTransactionTable(), tracker: v.tracker, encryption: e}
+func (s *Store) Reader(e Encryption) *Reader {
+	return &Reader{env: s.env, exchange: newExchangeTable(), transactions: newTransactionTable(), tracker: s.tracker, encryption: e}
 }
 
 // View calls read with the values of d, as this node has applied them. Errors: storage errors, and

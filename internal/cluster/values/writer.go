@@ -51,7 +51,7 @@ func readApplied(tx storage.Tx) (index uint64, err error) {
 }
 
 // Applied returns the index of the last log entry that was applied to the store.
-func (v *Store) Applied() uint64 { return v.applied }
+func (s *Store) Applied() uint64 { return s.applied }
 
 // Result is the result of applying a Command.
 type Result struct {
@@ -101,16 +101,16 @@ type Writer struct {
 }
 
 // Begin starts a transaction. End it with Store.Commit or Writer.Rollback.
-func (v *Store) Begin() (*Writer, error) {
-	tx, err := v.env.Write()
+func (s *Store) Begin() (*Writer, error) {
+	tx, err := s.env.Write()
 	if err != nil {
 		return nil, fmt.Errorf("begin a write of values: %w", err)
 	}
-	return &Writer{tx: tx, table: v.table, transactions: v.transactions, applied: v.applied, tracker: v.tracker}, nil
+	return &Writer{tx: tx, table: s.table, transactions: s.transactions, applied: s.applied, tracker: s.tracker}, nil
 }
 
 // Commit makes w's changes durable, together with its applied index.
-func (v *Store) Commit(w *Writer) error {
+func (s *Store) Commit(w *Writer) error {
 	if err := w.put(valuesTree, []byte(appliedKey), encodeNumber(w.applied)); err != nil {
 		w.tx.Rollback()
 		return err
@@ -118,7 +118,7 @@ func (v *Store) Commit(w *Writer) error {
 	if err := w.tx.Commit(); err != nil {
 		return fmt.Errorf("commit values: %w", err)
 	}
-	v.applied, v.hasDropped = w.applied, v.hasDropped || w.dropped
+	s.applied, s.hasDropped = w.applied, s.hasDropped || w.dropped
 	return nil
 }
 

@@ -61,7 +61,7 @@ func Validate(item Item, ignoreDeletes bool) (a ValidatedItem, ok bool, err erro
 }
 
 // parseVector parses one of the item's change vectors and adds its writes to a.writes.
-func (a *ValidatedItem) parseVector(text string) (changevector.Vector, error) {
+func (vi *ValidatedItem) parseVector(text string) (changevector.Vector, error) {
 	v, err := changevector.Parse(text)
 	if err != nil || len(v) > ExternalEntriesMax || slices.ContainsFunc(v, changevector.Entry.IsLocal) {
 		return nil, &ItemError{Why: "it has no change vector that may come from another cluster"}
@@ -70,98 +70,98 @@ func (a *ValidatedItem) parseVector(text string) (changevector.Vector, error) {
 	if slices.ContainsFunc(version, func(e changevector.Entry) bool { return e.Etag >= externalEtagMax }) {
 		return nil, &ItemError{Why: "its change vector has an etag that no database reaches"}
 	}
-	a.writes = changevector.Merge(a.writes, version)
+	vi.writes = changevector.Merge(vi.writes, version)
 	return v, nil
 }
 
 // normalizeVector reduces a.vector to its version and the holders whose fingerprint matches this
 // exact state.
-func (a *ValidatedItem) normalizeVector(r *row.Row) error {
-	version := a.vector.Version()
+func (vi *ValidatedItem) normalizeVector(r *row.Row) error {
+	version := vi.vector.Version()
 	if len(version) == 0 {
 		return &ItemError{Why: "its change vector has no write"}
 	}
-	a.vector = changevector.Merge(version, holdersIn(a.vector, fingerprintOf(version, a.Kind, r)))
+	vi.vector = changevector.Merge(version, holdersIn(vi.vector, fingerprintOf(version, vi.Kind, r)))
 	return nil
 }
 
 // DropOtherHolders removes all holder entries except the sender's. A sender could otherwise keep a
 // change from reaching other groups by naming them as holders.
-func (a *ValidatedItem) DropOtherHolders(sender string) {
-	a.vector = slices.DeleteFunc(a.vector, func(e changevector.Entry) bool { return e.Tag == changevector.HolderTag && e.DatabaseID != sender })
+func (vi *ValidatedItem) DropOtherHolders(sender string) {
+	vi.vector = slices.DeleteFunc(vi.vector, func(e changevector.Entry) bool { return e.Tag == changevector.HolderTag && e.DatabaseID != sender })
 }
 
-func (a *ValidatedItem) validateDocument(ignoreDeletes bool) (ok bool, err error) {
-	if a.Kind == Conflicts { // this database decides for itself whether the version conflicts
-		a.sender.InConflict = true
-		if a.Kind, a.Flags = Documents, a.Flags&^docrow.Conflicted; a.Data == nil {
-			a.Kind = Tombstones
+func (vi *ValidatedItem) validateDocument(ignoreDeletes bool) (ok bool, err error) {
+	if vi.Kind == Conflicts { // this database decides for itself whether the version conflicts
+		vi.sender.InConflict = true
+		if vi.Kind, vi.Flags = Documents, vi.Flags&^docrow.Conflicted; vi.Data == nil {
+			vi.Kind = Tombstones
 		}
 	}
-	hasBody := a.Kind == Documents || a.Kind == Revisions
+	hasBody := vi.Kind == Documents || vi.Kind == Revisions
 	switch {
-	case hasBody != (a.Data != nil):
+	case hasBody != (vi.Data != nil):
 		return false, &ItemError{Why: "its body does not go with its kind"}
-	case a.Ticks < 0 || a.Ticks > ticksMax:
+	case vi.Ticks < 0 || vi.Ticks > ticksMax:
 		return false, &ItemError{Why: "its time is out of range"}
-	case len(a.Collection) > docstore.CollectionBytesMax || strings.ContainsRune(a.Collection, 0) || !utf8.ValidString(a.Collection):
+	case len(vi.Collection) > docstore.CollectionBytesMax || strings.ContainsRune(vi.Collection, 0) || !utf8.ValidString(vi.Collection):
 		return false, &ItemError{Why: "its collection has no valid name"}
 	}
-	if err := errors.Join(a.normalizeVector(nil), a.validateOrigin(), a.validateAttachments(), a.validateRow()); err != nil {
+	if err := errors.Join(vi.normalizeVector(nil), vi.validateOrigin(), vi.validateAttachments(), vi.validateRow()); err != nil {
 		return false, err
 	}
-	if a.Kind != Revisions {
-		a.Flags &= externalFlags &^ (docrow.Revision | docrow.DeleteRevision | docrow.First | docrow.Forced)
+	if vi.Kind != Revisions {
+		vi.Flags &= externalFlags &^ (docrow.Revision | docrow.DeleteRevision | docrow.First | docrow.Forced)
 	}
 	if !hasBody {
-		a.Collection = cmp.Or(a.Collection, docrow.EmptyCollection)
-		return !ignoreDeletes && !docstore.IsBookkeeping(a.Collection), nil
+		vi.Collection = cmp.Or(vi.Collection, docrow.EmptyCollection)
+		return !ignoreDeletes && !docstore.IsBookkeeping(vi.Collection), nil
 	}
-	if err := docstore.CheckPut(a.ID, a.Data); err != nil {
+	if err := docstore.CheckPut(vi.ID, vi.Data); err != nil {
 		return false, err
 	}
-	metadata, _ := a.Data.Root().Field("@metadata")
+	metadata, _ := vi.Data.Root().Field("@metadata")
 	if collection, _ := metadata.Field(docrow.CollectionName); collection.Kind() == jsondoc.String && docstore.IsBookkeeping(collection.Str()) {
 		return false, nil
 	}
 	if ignoreDeletes {
-		a.Data, err = docstore.WithoutSchedules(a.Data)
+		vi.Data, err = docstore.WithoutSchedules(vi.Data)
 	}
-	return !ignoreDeletes || a.Kind != Revisions || a.Flags&docrow.DeleteRevision == 0, err
+	return !ignoreDeletes || vi.Kind != Revisions || vi.Flags&docrow.DeleteRevision == 0, err
 }
 
 // validateOrigin checks that the origin is an earlier write of the same document.
-func (a *ValidatedItem) validateOrigin() error {
-	if a.Origin.IsZero() {
+func (vi *ValidatedItem) validateOrigin() error {
+	if vi.Origin.IsZero() {
 		return nil
 	}
-	origin, err := a.parseVector(a.Origin.Vector)
+	origin, err := vi.parseVector(vi.Origin.Vector)
 	if err != nil {
 		return err
 	}
 	origin = origin.Version()
-	order := changevector.Compare(origin, a.vector.Version())
+	order := changevector.Compare(origin, vi.vector.Version())
 	switch {
 	case origin.Sum() == 0 || order == changevector.After || order == changevector.Conflict:
 		return &ItemError{Why: "its origin is not part of its change vector"}
-	case a.Origin.Ticks < 0 || a.Origin.Ticks > ticksMax:
+	case vi.Origin.Ticks < 0 || vi.Origin.Ticks > ticksMax:
 		return &ItemError{Why: "the time of its origin is out of range"}
-	case a.Kind != Tombstones && (a.Kind != Documents || a.Origin.Tentative):
+	case vi.Kind != Tombstones && (vi.Kind != Documents || vi.Origin.Tentative):
 		return &ItemError{Why: "its origin does not match its kind"}
 	}
-	a.Origin.Vector = origin.String()
+	vi.Origin.Vector = origin.String()
 	return nil
 }
 
-func (a *ValidatedItem) validateAttachments() error {
+func (vi *ValidatedItem) validateAttachments() error {
 	names := map[string]bool{}
-	for i := range a.Attachments {
-		v, err := a.parseVector(a.Attachments[i].ChangeVector)
+	for i := range vi.Attachments {
+		v, err := vi.parseVector(vi.Attachments[i].ChangeVector)
 		if err != nil {
 			return err
 		}
-		a.Attachments[i].ChangeVector = v.Version().String()
-		name := string(foldID(a.Attachments[i].Name))
+		vi.Attachments[i].ChangeVector = v.Version().String()
+		name := string(foldID(vi.Attachments[i].Name))
 		if names[name] {
 			return &ItemError{Why: "two of its attachments have one name"}
 		}
@@ -171,21 +171,21 @@ func (a *ValidatedItem) validateAttachments() error {
 }
 
 // validateRow checks Item.Row, whose content depends on the kind.
-func (a *ValidatedItem) validateRow() (err error) {
-	switch a.Kind {
+func (vi *ValidatedItem) validateRow() (err error) {
+	switch vi.Kind {
 	case Documents:
-		if !isList(a.Row, jsondoc.Array, jsondoc.String) {
+		if !isList(vi.Row, jsondoc.Array, jsondoc.String) {
 			return &ItemError{Why: "its time series are no list of names"}
 		}
 	case Revisions:
-		_, lists, ok := docrow.DecodeFlags(a.Row)
+		_, lists, ok := docrow.DecodeFlags(vi.Row)
 		if !ok || !isList(lists.Counters, jsondoc.Object, jsondoc.Number) && !isList(lists.Counters, jsondoc.Array, jsondoc.String) || !isJSON(lists.TimeSeries) {
 			return &ItemError{Why: "a revision whose lists cannot be read"}
 		}
-		a.Flags = docrow.AllFlags(a.Row) & externalFlags &^ docrow.HasExtensions
-		a.Row = docrow.AppendFlags(nil, a.Flags, lists)
+		vi.Flags = docrow.AllFlags(vi.Row) & externalFlags &^ docrow.HasExtensions
+		vi.Row = docrow.AppendFlags(nil, vi.Flags, lists)
 	case RemovedRevisions:
-		if a.Row, err = docstore.ExternalRemovalScope(a.Row); err != nil || len(a.Row) > 4*ExternalVectorBytesMax || a.Row[0] == 0 {
+		if vi.Row, err = docstore.ExternalRemovalScope(vi.Row); err != nil || len(vi.Row) > 4*ExternalVectorBytesMax || vi.Row[0] == 0 {
 			return &ItemError{Why: "it does not say which revision was removed"}
 		}
 	default:
@@ -213,30 +213,30 @@ func isList(text []byte, kind, items jsondoc.Kind) bool {
 	return true
 }
 
-func (a *ValidatedItem) validateExtensionRow(ignoreDeletes bool) (ok bool, err error) {
-	problem := map[Kind]func(*row.Row) string{Counters: countrow.Problem, TimeSeries: seriesrow.SegmentProblem, DeletedRanges: seriesrow.DeletedProblem}[a.Kind]
-	r, err := decodeRemoteRow("counters or time series", a.Row, problem)
+func (vi *ValidatedItem) validateExtensionRow(ignoreDeletes bool) (ok bool, err error) {
+	problem := map[Kind]func(*row.Row) string{Counters: countrow.Problem, TimeSeries: seriesrow.SegmentProblem, DeletedRanges: seriesrow.DeletedProblem}[vi.Kind]
+	r, err := decodeRemoteRow("counters or time series", vi.Row, problem)
 	if err != nil {
 		return false, &ItemError{Why: err.Error()}
 	}
-	a.DocumentID, a.Attachments, a.Data = documentIDOf(a.Kind, &r), nil, nil
-	if !bytes.Equal(foldID(a.DocumentID), []byte(a.DocumentID)) {
+	vi.DocumentID, vi.Attachments, vi.Data = documentIDOf(vi.Kind, &r), nil, nil
+	if !bytes.Equal(foldID(vi.DocumentID), []byte(vi.DocumentID)) {
 		return false, &ItemError{Why: "the id of its document is not in lower case"}
 	}
-	if a.Kind == TimeSeries && a.ID != "" {
-		if _, name, _ := seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey)); a.ID != a.DocumentID || string(foldID(a.Collection)) != name {
+	if vi.Kind == TimeSeries && vi.ID != "" {
+		if _, name, _ := seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey)); vi.ID != vi.DocumentID || string(foldID(vi.Collection)) != name {
 			return false, &ItemError{Why: "it names another time series than its row"}
 		}
 	}
-	if err := a.normalizeVector(&r); err != nil || a.Kind != Counters {
-		return a.Kind == TimeSeries || !ignoreDeletes, err
+	if err := vi.normalizeVector(&r); err != nil || vi.Kind != Counters {
+		return vi.Kind == TimeSeries || !ignoreDeletes, err
 	}
-	return a.validateCounters(&r, ignoreDeletes)
+	return vi.validateCounters(&r, ignoreDeletes)
 }
 
 // validateCounters adds the writes in a counter group to a.writes. If ignoreDeletes is true, it
 // removes the deleted counters from the group.
-func (a *ValidatedItem) validateCounters(r *row.Row, ignoreDeletes bool) (ok bool, err error) {
+func (vi *ValidatedItem) validateCounters(r *row.Row, ignoreDeletes bool) (ok bool, err error) {
 	var group, live countrow.Group
 	group.Decode(r.Field(countrow.FieldCounters), "") // countrow.Problem has validated the group
 	for rest := group.Entries; len(rest) > 0; {
@@ -247,10 +247,10 @@ func (a *ValidatedItem) validateCounters(r *row.Row, ignoreDeletes bool) (ok boo
 			tag, id, _ := strings.Cut(p.Copy, "-")
 			// otherwise the part belongs to no replica, for example after an import
 			if v, err := changevector.Parse(fmt.Sprintf("%s:%d-%s", tag, p.Last, id)); err == nil {
-				a.writes = changevector.Merge(a.writes, v.Version())
+				vi.writes = changevector.Merge(vi.writes, v.Version())
 			}
 		}
-		if len(a.writes) > ExternalEntriesMax {
+		if len(vi.writes) > ExternalEntriesMax {
 			return false, &ItemError{Why: "its counters were written by too many replicas"}
 		}
 		if parts.Live() {
@@ -258,7 +258,7 @@ func (a *ValidatedItem) validateCounters(r *row.Row, ignoreDeletes bool) (ok boo
 		}
 	}
 	if ignoreDeletes {
-		a.Row = row.Append(nil, r.Kind(), r.Field(countrow.FieldDocument), r.Field(countrow.FieldFirst), r.Field(countrow.FieldEtag), r.Field(countrow.FieldVector), countrow.AppendGroup(nil, &live))
+		vi.Row = row.Append(nil, r.Kind(), r.Field(countrow.FieldDocument), r.Field(countrow.FieldFirst), r.Field(countrow.FieldEtag), r.Field(countrow.FieldVector), countrow.AppendGroup(nil, &live))
 	}
 	return !ignoreDeletes || len(live.Entries) > 0, nil
 }

@@ -35,96 +35,96 @@ type counterModel struct {
 	revisions     map[string][]map[string]int64
 }
 
-func (h *counterModel) open(t rapid.TB) {
+func (m *counterModel) open(t rapid.TB) {
 	t.Helper()
 	var err error
-	h.env, err = storage.Open(storage.Options{
-		FS: h.disk, Dir: "db", ManualFlush: true, Rand: rand.New(rand.NewPCG(1, 2)), Now: func() time.Time { return h.now },
+	m.env, err = storage.Open(storage.Options{
+		FS: m.disk, Dir: "db", ManualFlush: true, Rand: rand.New(rand.NewPCG(1, 2)), Now: func() time.Time { return m.now },
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	h.store = bundle.New(bundle.Options{
+	m.store = bundle.New(bundle.Options{
 		NodeTag: "A", DatabaseID: "0123456789012345678901", Rand: rand.New(rand.NewPCG(1, 2)),
-		Now: func() time.Time { h.now = h.now.Add(time.Second); return h.now },
+		Now: func() time.Time { m.now = m.now.Add(time.Second); return m.now },
 	})
-	if h.withRevisions {
-		h.store.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+	if m.withRevisions {
+		m.store.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 	}
 }
 
-func (h *counterModel) update(t rapid.TB, fn func(tx *storage.WriteTx) error) {
+func (m *counterModel) update(t rapid.TB, fn func(tx *storage.WriteTx) error) {
 	t.Helper()
-	if err := h.env.Update(fn); err != nil {
+	if err := m.env.Update(fn); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (h *counterModel) view(t rapid.TB, fn func(tx *storage.ReadTx)) {
+func (m *counterModel) view(t rapid.TB, fn func(tx *storage.ReadTx)) {
 	t.Helper()
-	if err := h.env.View(func(tx *storage.ReadTx) error { fn(tx); return nil }); err != nil {
+	if err := m.env.View(func(tx *storage.ReadTx) error { fn(tx); return nil }); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // addRevision adds the revision that a write of the document creates to the model.
-func (h *counterModel) addRevision(id string) {
-	if h.withRevisions {
-		h.revisions[id] = append(h.revisions[id], maps.Clone(h.documents[id]))
+func (m *counterModel) addRevision(id string) {
+	if m.withRevisions {
+		m.revisions[id] = append(m.revisions[id], maps.Clone(m.documents[id]))
 	}
 }
 
-func (h *counterModel) put(t *rapid.T) {
+func (m *counterModel) put(t *rapid.T) {
 	id := drawID(t)
-	h.update(t, func(tx *storage.WriteTx) error {
+	m.update(t, func(tx *storage.WriteTx) error {
 		doc, err := jsondoc.Parse([]byte(`{"a":1}`))
 		if err == nil {
-			_, err = h.store.Put(tx, docstore.Put{ID: id, Data: doc, Expected: docstore.Any()})
+			_, err = m.store.Put(tx, docstore.Put{ID: id, Data: doc, Expected: docstore.Any()})
 		}
 		return err
 	})
-	if h.documents[id] == nil {
-		h.documents[id] = map[string]int64{}
+	if m.documents[id] == nil {
+		m.documents[id] = map[string]int64{}
 	}
-	h.addRevision(id)
+	m.addRevision(id)
 }
 
-func (h *counterModel) delete(t *rapid.T) {
+func (m *counterModel) delete(t *rapid.T) {
 	id := drawID(t)
-	h.update(t, func(tx *storage.WriteTx) error {
-		_, _, err := h.store.Delete(tx, id, docstore.Any())
+	m.update(t, func(tx *storage.WriteTx) error {
+		_, _, err := m.store.Delete(tx, id, docstore.Any())
 		return err
 	})
-	if h.documents[id] != nil {
-		delete(h.documents, id)
-		h.addRevision(id)
+	if m.documents[id] != nil {
+		delete(m.documents, id)
+		m.addRevision(id)
 	}
 }
 
 // change applies random operations to a document. It checks their outcomes, their change events,
 // and whether the document changed.
-func (h *counterModel) change(t *rapid.T) {
+func (m *counterModel) change(t *rapid.T) {
 	id := drawID(t)
 	ops := rapid.SliceOfN(rapid.Custom(drawOp), 1, 6).Draw(t, "ops")
 	var events []changes.Change
-	h.store.RecordChangesTo(&events)
-	defer h.store.RecordChangesTo(nil)
+	m.store.RecordChangesTo(&events)
+	defer m.store.RecordChangesTo(nil)
 	var before, after docstore.Document
 	var done bundle.CountersResult
-	have := h.documents[id]
+	have := m.documents[id]
 	if have == nil {
-		err := h.env.Update(func(tx *storage.WriteTx) error { _, err := h.store.ChangeCounters(tx, id, ops); return err })
+		err := m.env.Update(func(tx *storage.WriteTx) error { _, err := m.store.ChangeCounters(tx, id, ops); return err })
 		if _, ok := errors.AsType[*docstore.MissingDocumentError](err); !ok {
 			t.Fatalf("counters of a missing document: %v", err)
 		}
 		return
 	}
-	h.update(t, func(tx *storage.WriteTx) (err error) {
-		if before, _, err = h.store.Get(tx, id); err == nil {
-			done, err = h.store.ChangeCounters(tx, strings.ToUpper(id), ops)
+	m.update(t, func(tx *storage.WriteTx) (err error) {
+		if before, _, err = m.store.Get(tx, id); err == nil {
+			done, err = m.store.ChangeCounters(tx, strings.ToUpper(id), ops)
 		}
 		if err == nil {
-			after, _, err = h.store.Get(tx, id)
+			after, _, err = m.store.Get(tx, id)
 		}
 		return err
 	})
@@ -141,7 +141,7 @@ func (h *counterModel) change(t *rapid.T) {
 		t.Fatalf("the document went from %v to %v, its counters from %v to %v", before.ChangeVector, after.ChangeVector, old, have)
 	}
 	if renamed {
-		h.addRevision(id)
+		m.addRevision(id)
 	}
 	wantEvents(t, events, old, have, ops)
 }
@@ -199,18 +199,18 @@ func drawOp(t *rapid.T) counter.Op {
 }
 
 // check compares all documents and revisions with the model.
-func (h *counterModel) check(t *rapid.T) {
-	h.view(t, func(tx *storage.ReadTx) {
-		for err := range h.store.Check(tx) {
+func (m *counterModel) check(t *rapid.T) {
+	m.view(t, func(tx *storage.ReadTx) {
+		for err := range m.store.Check(tx) {
 			t.Fatal(err)
 		}
-		for id, want := range h.documents {
-			doc, ok, err := h.store.Get(tx, id)
+		for id, want := range m.documents {
+			doc, ok, err := m.store.Get(tx, id)
 			if !ok || err != nil {
 				t.Fatalf("document %s: %v, %v", id, ok, err)
 			}
 			got := map[string]int64{}
-			for c, err := range h.store.Counters(tx, id) {
+			for c, err := range m.store.Counters(tx, id) {
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -225,9 +225,9 @@ func (h *counterModel) check(t *rapid.T) {
 				t.Fatalf("document %s lists %q, but has %v", id, names, want)
 			}
 		}
-		for id, want := range h.revisions {
+		for id, want := range m.revisions {
 			i := len(want)
-			for r, err := range h.store.Revisions(tx, id) {
+			for r, err := range m.store.Revisions(tx, id) {
 				if err != nil || i == 0 {
 					t.Fatalf("revisions of %s: %v, %d more than wanted", id, err, i)
 				}

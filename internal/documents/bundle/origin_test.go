@@ -37,7 +37,7 @@ type history struct {
 	expired map[int]bool
 }
 
-func (k history) clone() history { return history{maps.Clone(k.writes), maps.Clone(k.expired)} }
+func (h history) clone() history { return history{maps.Clone(h.writes), maps.Clone(h.expired)} }
 
 type modelReplica struct {
 	*replica

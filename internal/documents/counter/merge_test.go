@@ -19,11 +19,11 @@ type modelCounter struct {
 	removed map[int]bool
 }
 
-func (k modelCounter) live() bool { return len(k.added) > len(k.removed) }
+func (c modelCounter) live() bool { return len(c.added) > len(c.removed) }
 
-func (k modelCounter) total() (sum int64) {
-	for i, n := range k.added {
-		if !k.removed[i] {
+func (c modelCounter) total() (sum int64) {
+	for i, n := range c.added {
+		if !c.removed[i] {
 			sum += n
 		}
 	}

@@ -27,6 +27,6 @@ func isBookkeeping(collectionKey []byte) bool {
 }
 
 // areBookkeeping reports whether both versions are in bookkeeping collections.
-func (p *applyDecision) areBookkeeping() bool {
-	return isBookkeeping(p.local.collection) && isBookkeeping(p.remote.collection)
+func (d *applyDecision) areBookkeeping() bool {
+	return isBookkeeping(d.local.collection) && isBookkeeping(d.remote.collection)
 }

@@ -39,14 +39,14 @@ func dateOf(at time.Time) uint64 { return uint64(ticksOf(at)) ^ 1<<63 }
 
 // readDate parses value into g.dates if key is the property of a schedule. It treats null as
 // absent.
-func (g *inputDocument) readDate(id string, key []byte, value jsondoc.Value) error {
+func (d *inputDocument) readDate(id string, key []byte, value jsondoc.Value) error {
 	for i := range schedules {
 		if string(key) != schedules[i].key || value.IsNull() {
 			continue
 		}
 		if value.Kind() == jsondoc.String {
 			if at, err := timestamp.ParseDate(value.Str()); err == nil {
-				g.dates[i] = dateOf(at)
+				d.dates[i] = dateOf(at)
 				return nil
 			}
 		}

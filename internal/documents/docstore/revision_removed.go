@@ -38,9 +38,9 @@ type removalScope struct {
 	known    changevector.Vector
 }
 
-func (g *removalScope) append(dst []byte) []byte {
-	dst = binary.BigEndian.AppendUint64(append(append(dst, g.revision...), 0), uint64(g.before))
-	return append(dst, g.known.String()...)
+func (s *removalScope) append(dst []byte) []byte {
+	dst = binary.BigEndian.AppendUint64(append(append(dst, s.revision...), 0), uint64(s.before))
+	return append(dst, s.known.String()...)
 }
 
 func decodeRemovalScope(field []byte) (g removalScope, err error) {
@@ -54,15 +54,15 @@ func decodeRemovalScope(field []byte) (g removalScope, err error) {
 }
 
 // covers reports whether the revision with the given change vector and time is in the scope.
-func (g *removalScope) covers(vector []byte, ticks int64) (bool, error) {
-	if isSameVersion(vector, g.revision) {
+func (s *removalScope) covers(vector []byte, ticks int64) (bool, error) {
+	if isSameVersion(vector, s.revision) {
 		return true, nil
 	}
-	if ticks >= g.before {
+	if ticks >= s.before {
 		return false, nil
 	}
 	v, err := changevector.Parse(string(vector))
-	return err == nil && hasWrites(g.known, v), err
+	return err == nil && hasWrites(s.known, v), err
 }
 
 // removedKey returns the primary key of the removal record for a revision.

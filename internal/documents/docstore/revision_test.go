@@ -34,8 +34,8 @@ type modelVersion struct {
 	counters         string // the list of counters, as JSON
 }
 
-func (s *revisionMachine) revisionsOf(id string) (list []modelVersion) {
-	for _, r := range s.revisions {
+func (m *revisionMachine) revisionsOf(id string) (list []modelVersion) {
+	for _, r := range m.revisions {
 		if r.id == id {
 			list = append(list, r)
 		}
@@ -44,70 +44,70 @@ func (s *revisionMachine) revisionsOf(id string) (list []modelVersion) {
 }
 
 // recordWrite records a write of d in the model, and adds a revision if a policy is in force.
-func (s *revisionMachine) recordWrite(d modelVersion) {
-	s.etag++
-	d.etag, d.vector, d.at = s.etag, vector(strconv.FormatInt(s.etag, 10)), s.now.Truncate(100*time.Nanosecond)
-	if s.policy != nil {
+func (m *revisionMachine) recordWrite(d modelVersion) {
+	m.etag++
+	d.etag, d.vector, d.at = m.etag, vector(strconv.FormatInt(m.etag, 10)), m.now.Truncate(100*time.Nanosecond)
+	if m.policy != nil {
 		d.flags |= docstore.HasRevisions
 	}
-	s.documents[d.id] = d
-	if s.policy != nil {
-		s.addRevision(d, 0)
-		s.purge(d.id)
+	m.documents[d.id] = d
+	if m.policy != nil {
+		m.addRevision(d, 0)
+		m.purge(d.id)
 	}
 }
 
-func (s *revisionMachine) addRevision(d modelVersion, flags docstore.Flags) {
-	s.etag++
-	d.etag = s.etag
+func (m *revisionMachine) addRevision(d modelVersion, flags docstore.Flags) {
+	m.etag++
+	d.etag = m.etag
 	d.flags |= docstore.HasRevisions | docstore.Revision | flags
-	s.revisions = append(s.revisions, d)
+	m.revisions = append(m.revisions, d)
 }
 
 // savePrevious adds a revision for the version that a write replaces, unless that version has one.
-func (s *revisionMachine) savePrevious(d modelVersion, force bool) {
-	if d.id != "" && (force || s.policy != nil) && !s.hasRevision(d) {
-		s.addRevision(d, 0)
+func (m *revisionMachine) savePrevious(d modelVersion, force bool) {
+	if d.id != "" && (force || m.policy != nil) && !m.hasRevision(d) {
+		m.addRevision(d, 0)
 	}
 }
 
-func (s *revisionMachine) hasRevision(d modelVersion) bool {
-	list := s.revisionsOf(d.id)
+func (m *revisionMachine) hasRevision(d modelVersion) bool {
+	list := m.revisionsOf(d.id)
 	return len(list) > 0 && list[len(list)-1].vector == d.vector
 }
 
 // purge removes the revisions that the policy does not keep. It is the naive reference
 // implementation.
-func (s *revisionMachine) purge(id string) {
-	p := s.policy
+func (m *revisionMachine) purge(id string) {
+	p := m.policy
 	if p.Keep == nil && p.KeepAge == 0 {
 		return
 	}
-	list, removed := s.revisionsOf(id), int64(0)
+	list, removed := m.revisionsOf(id), int64(0)
 	for i, r := range list {
 		excess := i < len(list)-1
 		if p.Keep != nil {
 			excess = int64(i) < int64(len(list))-*p.Keep
 		}
-		old := p.KeepAge == 0 || r.at.Before(s.now.Add(-p.KeepAge).Truncate(100*time.Nanosecond))
+		old := p.KeepAge == 0 || r.at.Before(m.now.Add(-p.KeepAge).Truncate(100*time.Nanosecond))
 		if !excess || !old || p.DeletesMax > 0 && removed == p.DeletesMax {
 			break
 		}
 		removed++
-		s.removeRevisions(func(other modelVersion) bool { return other.etag == r.etag })
+		m.removeRevisions(func(other modelVersion) bool { return other.etag == r.etag })
 	}
 }
 
-func (s *revisionMachine) removeRevisions(shouldRemove func(modelVersion) bool) {
-	s.revisions = slices.DeleteFunc(s.revisions, shouldRemove)
+func (m *revisionMachine) removeRevisions(shouldRemove func(modelVersion) bool) {
+	m.revisions = slices.DeleteFunc(m.revisions, shouldRemove)
 }
 
-func (s *revisionMachine) put(t *rapid.T, tx *storage.WriteTx, id string) {
+func (m *revisionMachine) put(t *rapid.T, tx *storage.WriteTx, id string) {
 	text := `{"n":` + strconv.Itoa(rapid.IntRange(0, 99).Draw(t, "n")) + `,"pad":"` + strings.Repeat("p", rapid.SampledFrom([]int{0, 9000}).Draw(t, "pad")) +
 		`","@metadata":{"@collection":"Users"}}`
 	before := rapid.Bool().Draw(t, "before")
-	d := s.documents[id]
-	_, err := s.store.Put(tx, docstore.Put{ID: id, Data: mustParse(t, text), SaveBefore: before})
+	d := m.documents[id]
+	_, err := m.store.Put(tx, docstore.Put{ID: id, Data: mustParse(t, text), SaveBefore: before})
 	if before && d.id == "" {
 		if !errors.As(err, new(*docstore.UnsavedError)) {
 			t.Fatalf("SaveBefore on a missing document: %v", err)
@@ -117,46 +117,46 @@ func (s *revisionMachine) put(t *rapid.T, tx *storage.WriteTx, id string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.savePrevious(d, before); d.id != "" && before {
+	if m.savePrevious(d, before); d.id != "" && before {
 		d.flags |= docstore.HasRevisions
 	}
-	s.recordWrite(modelVersion{id: id, text: text, flags: d.flags, counters: d.counters})
+	m.recordWrite(modelVersion{id: id, text: text, flags: d.flags, counters: d.counters})
 }
 
-func (s *revisionMachine) delete(t *rapid.T, tx *storage.WriteTx, id string) {
-	d, exists := s.documents[id]
-	if _, existed, err := s.store.Delete(tx, id, docstore.Any()); err != nil || existed != exists {
+func (m *revisionMachine) delete(t *rapid.T, tx *storage.WriteTx, id string) {
+	d, exists := m.documents[id]
+	if _, existed, err := m.store.Delete(tx, id, docstore.Any()); err != nil || existed != exists {
 		t.Fatalf("delete %q: existed %v, %v", id, existed, err)
 	}
 	if !exists {
 		return
 	}
-	if s.policy == nil || !s.policy.PurgeOnDelete {
-		s.savePrevious(d, false)
+	if m.policy == nil || !m.policy.PurgeOnDelete {
+		m.savePrevious(d, false)
 	}
-	s.etag++
-	delete(s.documents, id)
+	m.etag++
+	delete(m.documents, id)
 	switch {
-	case s.policy != nil && s.policy.PurgeOnDelete:
-		s.removeRevisions(func(r modelVersion) bool { return r.id == id })
-	case s.policy != nil || d.flags&docstore.HasRevisions != 0:
-		s.addRevision(modelVersion{
-			id: id, text: `{"@metadata":{"@collection":"Users"}}`, vector: vector(strconv.FormatInt(s.etag, 10)), at: s.now.Truncate(100 * time.Nanosecond),
+	case m.policy != nil && m.policy.PurgeOnDelete:
+		m.removeRevisions(func(r modelVersion) bool { return r.id == id })
+	case m.policy != nil || d.flags&docstore.HasRevisions != 0:
+		m.addRevision(modelVersion{
+			id: id, text: `{"@metadata":{"@collection":"Users"}}`, vector: vector(strconv.FormatInt(m.etag, 10)), at: m.now.Truncate(100 * time.Nanosecond),
 		}, docstore.DeleteRevision)
-		if s.policy != nil {
-			s.purge(id)
+		if m.policy != nil {
+			m.purge(id)
 		}
 	}
 }
 
-func (s *revisionMachine) extend(t *rapid.T, tx *storage.WriteTx, id string) {
-	d, exists := s.documents[id]
+func (m *revisionMachine) extend(t *rapid.T, tx *storage.WriteTx, id string) {
+	d, exists := m.documents[id]
 	if !exists {
 		return
 	}
-	s.savePrevious(d, false)
+	m.savePrevious(d, false)
 	d.counters = rapid.SampledFrom([]string{"", `["a"]`, `["a","b"]`}).Draw(t, "list")
-	if _, err := s.store.UpdateExtensions(tx, id, func(e *docstore.Extensions) {
+	if _, err := m.store.UpdateExtensions(tx, id, func(e *docstore.Extensions) {
 		if e.Counters = nil; d.counters != "" {
 			e.Counters = []byte(d.counters)
 		}
@@ -166,12 +166,12 @@ func (s *revisionMachine) extend(t *rapid.T, tx *storage.WriteTx, id string) {
 	if d.flags &^= docstore.HasCounters; d.counters != "" {
 		d.flags |= docstore.HasCounters
 	}
-	s.recordWrite(d)
+	m.recordWrite(d)
 }
 
-func (s *revisionMachine) save(t *rapid.T, tx *storage.WriteTx, id string) {
-	d, exists := s.documents[id]
-	got, saved, err := s.store.SaveRevision(tx, id)
+func (m *revisionMachine) save(t *rapid.T, tx *storage.WriteTx, id string) {
+	d, exists := m.documents[id]
+	got, saved, err := m.store.SaveRevision(tx, id)
 	switch {
 	case !exists:
 		if err == nil {
@@ -179,81 +179,81 @@ func (s *revisionMachine) save(t *rapid.T, tx *storage.WriteTx, id string) {
 		}
 		return
 	case d.flags&docstore.HasRevisions == 0:
-		policy := s.policy
-		s.policy = &docstore.RevisionPolicy{}
-		s.recordWrite(d)
-		s.policy = policy
-	case s.hasRevision(d):
+		policy := m.policy
+		m.policy = &docstore.RevisionPolicy{}
+		m.recordWrite(d)
+		m.policy = policy
+	case m.hasRevision(d):
 		if saved || err != nil {
 			t.Fatalf("saved %q twice: %v", id, err)
 		}
 		return
 	default:
-		s.addRevision(d, 0)
+		m.addRevision(d, 0)
 	}
-	if want := s.documents[id]; !saved || err != nil || got.ChangeVector != want.vector || got.Flags != want.flags {
+	if want := m.documents[id]; !saved || err != nil || got.ChangeVector != want.vector || got.Flags != want.flags {
 		t.Fatalf("save a revision of %q: got %+v, %v, %v, want %+v", id, got, saved, err, want)
 	}
 }
 
-func (s *revisionMachine) setPolicy(t *rapid.T) {
+func (m *revisionMachine) setPolicy(t *rapid.T) {
 	number := func(name string) int64 { return rapid.Int64Range(0, 4).Draw(t, name) }
-	s.policy = nil
+	m.policy = nil
 	if rapid.IntRange(0, 3).Draw(t, "policy") > 0 {
-		s.policy = &docstore.RevisionPolicy{
+		m.policy = &docstore.RevisionPolicy{
 			PurgeOnDelete: number("purge") == 0, KeepAge: time.Duration(number("age")) * time.Second * 3, DeletesMax: number("deletes"),
 		}
 		if n := number("keep"); n > 0 {
-			s.policy.Keep = &n
+			m.policy.Keep = &n
 		}
 	}
 	policies := &docstore.RevisionPolicies{Collections: map[string]docstore.RevisionPolicy{"users": {Disabled: true}}}
-	if s.policy != nil {
-		policies.Collections["users"] = *s.policy
+	if m.policy != nil {
+		policies.Collections["users"] = *m.policy
 	}
-	s.store.SetRevisionPolicies(policies)
+	m.store.SetRevisionPolicies(policies)
 }
 
 // checkAgainstModel compares the results of all methods that read revisions with the model.
-func (s *revisionMachine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
+func (m *revisionMachine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
 	for _, id := range []string{"users/1", "users/10", "users/2"} {
-		want := s.revisionsOf(id)
+		want := m.revisionsOf(id)
 		slices.Reverse(want)
-		wantRevisions(t, "revisions of "+id, s.store.Revisions(tx, strings.ToUpper(id)), want)
-		if n, err := s.store.RevisionCount(tx, id); n != int64(len(want)) || err != nil {
+		wantRevisions(t, "revisions of "+id, m.store.Revisions(tx, strings.ToUpper(id)), want)
+		if n, err := m.store.RevisionCount(tx, id); n != int64(len(want)) || err != nil {
 			t.Fatalf("%d revisions of %s are counted, %v, want %d", n, id, err, len(want))
 		}
-		at := s.now.Add(-time.Duration(rapid.IntRange(0, 9).Draw(t, "ago")) * time.Second)
+		at := m.now.Add(-time.Duration(rapid.IntRange(0, 9).Draw(t, "ago")) * time.Second)
 		i := slices.IndexFunc(want, func(r modelVersion) bool { return !r.at.After(at) })
-		d, ok, err := s.store.RevisionBefore(tx, id, at)
+		d, ok, err := m.store.RevisionBefore(tx, id, at)
 		if err != nil || ok != (i >= 0) || ok && d.Etag != want[i].etag {
 			t.Fatalf("%s before %v: got %+v, %v, %v", id, at, d, ok, err)
 		}
 	}
-	for _, r := range s.revisions {
-		if d, ok, err := s.store.RevisionAt(tx, r.vector); !ok || err != nil || d.ID != r.id {
+	for _, r := range m.revisions {
+		if d, ok, err := m.store.RevisionAt(tx, r.vector); !ok || err != nil || d.ID != r.id {
 			t.Fatalf("revision at %s: got %+v, %v, %v", r.vector, d, ok, err)
 		}
 	}
-	since := rapid.Int64Range(0, s.etag).Draw(t, "since")
-	wantRevisions(t, "revisions since", s.store.RevisionsSince(tx, since), slices.DeleteFunc(slices.Clone(s.revisions), func(r modelVersion) bool { return r.etag <= since }))
+	since := rapid.Int64Range(0, m.etag).Draw(t, "since")
+	wantRevisions(t, "revisions since", m.store.RevisionsSince(tx, since), slices.DeleteFunc(slices.Clone(m.revisions), func(r modelVersion) bool { return r.etag <= since }))
 	var bin []modelVersion
-	for _, r := range slices.Backward(s.revisions) {
-		_, recreated := s.documents[r.id]
-		if list := s.revisionsOf(r.id); r.flags&docstore.DeleteRevision != 0 && !recreated && list[len(list)-1].etag == r.etag {
+	for _, r := range slices.Backward(m.revisions) {
+		_, recreated := m.documents[r.id]
+		if list := m.revisionsOf(r.id); r.flags&docstore.DeleteRevision != 0 && !recreated && list[len(list)-1].etag == r.etag {
 			bin = append(bin, r)
 		}
 	}
-	wantRevisions(t, "bin", s.store.DeletedDocuments(tx, s.etag), bin)
-	if n, _, err := s.store.RevisionStats(tx, "USERS"); n != int64(len(s.revisions)) || err != nil {
-		t.Fatalf("the collection counts %d revisions, %v, want %d", n, err, len(s.revisions))
+	wantRevisions(t, "bin", m.store.DeletedDocuments(tx, m.etag), bin)
+	if n, _, err := m.store.RevisionStats(tx, "USERS"); n != int64(len(m.revisions)) || err != nil {
+		t.Fatalf("the collection counts %d revisions, %v, want %d", n, err, len(m.revisions))
 	}
-	for _, d := range s.documents {
-		if got, ok, err := s.store.Get(tx, d.id); !ok || err != nil || got.Etag != d.etag || got.Flags != d.flags {
+	for _, d := range m.documents {
+		if got, ok, err := m.store.Get(tx, d.id); !ok || err != nil || got.Etag != d.etag || got.Flags != d.flags {
 			t.Fatalf("document %s: got %+v, %v, %v, want %+v", d.id, got, ok, err, d)
 		}
 	}
-	for err := range s.store.Check(tx) {
+	for err := range m.store.Check(tx) {
 		t.Fatalf("check: %v", err)
 	}
 }

@@ -123,20 +123,20 @@ type removalSteps struct {
 }
 
 // yieldBefore yields the removals below etag. It returns false if the iteration must stop.
-func (g *removalSteps) yieldBefore(etag int64, yield func(*Step, error) bool) bool {
+func (s *removalSteps) yieldBefore(etag int64, yield func(*Step, error) bool) bool {
 	for {
-		if len(g.next) == 0 && g.more {
-			if err := g.fill(); err != nil {
+		if len(s.next) == 0 && s.more {
+			if err := s.fill(); err != nil {
 				yield(nil, err)
 				return false
 			}
 		}
-		if len(g.next) == 0 || g.next[0].Etag >= etag {
+		if len(s.next) == 0 || s.next[0].Etag >= etag {
 			return true
 		}
-		removed := g.next[0]
-		g.next = g.next[1:]
-		step, ok, err := g.store.StepOf(g.tx, g.collection, removed.ID)
+		removed := s.next[0]
+		s.next = s.next[1:]
+		step, ok, err := s.store.StepOf(s.tx, s.collection, removed.ID)
 		if err != nil {
 			yield(nil, err)
 			return false
@@ -148,16 +148,16 @@ func (g *removalSteps) yieldBefore(etag int64, yield func(*Step, error) bool) bo
 	}
 }
 
-func (g *removalSteps) fill() error {
-	for removed, err := range g.store.RemovedDocuments(g.tx, g.collection, g.after) {
+func (s *removalSteps) fill() error {
+	for removed, err := range s.store.RemovedDocuments(s.tx, s.collection, s.after) {
 		if err != nil {
 			return err
 		}
-		if g.next, g.after = append(g.next, removed), removed.Etag; len(g.next) == removalReadAhead {
+		if s.next, s.after = append(s.next, removed), removed.Etag; len(s.next) == removalReadAhead {
 			return nil
 		}
 	}
-	g.more = false
+	s.more = false
 	return nil
 }
 

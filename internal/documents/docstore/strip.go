@@ -37,11 +37,11 @@ type inputDocument struct {
 var emptyName = []byte(EmptyCollection)
 
 // name returns the document's collection, in the casing of the input.
-func (g *inputDocument) name() []byte {
-	if g.collection == nil {
+func (d *inputDocument) name() []byte {
+	if d.collection == nil {
 		return emptyName
 	}
-	return g.collection
+	return d.collection
 }
 
 // parseInput validates a document and extracts the metadata that the store needs. The error is an
@@ -84,9 +84,9 @@ func parseInput(id string, data jsondoc.Doc) (inputDocument, error) {
 
 // readCollection reads the collection from value. Null, the empty string and EmptyCollection all
 // mean no collection and are not stored, so a document that is read and put back stays the same.
-func (g *inputDocument) readCollection(id string, value jsondoc.Value) error {
+func (d *inputDocument) readCollection(id string, value jsondoc.Value) error {
 	if value.IsNull() {
-		g.strip = true
+		d.strip = true
 		return nil
 	}
 	if value.Kind() != jsondoc.String {
@@ -94,10 +94,10 @@ func (g *inputDocument) readCollection(id string, value jsondoc.Value) error {
 	}
 	name := value.Bytes(nil)
 	if len(name) == 0 || bytes.EqualFold(name, emptyName) {
-		g.strip = true
+		d.strip = true
 		return nil
 	}
-	g.collection = name
+	d.collection = name
 	return checkCollection(id, name)
 }
 
@@ -121,16 +121,16 @@ func checkCollection(id string, name []byte) error {
 // appendStripped appends the JSON text to store: the document without server-owned metadata, and
 // with name as its collection. If the metadata is the last property, where the server adds its own,
 // and is empty after stripping, it is omitted.
-func (g *inputDocument) appendStripped(dst []byte, name string) []byte {
-	text := g.data.Text()
-	start, end := g.meta.Span()
+func (d *inputDocument) appendStripped(dst []byte, name string) []byte {
+	text := d.data.Text()
+	start, end := d.meta.Span()
 	dst = append(dst, text[:start+1]...)
 	first := true
-	for i := range g.meta.Len() {
-		key, value := g.meta.Entry(i)
+	for i := range d.meta.Len() {
+		key, value := d.meta.Entry(i)
 		raw := key.Raw()
 		isCollection := string(raw) == `"`+collectionName+`"`
-		if serverOwns(string(raw[1:len(raw)-1])) || isCollection && g.collection == nil {
+		if serverOwns(string(raw[1:len(raw)-1])) || isCollection && d.collection == nil {
 			continue
 		}
 		if !first {

@@ -94,49 +94,49 @@ type formatHints struct {
 	refuted    bool          // some backslashes cannot have come from COPY
 }
 
-func (d *formatHints) observe(item *Item, doc jsondoc.Value, origin Origin, log *foreign.Log) {
+func (h *formatHints) observe(item *Item, doc jsondoc.Value, origin Origin, log *foreign.Log) {
 	if hasMetadata(doc) {
-		d.active = false
+		h.active = false
 		return
 	}
-	if d.seen++; d.seen == 1 {
-		_, d.hasMongoID = doc.Field("_id")
+	if h.seen++; h.seen == 1 {
+		_, h.hasMongoID = doc.Field("_id")
 	}
-	if item.Ordinal == 0 && origin == PlainJSON && !d.pathGiven {
-		d.shape, _ = foreign.ShapeOf(doc)
+	if item.Ordinal == 0 && origin == PlainJSON && !h.pathGiven {
+		h.shape, _ = foreign.ShapeOf(doc)
 	}
-	if !d.refuted {
+	if !h.refuted {
 		var suspect bool
-		suspect, d.refuted = checkDoubledBackslashes(doc.Raw())
-		d.doubled = d.doubled || suspect
+		suspect, h.refuted = checkDoubledBackslashes(doc.Raw())
+		h.doubled = h.doubled || suspect
 	}
 	if origin == PlainJSON && foreign.HasExtendedJSON(doc) {
 		log.Add(foreign.Finding{
 			What:   `values such as {"$date":…} or {"$oid":…}, first in ` + item.At.String() + `, look like MongoDB's Extended JSON and were not converted`,
 			Remedy: `to convert them, set the origin to "mongodb"`,
 		})
-		d.active = false
+		h.active = false
 	}
-	if d.seen >= watchedMax && !d.hasMongoID && origin == PlainJSON {
-		d.active = false
+	if h.seen >= watchedMax && !h.hasMongoID && origin == PlainJSON {
+		h.active = false
 	}
 }
 
 // observeBadItem inspects the error of a bad item. A file that is a single object may be too large
 // to parse, so that observe never sees its shape.
-func (d *formatHints) observeBadItem(item *Item, err error) {
-	if _, large := errors.AsType[*TooLargeError](err); large && item.Ordinal == 0 && d.active && !d.pathGiven {
-		d.shape.Finding = foreign.Finding{What: "the file is one object that is too large for a document", Remedy: "if it holds a list of documents, set the path to that list"}
+func (h *formatHints) observeBadItem(item *Item, err error) {
+	if _, large := errors.AsType[*TooLargeError](err); large && item.Ordinal == 0 && h.active && !h.pathGiven {
+		h.shape.Finding = foreign.Finding{What: "the file is one object that is too large for a document", Remedy: "if it holds a list of documents, set the path to that list"}
 	}
 }
 
 // warnings appends the hints to list. items is the number of items read so far.
-func (d *formatHints) warnings(list []string, items int64) []string {
+func (h *formatHints) warnings(list []string, items int64) []string {
 	var log foreign.Log
-	if d.shape.What != "" && (d.shape.Certain || items == 1) {
-		log.Add(d.shape.Finding)
+	if h.shape.What != "" && (h.shape.Certain || items == 1) {
+		log.Add(h.shape.Finding)
 	}
-	if d.doubled && !d.refuted {
+	if h.doubled && !h.refuted {
 		log.Add(doubledBackslashes)
 	}
 	_, list = log.Append(nil, list)

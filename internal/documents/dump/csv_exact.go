@@ -70,17 +70,17 @@ func (c *Columns) observeValues(v jsondoc.Value, path []string) {
 
 // detectedType returns the type of v if a reader would infer that type for any column of such
 // values. Otherwise it returns Mixed.
-func (n *roundTripCheck) detectedType(v jsondoc.Value) ColumnType {
+func (c *roundTripCheck) detectedType(v jsondoc.Value) ColumnType {
 	switch v.Kind() {
 	case jsondoc.String:
 		text := v.Bytes(nil)
-		if needsJSON(text, &n.classifier) || !n.classifier.Classify(text).Has(cell.Word|cell.ISODate) || len(bytes.TrimSpace(text)) < len(text) ||
+		if needsJSON(text, &c.classifier) || !c.classifier.Classify(text).Has(cell.Word|cell.ISODate) || len(bytes.TrimSpace(text)) < len(text) ||
 			bytes.ContainsAny(text[:1], "='") || bytes.Contains(text, []byte(copyNull)) || (&row{cells: [][]byte{text}}).hasTotalsLabel() {
 			return Mixed
 		}
 		return Text
 	case jsondoc.Number:
-		if n.classifier.Classify(v.Raw()).Has(cell.LongDigits | cell.Exponent) {
+		if c.classifier.Classify(v.Raw()).Has(cell.LongDigits | cell.Exponent) {
 			return Mixed
 		}
 		return Number

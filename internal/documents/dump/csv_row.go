@@ -24,19 +24,19 @@ type rowScanner struct {
 
 // scan continues with the next piece b. It returns how many bytes of b belong to the row, and
 // whether the row ends there.
-func (x *rowScanner) scan(b []byte) (n int, done bool) {
+func (s *rowScanner) scan(b []byte) (n int, done bool) {
 	for i, c := range b {
 		switch {
-		case x.quoted:
-			x.quoted, x.closed = c != '"', c == '"'
+		case s.quoted:
+			s.quoted, s.closed = c != '"', c == '"'
 			continue
-		case c == '"' && (x.atCell || x.closed) && !x.escaped:
-			x.quoted = true
+		case c == '"' && (s.atCell || s.closed) && !s.escaped:
+			s.quoted = true
 		case c == '\n':
 			return i, true
 		}
-		x.closed = false
-		x.atCell = c == x.delimiter || x.spaced && x.atCell && c == ' '
+		s.closed = false
+		s.atCell = c == s.delimiter || s.spaced && s.atCell && c == ' '
 	}
 	return len(b), false
 }

@@ -34,39 +34,39 @@ type columnStats struct {
 
 // recordKind returns the example for kind, and stores the cell as that example if it is the first
 // of its kind.
-func (t *columnStats) recordKind(kind cell.Kinds, text []byte, line int64) *cellExample {
-	for i := range t.examples {
-		if t.examples[i].kind == kind {
-			return &t.examples[i]
+func (c *columnStats) recordKind(kind cell.Kinds, text []byte, line int64) *cellExample {
+	for i := range c.examples {
+		if c.examples[i].kind == kind {
+			return &c.examples[i]
 		}
 	}
-	t.all |= kind
-	t.examples = append(t.examples, cellExample{kind: kind, text: shortened(text), line: line})
-	t.addSample(text)
-	return &t.examples[len(t.examples)-1]
+	c.all |= kind
+	c.examples = append(c.examples, cellExample{kind: kind, text: shortened(text), line: line})
+	c.addSample(text)
+	return &c.examples[len(c.examples)-1]
 }
 
-func (t *columnStats) count(kind cell.Kinds, text []byte, line int64) {
-	t.recordKind(kind, text, line).count++
+func (c *columnStats) count(kind cell.Kinds, text []byte, line int64) {
+	c.recordKind(kind, text, line).count++
 }
 
-func (t *columnStats) addSample(text []byte) {
-	if len(t.samples) < samplesMax {
-		if s := shortened(text); !slices.Contains(t.samples, s) {
-			t.samples = append(t.samples, s)
+func (c *columnStats) addSample(text []byte) {
+	if len(c.samples) < samplesMax {
+		if s := shortened(text); !slices.Contains(c.samples, s) {
+			c.samples = append(c.samples, s)
 		}
 	}
 }
 
-func (t *columnStats) addMisfit(text []byte, line int64) {
-	if t.misfits.count++; t.misfits.count == 1 {
-		t.misfits.text, t.misfits.line = shortened(text), line
+func (c *columnStats) addMisfit(text []byte, line int64) {
+	if c.misfits.count++; c.misfits.count == 1 {
+		c.misfits.text, c.misfits.line = shortened(text), line
 	}
 }
 
 // example returns the first cell that has one of the kinds, with the total count of such cells.
-func (t *columnStats) example(kinds cell.Kinds) (first cellExample, ok bool) {
-	for _, e := range t.examples {
+func (c *columnStats) example(kinds cell.Kinds) (first cellExample, ok bool) {
+	for _, e := range c.examples {
 		switch {
 		case !e.kind.Has(kinds):
 		case ok:

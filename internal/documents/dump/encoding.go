@@ -28,58 +28,58 @@ type textEncoding struct {
 
 // initEncoding consumes a byte order mark, and sets up decoding according to that mark, or else to
 // the given encoding. The error is an *OptionError or a *FormatError.
-func (t *window) initEncoding(given string) error {
+func (wi *window) initEncoding(given string) error {
 	if given != "" {
 		e, err := htmlindex.Get(strings.NewReplacer("utf16", "utf-16", "latin-1", "latin1").Replace(strings.ToLower(given)))
 		if err != nil {
 			return &OptionError{Option: "Encoding", Msg: quote(given) + " is not a known encoding (use a name such as utf-8, utf-16, windows-1252, iso-8859-2, macintosh or shift_jis)"}
 		}
-		t.encoding.name, _ = htmlindex.Name(e) // cannot fail for an encoding that was found by name
+		wi.encoding.name, _ = htmlindex.Name(e) // cannot fail for an encoding that was found by name
 	}
 	const enough = 4
-	b := t.lookAhead(enough)
+	b := wi.lookAhead(enough)
 	bomBytes := 0
 	switch {
 	case hasPrefix(b, byteOrderMark):
-		t.encoding.name, bomBytes = utf8Name, len(byteOrderMark)
+		wi.encoding.name, bomBytes = utf8Name, len(byteOrderMark)
 	case hasPrefix(b, []byte{0xFF, 0xFE, 0, 0}), hasPrefix(b, []byte{0, 0, 0xFE, 0xFF}):
 		return &FormatError{Msg: "the file is text in UTF-32", Hint: "save it as UTF-8"}
 	case hasPrefix(b, []byte{0xFF, 0xFE}):
-		t.encoding.name, bomBytes = "utf-16le", 2
+		wi.encoding.name, bomBytes = "utf-16le", 2
 	case hasPrefix(b, []byte{0xFE, 0xFF}):
-		t.encoding.name, bomBytes = "utf-16be", 2
-	case len(b) < enough || given != "" && t.encoding.name != "utf-16le":
+		wi.encoding.name, bomBytes = "utf-16be", 2
+	case len(b) < enough || given != "" && wi.encoding.name != "utf-16le":
 	case b[0] >= ' ' && b[1] == 0 && b[2] >= '\t' && b[3] == 0:
-		t.encoding.name = "utf-16le"
+		wi.encoding.name = "utf-16le"
 	case b[0] == 0 && b[1] >= ' ' && b[2] == 0 && b[3] >= '\t':
-		t.encoding.name = "utf-16be"
+		wi.encoding.name = "utf-16be"
 	}
-	t.advance(bomBytes)
-	t.encoding.hasBOM = bomBytes > 0
-	t.decode()
+	wi.advance(bomBytes)
+	wi.encoding.hasBOM = bomBytes > 0
+	wi.decode()
 	return nil
 }
 
 // decode converts all unconsumed input to UTF-8.
-func (t *window) decode() {
-	if e, err := htmlindex.Get(t.encoding.name); err == nil && t.encoding.name != utf8Name {
-		t.transform(&countingDecoder{e.NewDecoder(), &t.encoding.replaced})
+func (wi *window) decode() {
+	if e, err := htmlindex.Get(wi.encoding.name); err == nil && wi.encoding.name != utf8Name {
+		wi.transform(&countingDecoder{e.NewDecoder(), &wi.encoding.replaced})
 	}
 }
 
 // transform passes all unconsumed input through a transformer.
-func (t *window) transform(by transform.Transformer) {
-	t.filter(func(in io.Reader) io.Reader { return transform.NewReader(in, by) })
+func (wi *window) transform(by transform.Transformer) {
+	wi.filter(func(in io.Reader) io.Reader { return transform.NewReader(in, by) })
 }
 
 // filter passes all unconsumed input through the reader that wrap returns.
-func (t *window) filter(wrap func(io.Reader) io.Reader) {
-	rest := t.in
-	if t.end != nil {
-		rest = errorReader{t.end}
+func (wi *window) filter(wrap func(io.Reader) io.Reader) {
+	rest := wi.in
+	if wi.end != nil {
+		rest = errorReader{wi.end}
 	}
-	t.in = wrap(io.MultiReader(bytes.NewReader(t.buffered()), rest))
-	t.buf, t.r, t.w, t.end = make([]byte, windowBytes), 0, 0, nil
+	wi.in = wrap(io.MultiReader(bytes.NewReader(wi.buffered()), rest))
+	wi.buf, wi.r, wi.w, wi.end = make([]byte, windowBytes), 0, 0, nil
 }
 
 type errorReader struct{ err error }
@@ -186,8 +186,8 @@ func endsLineWithReturn(b []byte) bool {
 }
 
 // describe adds warnings about the encoding to report.
-func (t *window) describe(report *Report) {
-	e := &t.encoding
+func (wi *window) describe(report *Report) {
+	e := &wi.encoding
 	if e.guessed != "" {
 		report.Warnings = append(slices.Clip(report.Warnings), fmt.Sprintf("the file is not UTF-8 and was read as %s: if %s looks wrong, set the encoding", e.name, quote(e.guessed)))
 	}

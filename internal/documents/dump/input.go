@@ -124,22 +124,22 @@ func compressionOf(head []byte) Compression {
 	return Plain
 }
 
-func (p *decompressor) Read(b []byte) (int, error) {
-	n, err := p.text.Read(b)
-	return n, p.classifyError(err)
+func (d *decompressor) Read(b []byte) (int, error) {
+	n, err := d.text.Read(b)
+	return n, d.classifyError(err)
 }
 
 // classifyError distinguishes a failure of the underlying reader from truncated or corrupt data.
-func (p *decompressor) classifyError(err error) error {
+func (d *decompressor) classifyError(err error) error {
 	switch {
-	case err == nil || p.source.err == nil && errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF):
+	case err == nil || d.source.err == nil && errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF):
 		return err
-	case p.source.err != nil:
-		return p.source.err
+	case d.source.err != nil:
+		return d.source.err
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return errTruncated
 	}
-	return &CompressionError{Off: p.source.bytes, Compression: p.compression, Err: err}
+	return &CompressionError{Off: d.source.bytes, Compression: d.compression, Err: err}
 }
 
 // errTruncated reports that the text ends prematurely. A Reader turns it into a *TruncatedError.

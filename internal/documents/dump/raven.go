@@ -40,8 +40,8 @@ func (d *dumpDecoder) isRavenDump() bool {
 
 // peekBlobHeader returns the results of foreign.RavenBlob for the item at the start of the window,
 // and the length n of that item's text.
-func (v *ravenDecoder) peekBlobHeader() (hash string, size int64, n int, follows bool) {
-	b := v.text.lookAhead(blobHeaderBytesMax)
+func (d *ravenDecoder) peekBlobHeader() (hash string, size int64, n int, follows bool) {
+	b := d.text.lookAhead(blobHeaderBytesMax)
 	item, _, whole := cutValue(b[:min(len(b), blobHeaderBytesMax)])
 	if !whole || !bytes.Contains(item, []byte(`"@export-type"`)) && !bytes.Contains(item, []byte(`"@raven-blob-size"`)) {
 		return "", 0, 0, false
@@ -56,74 +56,74 @@ func (v *ravenDecoder) peekBlobHeader() (hash string, size int64, n int, follows
 
 // begin is called before each item of a member of the given kind. It returns the item's actual
 // kind.
-func (v *ravenDecoder) begin(kind Kind) (Kind, error) {
-	v.content = Chunk{}
-	hash, size, n, follows := v.peekBlobHeader()
+func (d *ravenDecoder) begin(kind Kind) (Kind, error) {
+	d.content = Chunk{}
+	hash, size, n, follows := d.peekBlobHeader()
 	if !follows {
 		return kind, nil
 	}
 	if size < 0 {
-		return 0, &SyntaxError{At: v.text.position(0), Msg: "raw bytes follow this item, but it does not give their size and hash"}
+		return 0, &SyntaxError{At: d.text.position(0), Msg: "raw bytes follow this item, but it does not give their size and hash"}
 	}
-	if v.content = (Chunk{Hash: hash, Size: size}); hash == "" {
+	if d.content = (Chunk{Hash: hash, Size: size}); hash == "" {
 		return kind, nil
 	}
-	v.text.advance(n)
-	v.pending = true
+	d.text.advance(n)
+	d.pending = true
 	return Attachments, nil
 }
 
 // consumeChunk consumes the next raw bytes of an attachment, and returns them as a chunk item in
 // Rookery's format.
-func (v *ravenDecoder) consumeChunk(keep bool) ([]byte, error) {
-	c := &v.content
+func (d *ravenDecoder) consumeChunk(keep bool) ([]byte, error) {
+	c := &d.content
 	n := int(min(ChunkBytes, c.Size-c.Off))
-	b := v.text.lookAhead(n)
+	b := d.text.lookAhead(n)
 	if len(b) < n {
 		return nil, &truncation{"the content of an attachment"}
 	}
 	c.Data = b[:n]
 	if keep {
-		v.item = c.Append(v.item[:0])
+		d.item = c.Append(d.item[:0])
 	}
-	v.pending, v.isChunk = !c.Last(), true
+	d.pending, d.isChunk = !c.Last(), true
 	c.Off, c.Data = c.Off+int64(n), nil
-	v.text.advance(n)
-	return v.item, nil
+	d.text.advance(n)
+	return d.item, nil
 }
 
 // consume consumes an item and any raw bytes after it.
-func (v *ravenDecoder) consume(limit int, keep bool) ([]byte, error) {
-	if v.pending {
-		return v.consumeChunk(keep)
+func (d *ravenDecoder) consume(limit int, keep bool) ([]byte, error) {
+	if d.pending {
+		return d.consumeChunk(keep)
 	}
-	v.isChunk = false
-	remaining := v.content.Size
-	if v.content.Size = 0; remaining == 0 {
-		return consumeValue(v.text, limit, keep)
+	d.isChunk = false
+	remaining := d.content.Size
+	if d.content.Size = 0; remaining == 0 {
+		return consumeValue(d.text, limit, keep)
 	}
-	body, err := consumeValue(v.text, blobHeaderBytesMax, true)
-	v.item = append(v.item[:0], body...)
+	body, err := consumeValue(d.text, blobHeaderBytesMax, true)
+	d.item = append(d.item[:0], body...)
 	for err == nil && remaining > 0 {
-		n := min(remaining, int64(len(v.text.lookAhead(1))))
+		n := min(remaining, int64(len(d.text.lookAhead(1))))
 		if n == 0 {
 			return nil, errTruncated
 		}
-		v.text.advance(int(n))
+		d.text.advance(int(n))
 		remaining -= n
 	}
-	return v.item, err
+	return d.item, err
 }
 
 // convert converts an item to the form that it has in Rookery's dumps.
-func (v *ravenDecoder) convert(item *Item, root jsondoc.Value) error {
-	item.ForeignHash = v.isChunk
+func (d *ravenDecoder) convert(item *Item, root jsondoc.Value) error {
+	item.ForeignHash = d.isChunk
 	if item.Kind == Unknown {
 		item.Skipped = true
-		v.converter.Log.Count(foreign.Finding{What: "items of " + quote(v.member) + " skipped", Remedy: "Rookery cannot read them"})
+		d.converter.Log.Count(foreign.Finding{What: "items of " + quote(d.member) + " skipped", Remedy: "Rookery cannot read them"})
 	}
-	if v.converter.Dialect = ravenDialects[item.Kind]; v.converter.Dialect == nil {
+	if d.converter.Dialect = ravenDialects[item.Kind]; d.converter.Dialect == nil {
 		return nil
 	}
-	return convert(&v.converter, item, root, "")
+	return convert(&d.converter, item, root, "")
 }

@@ -63,7 +63,7 @@ type decoder interface {
 // badItemError is returned by a decoder for an invalid item that it has consumed.
 type badItemError struct{ err error }
 
-func (f *badItemError) Error() string { return f.err.Error() }
+func (e *badItemError) Error() string { return e.err.Error() }
 
 // Report summarizes what a Reader has read so far.
 type Report struct {
@@ -238,7 +238,7 @@ func (r *Reader) fail(err error) error {
 // of the part named what. Reader.fail turns it into a *TruncatedError or the read error.
 type truncation struct{ what string }
 
-func (c *truncation) Error() string { return "the text ends in " + c.what }
+func (t *truncation) Error() string { return "the text ends in " + t.what }
 
 // SkipTo skips the items before m without parsing them. m must come from a Reader of the same file.
 // SkipTo must be called before Next. It returns a *MarkError if no item ends at m, and otherwise

@@ -30,43 +30,43 @@ var classes = [256]uint8{
 
 // scan continues with the next piece b. It returns how many bytes of b belong to the value, and
 // whether the value ends there. If it sets x.problem, n is the offset of the problem in b.
-func (x *valueScanner) scan(b []byte) (n int, done bool) {
+func (s *valueScanner) scan(b []byte) (n int, done bool) {
 	i := 0
 	for i < len(b) {
-		if x.quoted {
-			if i = x.scanString(b, i); x.quoted {
+		if s.quoted {
+			if i = s.scanString(b, i); s.quoted {
 				break
 			}
-			if x.depth == 0 {
+			if s.depth == 0 {
 				return i, true
 			}
 			continue
 		}
 		c := b[i]
 		class := classes[c]
-		if class == classOther || class == classSeparator && x.depth > 0 {
-			x.started = true
+		if class == classOther || class == classSeparator && s.depth > 0 {
+			s.started = true
 			i++
 			continue
 		}
-		if x.depth == 0 && x.started {
+		if s.depth == 0 && s.started {
 			return i, true // the end of a number or literal
 		}
 		if class == classSeparator {
-			x.problem = "a value was expected"
+			s.problem = "a value was expected"
 			return i, false
 		}
-		x.started = true
+		s.started = true
 		if class == classQuote {
-			x.quoted = true
+			s.quoted = true
 			i++
 			continue
 		}
-		if !x.bracket(c) {
+		if !s.bracket(c) {
 			return i, false
 		}
 		i++
-		if x.depth == 0 {
+		if s.depth == 0 {
 			return i, true
 		}
 	}
@@ -75,20 +75,20 @@ func (x *valueScanner) scan(b []byte) (n int, done bool) {
 
 // scanString continues inside a string at b[i]. It returns the index after the closing quote, or
 // the end of b.
-func (x *valueScanner) scanString(b []byte, i int) int {
-	if x.escaped {
-		x.escaped = false
+func (s *valueScanner) scanString(b []byte, i int) int {
+	if s.escaped {
+		s.escaped = false
 		i++
 	}
 	for i < len(b) {
 		switch b[i] {
 		case '"':
-			x.quoted = false
+			s.quoted = false
 			return i + 1
 		case '\\':
 			i++
 			if i == len(b) {
-				x.escaped = true
+				s.escaped = true
 				return i
 			}
 		}
@@ -98,28 +98,28 @@ func (x *valueScanner) scanString(b []byte, i int) int {
 }
 
 // bracket tracks an opening or closing bracket. It returns false if the bracket is invalid here.
-func (x *valueScanner) bracket(c byte) bool {
+func (s *valueScanner) bracket(c byte) bool {
 	object := c == '{' || c == '}'
 	if c == '{' || c == '[' {
-		if x.depth == jsondoc.DepthMax {
-			x.problem = "arrays and objects lie too deep inside each other"
+		if s.depth == jsondoc.DepthMax {
+			s.problem = "arrays and objects lie too deep inside each other"
 			return false
 		}
-		word, bit := x.depth/64, uint(x.depth%64)
-		x.objects[word] &^= 1 << bit
+		word, bit := s.depth/64, uint(s.depth%64)
+		s.objects[word] &^= 1 << bit
 		if object {
-			x.objects[word] |= 1 << bit
+			s.objects[word] |= 1 << bit
 		}
-		x.depth++
+		s.depth++
 		return true
 	}
-	if x.depth == 0 {
-		x.problem = "a value was expected"
+	if s.depth == 0 {
+		s.problem = "a value was expected"
 		return false
 	}
-	x.depth--
-	if open := x.objects[x.depth/64]>>uint(x.depth%64)&1 == 1; open != object {
-		x.problem = "a bracket of another kind is open"
+	s.depth--
+	if open := s.objects[s.depth/64]>>uint(s.depth%64)&1 == 1; open != object {
+		s.problem = "a bracket of another kind is open"
 		return false
 	}
 	return true
@@ -130,25 +130,25 @@ func (x *valueScanner) bracket(c byte) bool {
 // consumed without being buffered.
 //
 // The error is a *SyntaxError, or errTruncated if the text ends inside the value.
-func (t *window) scanValue(limit int, keep bool) (n int, tooBig bool, err error) {
+func (wi *window) scanValue(limit int, keep bool) (n int, tooBig bool, err error) {
 	var x valueScanner
 	for {
-		used, done := x.scan(t.buffered()[n:])
+		used, done := x.scan(wi.buffered()[n:])
 		n += used
 		if x.problem != "" {
-			return n, false, &SyntaxError{At: t.position(n), Msg: x.problem}
+			return n, false, &SyntaxError{At: wi.position(n), Msg: x.problem}
 		}
 		if keep && n > limit {
 			keep, tooBig = false, true
 		}
 		if !keep {
-			t.advance(n)
+			wi.advance(n)
 			n = 0
 		}
 		if done {
 			return n, tooBig, nil
 		}
-		if !t.fill() {
+		if !wi.fill() {
 			if x.started && x.depth == 0 && !x.quoted { // a number at the end of the text
 				return n, tooBig, nil
 			}
@@ -159,36 +159,36 @@ func (t *window) scanValue(limit int, keep bool) (n int, tooBig bool, err error)
 
 // memberName consumes the name of a member and the colon after it. name does not point into the
 // window. The error is errTruncated if the text ends.
-func (t *window) memberName() (at Position, name string, err error) {
-	c, ok := t.peek()
+func (wi *window) memberName() (at Position, name string, err error) {
+	c, ok := wi.peek()
 	if !ok {
 		return at, "", errTruncated
 	}
 	if c != '"' {
-		return at, "", &SyntaxError{At: t.position(0), Msg: "the name of a member was expected"}
+		return at, "", &SyntaxError{At: wi.position(0), Msg: "the name of a member was expected"}
 	}
-	at = t.position(0)
-	n, tooBig, err := t.scanValue(nameBytesMax, true)
+	at = wi.position(0)
+	n, tooBig, err := wi.scanValue(nameBytesMax, true)
 	if err != nil {
 		return at, "", err
 	}
 	if tooBig {
 		return at, "", &SyntaxError{At: at, Msg: "the name of a member is longer than 1,024 bytes"}
 	}
-	doc, err := jsondoc.Parse(t.buffered()[:n])
+	doc, err := jsondoc.Parse(wi.buffered()[:n])
 	if err != nil {
 		return at, "", &SyntaxError{At: at, Msg: "the name of a member: " + errorReason(err)}
 	}
 	name = doc.Root().Str()
-	t.advance(n)
-	if c, ok = t.peek(); !ok {
+	wi.advance(n)
+	if c, ok = wi.peek(); !ok {
 		return at, "", errTruncated
 	}
 	if c != ':' {
-		return at, "", &SyntaxError{At: t.position(0), Msg: "a colon was expected behind the name of a member"}
+		return at, "", &SyntaxError{At: wi.position(0), Msg: "a colon was expected behind the name of a member"}
 	}
-	t.advance(1)
-	if _, ok = t.peek(); !ok {
+	wi.advance(1)
+	if _, ok = wi.peek(); !ok {
 		return at, "", errTruncated
 	}
 	return at, name, nil

@@ -28,26 +28,26 @@ func newWindow(in io.Reader) *window {
 }
 
 // buffered returns the bytes that are available without reading.
-func (t *window) buffered() []byte { return t.buf[t.r:t.w] }
+func (wi *window) buffered() []byte { return wi.buf[wi.r:wi.w] }
 
 // fill reads at least one more byte. It returns false if there is no more data, and t.end then has
 // the reason.
-func (t *window) fill() bool {
-	if t.end != nil {
+func (wi *window) fill() bool {
+	if wi.end != nil {
 		return false
 	}
-	t.reserveSpace()
+	wi.reserveSpace()
 	for range emptyReadsMax {
-		n, err := t.in.Read(t.buf[t.w:])
-		t.w += n
+		n, err := wi.in.Read(wi.buf[wi.w:])
+		wi.w += n
 		if err != nil {
-			t.end = err
+			wi.end = err
 		}
 		if n > 0 || err != nil {
 			return n > 0
 		}
 	}
-	t.end = io.ErrNoProgress
+	wi.end = io.ErrNoProgress
 	return false
 }
 
@@ -55,50 +55,50 @@ func (t *window) fill() bool {
 // bufio.
 const emptyReadsMax = 100
 
-func (t *window) reserveSpace() {
-	if t.w < len(t.buf) {
+func (wi *window) reserveSpace() {
+	if wi.w < len(wi.buf) {
 		return
 	}
-	if t.r >= len(t.buf)/2 { // moving the data frees at least as many bytes as it copies
-		t.w = copy(t.buf, t.buffered())
-		t.r = 0
+	if wi.r >= len(wi.buf)/2 { // moving the data frees at least as many bytes as it copies
+		wi.w = copy(wi.buf, wi.buffered())
+		wi.r = 0
 		return
 	}
-	grown := make([]byte, 2*len(t.buf))
-	t.w = copy(grown, t.buffered())
-	t.buf, t.r = grown, 0
+	grown := make([]byte, 2*len(wi.buf))
+	wi.w = copy(grown, wi.buffered())
+	wi.buf, wi.r = grown, 0
 }
 
 // advance consumes the first n buffered bytes. It shrinks a buffer that has grown for a huge item.
-func (t *window) advance(n int) {
-	b := t.buf[t.r : t.r+n]
+func (wi *window) advance(n int) {
+	b := wi.buf[wi.r : wi.r+n]
 	if lines := bytes.Count(b, newline); lines > 0 {
-		t.line += int64(lines)
-		t.lineOff = t.off + int64(bytes.LastIndexByte(b, '\n')) + 1
+		wi.line += int64(lines)
+		wi.lineOff = wi.off + int64(bytes.LastIndexByte(b, '\n')) + 1
 	}
-	t.off += int64(n)
-	t.r += n
-	if remaining := t.w - t.r; len(t.buf) > keptBytesMax && remaining <= windowBytes/2 {
+	wi.off += int64(n)
+	wi.r += n
+	if remaining := wi.w - wi.r; len(wi.buf) > keptBytesMax && remaining <= windowBytes/2 {
 		small := make([]byte, windowBytes)
-		t.w = copy(small, t.buffered())
-		t.buf, t.r = small, 0
+		wi.w = copy(small, wi.buffered())
+		wi.buf, wi.r = small, 0
 	} else if remaining == 0 {
-		t.r, t.w = 0, 0
+		wi.r, wi.w = 0, 0
 	}
 }
 
 var newline = []byte{'\n'}
 
 // position returns the position of the i-th buffered byte.
-func (t *window) position(i int) Position { return t.positionAfter(t.buffered()[:i]) }
+func (wi *window) position(i int) Position { return wi.positionAfter(wi.buffered()[:i]) }
 
 // positionAfter returns the position after prefix, which must be a prefix of the buffered bytes.
-func (t *window) positionAfter(prefix []byte) Position {
-	p := Position{Off: t.off + int64(len(prefix)), Line: t.line}
-	start := t.lineOff
+func (wi *window) positionAfter(prefix []byte) Position {
+	p := Position{Off: wi.off + int64(len(prefix)), Line: wi.line}
+	start := wi.lineOff
 	if lines := bytes.Count(prefix, newline); lines > 0 {
 		p.Line += int64(lines)
-		start = t.off + int64(bytes.LastIndexByte(prefix, '\n')) + 1
+		start = wi.off + int64(bytes.LastIndexByte(prefix, '\n')) + 1
 	}
 	p.Col = p.Off - start + 1
 	return p
@@ -106,12 +106,12 @@ func (t *window) positionAfter(prefix []byte) Position {
 
 // leadingSpace returns the number of white space bytes that come next, without consuming them. It
 // stops reading once it has found limit of them.
-func (t *window) leadingSpace(limit int) (n int) {
+func (wi *window) leadingSpace(limit int) (n int) {
 	for {
-		for n < len(t.buffered()) && isBlank(t.buffered()[n]) {
+		for n < len(wi.buffered()) && isBlank(wi.buffered()[n]) {
 			n++
 		}
-		if n < len(t.buffered()) || n >= limit || !t.fill() {
+		if n < len(wi.buffered()) || n >= limit || !wi.fill() {
 			return n
 		}
 	}
@@ -121,16 +121,16 @@ func isBlank(c byte) bool { return c == ' ' || c == '\n' || c == '\t' || c == '\
 
 // peek consumes JSON white space, and returns the byte after it without consuming that. ok is false
 // at the end of the text.
-func (t *window) peek() (c byte, ok bool) {
+func (wi *window) peek() (c byte, ok bool) {
 	for {
-		for i, c := range t.buffered() {
+		for i, c := range wi.buffered() {
 			if !isBlank(c) {
-				t.advance(i)
+				wi.advance(i)
 				return c, true
 			}
 		}
-		t.advance(len(t.buffered()))
-		if !t.fill() {
+		wi.advance(len(wi.buffered()))
+		if !wi.fill() {
 			return 0, false
 		}
 	}
@@ -138,16 +138,16 @@ func (t *window) peek() (c byte, ok bool) {
 
 // lookAhead reads until at least n bytes are buffered or the input ends, and returns all buffered
 // bytes.
-func (t *window) lookAhead(n int) []byte {
-	for t.w-t.r < n && t.fill() {
+func (wi *window) lookAhead(n int) []byte {
+	for wi.w-wi.r < n && wi.fill() {
 	}
-	return t.buffered()
+	return wi.buffered()
 }
 
 // readError returns the error that ended the input, or nil if the input has not failed.
-func (t *window) readError() error {
-	if errors.Is(t.end, io.EOF) {
+func (wi *window) readError() error {
+	if errors.Is(wi.end, io.EOF) {
 		return nil
 	}
-	return t.end
+	return wi.end
 }

@@ -21,16 +21,16 @@ type dictionaries struct {
 
 // readDictionaries reads the sidecar files. A missing file is not damage, because most environments
 // have none.
-func (r *salvager) readDictionaries() (err error) {
-	if r.dictionaries.set, err = zdict.NewSet(); err != nil || r.dataFileOnly {
+func (sa *salvager) readDictionaries() (err error) {
+	if sa.dictionaries.set, err = zdict.NewSet(); err != nil || sa.dataFileOnly {
 		return err
 	}
 	var sealer zdict.Sealer
-	if r.opener != nil {
-		sealer = unsealer{r.opener}
+	if sa.opener != nil {
+		sealer = unsealer{sa.opener}
 	}
 	for _, name := range zdict.CopyNames() {
-		file, err := vfs.ReadFile(r.opts.FS, path.Join(r.opts.Dir, name))
+		file, err := vfs.ReadFile(sa.opts.FS, path.Join(sa.opts.Dir, name))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -39,11 +39,11 @@ func (r *salvager) readDictionaries() (err error) {
 			copies, err = zdict.DecodeCopies(file, sealer)
 		}
 		if err != nil {
-			r.report.note("dictionaries in %s cannot be read: %v", name, err)
+			sa.report.note("dictionaries in %s cannot be read: %v", name, err)
 			continue
 		}
 		for _, d := range copies.Dictionaries {
-			if err := r.dictionaries.set.Add(d); err != nil {
+			if err := sa.dictionaries.set.Add(d); err != nil {
 				return fmt.Errorf("dictionary %d in %s: %w", d.ID, name, err)
 			}
 		}

@@ -22,15 +22,15 @@ type exporter struct {
 
 // export writes everything that was recovered. The second pass writes the documents. Their
 // extensions are then read from the locations that the first pass has recorded.
-func (r *salvager) export() error {
-	e := &exporter{run: r, finder: r.newFinder()}
-	e.contents = contentIndex{chunks: &r.refs.chunks, finder: e.finder, progress: func(readBytes int) {
-		r.doneBytes += int64(readBytes)
-		r.opts.Progress(r.doneBytes, r.totalBytes)
+func (sa *salvager) export() error {
+	e := &exporter{run: sa, finder: sa.newFinder()}
+	e.contents = contentIndex{chunks: &sa.refs.chunks, finder: e.finder, progress: func(readBytes int) {
+		sa.doneBytes += int64(readBytes)
+		sa.opts.Progress(sa.doneBytes, sa.totalBytes)
 	}}
-	r.totalBytes += 2 * r.refs.chunkBytes
-	e.documents = output{fs: r.opts.FS, name: path.Join(r.opts.Out, DocumentsName), live: true}
-	e.deleted = output{fs: r.opts.FS, name: path.Join(r.opts.Out, PossiblyDeletedName)}
+	sa.totalBytes += 2 * sa.refs.chunkBytes
+	e.documents = output{fs: sa.opts.FS, name: path.Join(sa.opts.Out, DocumentsName), live: true}
+	e.deleted = output{fs: sa.opts.FS, name: path.Join(sa.opts.Out, PossiblyDeletedName)}
 	for _, step := range []func() error{e.contents.hashAll, e.writeDocuments, e.writeExtensions, e.writeRevisions, e.writeAttachments} {
 		if err := step(); err != nil {
 			e.documents.abandon()

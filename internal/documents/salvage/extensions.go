@@ -62,75 +62,75 @@ func (e *exporter) writeExtensions() error {
 }
 
 // add processes the next row reference. References must arrive in sorted order.
-func (b *extensionWriter) add(m *rowRef) error {
-	if m.group != b.group {
-		if err := b.finishDocument(); err != nil {
+func (e *extensionWriter) add(m *rowRef) error {
+	if m.group != e.group {
+		if err := e.finishDocument(); err != nil {
 			return err
 		}
-		b.group, b.last = m.group, rowRef{}
+		e.group, e.last = m.group, rowRef{}
 	}
 	if m.kind == documentRef {
-		return b.beginDocument(m)
+		return e.beginDocument(m)
 	}
 	if m.kind == deletedRangeRef {
-		return b.writeDeletedRange(m)
+		return e.writeDeletedRange(m)
 	}
-	if b.owner == nil {
-		if !m.unused() && len(b.orphans) < orphansMax {
-			b.orphans = append(b.orphans, *m)
+	if e.owner == nil {
+		if !m.unused() && len(e.orphans) < orphansMax {
+			e.orphans = append(e.orphans, *m)
 		}
 		return nil
 	}
-	if b.owner.out.live && m.unused() {
+	if e.owner.out.live && m.unused() {
 		return nil
 	}
-	samePart := m.samePart(&b.last)
-	b.last = *m
+	samePart := m.samePart(&e.last)
+	e.last = *m
 	if m.kind != countersRef {
-		return b.addSegment(m, samePart)
+		return e.addSegment(m, samePart)
 	}
 	if samePart {
 		return nil // an older version of the group
 	}
-	return b.addCounterGroup(m)
+	return e.addCounterGroup(m)
 }
 
 // writeDeletedRange writes a deleted range, whether or not the document still has time series.
 // Importing it into a database that has the entries deletes them.
-func (b *extensionWriter) writeDeletedRange(m *rowRef) error {
-	if m.unused() || m.samePart(&b.last) {
+func (e *extensionWriter) writeDeletedRange(m *rowRef) error {
+	if m.unused() || m.samePart(&e.last) {
 		return nil
 	}
-	b.last = *m
-	r, err := b.finder.row(m)
+	e.last = *m
+	r, err := e.finder.row(m)
 	if err != nil {
 		return err
 	}
 	document, deleted, _ := decodeDeletedRange(r)
-	if deleted.Owner = (item.Owner{ID: document}); b.owner != nil {
-		deleted.Owner = b.owner.Owner
+	if deleted.Owner = (item.Owner{ID: document}); e.owner != nil {
+		deleted.Owner = e.owner.Owner
 	}
-	return b.documents.add(dump.TimeSeriesDeletedRanges, deleted.Append)
+	return e.documents.add(dump.TimeSeriesDeletedRanges, deleted.Append)
 }
 
 // beginDocument makes the document at m the current owner, if m is the version that is written to
 // the output.
-func (b *extensionWriter) beginDocument(m *rowRef) error {
-	disp := b.run.dispositions.get(int64(m.position))
-	to := b.outputOf(disp)
-	if to == nil || disp == inConflict || b.owner != nil {
+func (e *extensionWriter) beginDocument(m *rowRef) error {
+	disp := e.run.dispositions.get(int64(m.position))
+	to := e.outputOf(disp)
+	if to == nil || disp == inConflict || e.owner != nil {
 		return nil
 	}
-	r, err := b.finder.row(m)
+	r, err := e.finder.row(m)
 	if err != nil {
 		return err
 	}
 	d := docrow.Decode(r)
 	lists := d.Extensions
-	if b.checkBody(&d) != "" {
+	if e.checkBody(&d) != "" {
 		return nil // the second pass has reported it
 	}
-	b.owner = &owner{
+	e.owner = &owner{
 		Owner: item.Owner{ID: d.ID, Collection: d.Collection}, etag: d.Etag, out: to, ref: *m,
 		counters: parseNameList(lists.Counters), series: parseNameList(lists.TimeSeries),
 	}
@@ -152,12 +152,12 @@ func fold(name string) string { return string(docrow.AppendFolded(nil, name)) }
 
 // addCounterGroup processes a group of counters. After data loss a name can occur in several
 // groups, and then the newest group wins.
-func (b *extensionWriter) addCounterGroup(m *rowRef) error {
-	r, err := b.finder.row(m)
+func (e *extensionWriter) addCounterGroup(m *rowRef) error {
+	r, err := e.finder.row(m)
 	if err != nil {
 		return err
 	}
-	o := b.owner
+	o := e.owner
 	ok := eachCounter(r.Field(countrow.FieldCounters), func(name string, parts countrow.Parts) {
 		c, exists := o.counters[fold(name)]
 		if !c.listed && (!o.out.live || m.etag() < o.etag) || exists && c.found && c.etag > m.etag() {
@@ -168,8 +168,8 @@ func (b *extensionWriter) addCounterGroup(m *rowRef) error {
 		o.counters[fold(name)] = c
 	})
 	if !ok {
-		b.run.report.Rows.Malformed++
-		b.reportLoss(o.ID, m, "a group of its counters cannot be read")
+		e.run.report.Rows.Malformed++
+		e.reportLoss(o.ID, m, "a group of its counters cannot be read")
 	}
 	return nil
 }
@@ -193,22 +193,22 @@ func eachCounter(field []byte, do func(name string, parts countrow.Parts)) bool 
 }
 
 // finishDocument writes the pending extensions of the current document.
-func (b *extensionWriter) finishDocument() error {
-	o := b.owner
-	b.owner = nil
+func (e *extensionWriter) finishDocument() error {
+	o := e.owner
+	e.owner = nil
 	if o == nil {
-		return b.reportOrphans()
+		return e.reportOrphans()
 	}
-	b.orphans = b.orphans[:0]
-	if err := b.endSeries(o); err != nil {
+	e.orphans = e.orphans[:0]
+	if err := e.endSeries(o); err != nil {
 		return err
 	}
 	if err := writeCounters(o); err != nil {
 		return err
 	}
 	if o.out.live {
-		b.reportMissing(o, "counter", o.counters)
-		b.reportMissing(o, "time series", o.series)
+		e.reportMissing(o, "counter", o.counters)
+		e.reportMissing(o, "time series", o.series)
 	}
 	return nil
 }
@@ -234,21 +234,21 @@ func writeCounters(o *owner) error {
 }
 
 // reportMissing reports the extensions that a document lists, but for which no row was found.
-func (b *extensionWriter) reportMissing(o *owner, what string, names map[string]extensionState) {
+func (e *extensionWriter) reportMissing(o *owner, what string, names map[string]extensionState) {
 	for _, key := range slices.Sorted(maps.Keys(names)) {
 		if n := names[key]; n.listed && !n.found {
-			b.reportLoss(o.ID, &o.ref, fmt.Sprintf("its %s %q is lost", what, n.name))
+			e.reportLoss(o.ID, &o.ref, fmt.Sprintf("its %s %q is lost", what, n.name))
 		}
 	}
 }
 
 // reportOrphans reports rows whose document was not found. A group in which all counters are
 // deleted needs no document, and is not reported.
-func (b *extensionWriter) reportOrphans() error {
-	defer func() { b.orphans = b.orphans[:0] }()
-	for i := range b.orphans {
-		m := &b.orphans[i]
-		r, err := b.finder.row(m)
+func (e *extensionWriter) reportOrphans() error {
+	defer func() { e.orphans = e.orphans[:0] }()
+	for i := range e.orphans {
+		m := &e.orphans[i]
+		r, err := e.finder.row(m)
 		if err != nil {
 			return err
 		}
@@ -264,37 +264,37 @@ func (b *extensionWriter) reportOrphans() error {
 			id, _, _ = segmentOwner(r)
 		}
 		if id != "" {
-			b.reportLoss(id, m, "it has counters or time series, but no version of the document that tells of them was found: they were not written")
+			e.reportLoss(id, m, "it has counters or time series, but no version of the document that tells of them was found: they were not written")
 			return nil
 		}
 	}
 	return nil
 }
 
-func (b *extensionWriter) reportLoss(id string, m *rowRef, reason string) {
-	b.run.report.addDamagedValue(ValueDamage{ID: id, Verified: true, Page: m.page, Reason: reason})
+func (e *extensionWriter) reportLoss(id string, m *rowRef, reason string) {
+	e.run.report.addDamagedValue(ValueDamage{ID: id, Verified: true, Page: m.page, Reason: reason})
 }
 
 // addSegment processes a time series segment. samePart is true if it starts at the same time as the
 // previous one.
-func (b *extensionWriter) addSegment(m *rowRef, samePart bool) error {
-	o := b.owner
+func (e *extensionWriter) addSegment(m *rowRef, samePart bool) error {
+	o := e.owner
 	if o.currentSeries != nil && o.currentSeries.refKind != m.kind {
-		if err := b.endSeries(o); err != nil {
+		if err := e.endSeries(o); err != nil {
 			return err
 		}
 	}
 	if samePart && o.currentSeries != nil && o.currentSeries.kind == timeseries.Plain {
 		return nil // an older version
 	}
-	r, err := b.finder.row(m)
+	r, err := e.finder.row(m)
 	if err != nil {
 		return err
 	}
 	s, err := decodeSegment(r, m.etag())
 	if err != nil {
-		b.run.report.Rows.Malformed++
-		b.reportLoss(o.ID, m, err.Error())
+		e.run.report.Rows.Malformed++
+		e.reportLoss(o.ID, m, err.Error())
 		return nil
 	}
 	if o.currentSeries == nil {
@@ -313,7 +313,7 @@ func (b *extensionWriter) addSegment(m *rowRef, samePart bool) error {
 }
 
 // endSeries writes the pending entries of the current series.
-func (b *extensionWriter) endSeries(o *owner) error {
+func (e *extensionWriter) endSeries(o *owner) error {
 	if o.currentSeries == nil {
 		return nil
 	}

@@ -63,8 +63,8 @@ func openImages(fsys vfs.FS, dir string, env journal.EnvID) *pageImages {
 
 // readBatch indexes the images of the batch at off, if there is a valid one. It returns the
 // distance to the next offset at which a batch may start.
-func (s *pageImages) readBatch(file int, off int64, env journal.EnvID) (next int64) {
-	f := s.files[file]
+func (i *pageImages) readBatch(file int, off int64, env journal.EnvID) (next int64) {
+	f := i.files[file]
 	head, err := f.readAt(off, imagesHeadBytes)
 	if err != nil || len(head) < imagesHeadBytes || binary.LittleEndian.Uint64(head) != imagesMagic {
 		return page.SizeBytes
@@ -81,8 +81,8 @@ func (s *pageImages) readBatch(file int, off int64, env journal.EnvID) (next int
 	tx, at := binary.LittleEndian.Uint64(b[imagesTxOff:]), start
 	for entries := b[imagesHeadBytes:][:count*imageEntryBytes]; len(entries) > 0; entries = entries[imageEntryBytes:] {
 		no, pages := page.No(binary.LittleEndian.Uint64(entries)), int(binary.LittleEndian.Uint32(entries[imagePagesOff:]))
-		if old, known := s.found[no]; !known || old.tx <= tx {
-			s.found[no] = imageRef{file: file, off: off + at, pages: pages, tx: tx}
+		if old, known := i.found[no]; !known || old.tx <= tx {
+			i.found[no] = imageRef{file: file, off: off + at, pages: pages, tx: tx}
 		}
 		at += int64(pages) * page.SizeBytes
 	}
@@ -91,8 +91,8 @@ func (s *pageImages) readBatch(file int, off int64, env journal.EnvID) (next int
 
 // load decrypts the image of page or run no into frame, and returns it with the transaction of its
 // flush.
-func (s *pageImages) load(opener Opener, no page.No, frame *[]byte) (data []byte, tx uint64, ok bool) {
-	ref, known := s.found[no]
+func (i *pageImages) load(opener Opener, no page.No, frame *[]byte) (data []byte, tx uint64, ok bool) {
+	ref, known := i.found[no]
 	if !known || ref.pages > page.RunPagesMax {
 		return nil, 0, false
 	}
@@ -100,18 +100,18 @@ func (s *pageImages) load(opener Opener, no page.No, frame *[]byte) (data []byte
 		*frame = make([]byte, n)
 	}
 	data = (*frame)[:ref.pages*page.SizeBytes]
-	tx, ok = s.open(opener, data, no)
+	tx, ok = i.open(opener, data, no)
 	return data, tx, ok
 }
 
 // open decrypts the image of page or run no into dst. ok is false if there is no image of that
 // length, or if it cannot be decrypted.
-func (s *pageImages) open(opener Opener, dst []byte, no page.No) (tx uint64, ok bool) {
-	ref, known := s.found[no]
+func (i *pageImages) open(opener Opener, dst []byte, no page.No) (tx uint64, ok bool) {
+	ref, known := i.found[no]
 	if !known || ref.pages*page.SizeBytes != len(dst) {
 		return 0, false
 	}
-	src, err := s.files[ref.file].readAt(ref.off, len(dst))
+	src, err := i.files[ref.file].readAt(ref.off, len(dst))
 	if err != nil || len(src) != len(dst) || page.RunLen(src) != ref.pages || opener.OpenPage(dst, src, no) != nil {
 		clear(dst)
 		return 0, false
@@ -119,9 +119,9 @@ func (s *pageImages) open(opener Opener, dst []byte, no page.No) (tx uint64, ok 
 	return ref.tx, true
 }
 
-func (s *pageImages) close() error {
+func (i *pageImages) close() error {
 	var err error
-	for _, f := range s.files {
+	for _, f := range i.files {
 		if f != nil {
 			err = errors.Join(err, f.close())
 		}

@@ -21,33 +21,33 @@ func newOverflowTracker() *overflowTracker {
 }
 
 // addReference records that data page from refers to a run.
-func (l *overflowTracker) addReference(run, from page.No) {
-	if l.found[run] {
-		delete(l.found, run) // the run is matched, and needs no more memory
+func (t *overflowTracker) addReference(run, from page.No) {
+	if t.found[run] {
+		delete(t.found, run) // the run is matched, and needs no more memory
 		return
 	}
-	l.referenced[run] = from
+	t.referenced[run] = from
 }
 
 // addRun records a valid run that holds a row.
-func (l *overflowTracker) addRun(run page.No) {
-	if _, isReferenced := l.referenced[run]; isReferenced {
-		delete(l.referenced, run)
+func (t *overflowTracker) addRun(run page.No) {
+	if _, isReferenced := t.referenced[run]; isReferenced {
+		delete(t.referenced, run)
 		return
 	}
-	l.found[run] = true
+	t.found[run] = true
 }
 
 // addDamaged records the unverified ID in a damaged run.
-func (l *overflowTracker) addDamaged(run page.No, id string) { l.ids[run] = id }
+func (t *overflowTracker) addDamaged(run page.No, id string) { t.ids[run] = id }
 
 // reportMissing reports each value whose run is damaged or missing.
-func (l *overflowTracker) reportMissing(r *Report) {
-	for _, run := range slices.Sorted(maps.Keys(l.referenced)) {
-		r.addDamagedValue(ValueDamage{ID: l.ids[run], Page: run, Reason: "the pages of the value are damaged"})
-		delete(l.ids, run)
+func (t *overflowTracker) reportMissing(r *Report) {
+	for _, run := range slices.Sorted(maps.Keys(t.referenced)) {
+		r.addDamagedValue(ValueDamage{ID: t.ids[run], Page: run, Reason: "the pages of the value are damaged"})
+		delete(t.ids, run)
 	}
-	for _, run := range slices.Sorted(maps.Keys(l.ids)) {
-		r.addDamagedValue(ValueDamage{ID: l.ids[run], Page: run, Reason: "the pages of the value are damaged, and no row leads to it"})
+	for _, run := range slices.Sorted(maps.Keys(t.ids)) {
+		r.addDamagedValue(ValueDamage{ID: t.ids[run], Page: run, Reason: "the pages of the value are damaged, and no row leads to it"})
 	}
 }

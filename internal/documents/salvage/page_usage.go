@@ -38,27 +38,27 @@ type sectionInfo struct {
 }
 
 // Page returns the current bitmap page, for freespace.View.
-func (p *usageTracker) Page(no page.No) ([]byte, error) {
-	if p.bitmap == nil || p.bitmapNo != no {
+func (t *usageTracker) Page(no page.No) ([]byte, error) {
+	if t.bitmap == nil || t.bitmapNo != no {
 		return nil, errNoBitmap
 	}
-	return p.bitmap, nil
+	return t.bitmap, nil
 }
 
 var errNoBitmap = errors.New("the bitmap page is damaged")
 
 // observe records a bitmap page or section header of the newest state, for the pages that follow
 // it. It does not retain data.
-func (p *usageTracker) observe(no page.No, data []byte) {
+func (t *usageTracker) observe(no page.No, data []byte) {
 	switch page.KindOf(data) {
 	case page.Bitmap:
 		if no >= freespace.FirstPage && (no-freespace.FirstPage)%freespace.SpanPages == 0 {
-			p.bitmap, p.bitmapNo = append(p.bitmap[:0], data...), no
+			t.bitmap, t.bitmapNo = append(t.bitmap[:0], data...), no
 		}
 	case page.SectionHeader:
 		pages, initialized, err := section.ReadHeader(data, no)
-		if err == nil && p.usageOf(no, data) != unused {
-			p.section = sectionInfo{no: no, pages: page.No(pages), initialized: page.No(initialized), tx: page.Tx(data)}
+		if err == nil && t.usageOf(no, data) != unused {
+			t.section = sectionInfo{no: no, pages: page.No(pages), initialized: page.No(initialized), tx: page.Tx(data)}
 		}
 	default: // describes no other pages
 	}
@@ -66,7 +66,7 @@ func (p *usageTracker) observe(no page.No, data []byte) {
 
 // usageOf returns the usage of page no. data is the page's verified content, or nil if the page is
 // damaged.
-func (p *usageTracker) usageOf(no page.No, data []byte) pageUsage {
+func (t *usageTracker) usageOf(no page.No, data []byte) pageUsage {
 	if no < freespace.FirstPage {
 		return unused
 	}
@@ -74,11 +74,11 @@ func (p *usageTracker) usageOf(no page.No, data []byte) pageUsage {
 	if data != nil {
 		tx = page.Tx(data)
 	}
-	free, err := freespace.View{Pages: p, Next: pageNumberMax}.IsFree(no)
-	if err == nil && free && tx <= page.Tx(p.bitmap) {
+	free, err := freespace.View{Pages: t, Next: pageNumberMax}.IsFree(no)
+	if err == nil && free && tx <= page.Tx(t.bitmap) {
 		return unused
 	}
-	if s := p.section; s.no < no && no < s.no+s.pages && tx <= s.tx {
+	if s := t.section; s.no < no && no < s.no+s.pages && tx <= s.tx {
 		if no > s.no+s.initialized || data != nil && (page.KindOf(data) != page.SectionData || page.Owner(data) != uint64(s.no)) {
 			return unused
 		}

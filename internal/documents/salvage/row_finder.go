@@ -17,12 +17,12 @@ type rowFinder struct {
 	current row.Row
 }
 
-func (r *salvager) newFinder() *rowFinder {
-	s := &scan{overlay: r.overlay, opener: r.opener, images: r.images}
-	if r.data != nil {
-		s.data = &blockFile{file: r.data.file, sizeBytes: r.data.sizeBytes, windowBytes: finderWindowBytes}
+func (sa *salvager) newFinder() *rowFinder {
+	s := &scan{overlay: sa.overlay, opener: sa.opener, images: sa.images}
+	if sa.data != nil {
+		s.data = &blockFile{file: sa.data.file, sizeBytes: sa.data.sizeBytes, windowBytes: finderWindowBytes}
 	}
-	return &rowFinder{scan: s, dir: r.opts.Dir}
+	return &rowFinder{scan: s, dir: sa.opts.Dir}
 }
 
 // row returns the row that m refers to, which is valid until the next call. It returns a

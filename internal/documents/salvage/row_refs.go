@@ -55,14 +55,14 @@ func rankOf(etag uint64, u pageUsage) uint64 {
 const unusedRank = 1 << 63
 
 // unused reports whether the row was found in unused space.
-func (m *rowRef) unused() bool { return m.rank&unusedRank != 0 }
+func (r *rowRef) unused() bool { return r.rank&unusedRank != 0 }
 
 // etag returns the row's etag.
-func (m *rowRef) etag() int64 { return int64(^m.rank &^ unusedRank) }
+func (r *rowRef) etag() int64 { return int64(^r.rank &^ unusedRank) }
 
 // samePart reports whether m and o refer to versions of the same part.
-func (m *rowRef) samePart(o *rowRef) bool {
-	return m.group == o.group && m.kind == o.kind && m.position == o.position
+func (r *rowRef) samePart(o *rowRef) bool {
+	return r.group == o.group && r.kind == o.kind && r.position == o.position
 }
 
 func compareRefs(a, b rowRef) int {
@@ -72,8 +72,8 @@ func compareRefs(a, b rowRef) int {
 	)
 }
 
-func (m *rowRef) append(dst []byte) []byte {
-	for _, n := range [...]uint64{m.group.Hi, m.group.Lo, m.kind, m.position, m.rank, uint64(m.page), m.sum} {
+func (r *rowRef) append(dst []byte) []byte {
+	for _, n := range [...]uint64{r.group.Hi, r.group.Lo, r.kind, r.position, r.rank, uint64(r.page), r.sum} {
 		dst = binary.LittleEndian.AppendUint64(dst, n)
 	}
 	return dst
@@ -94,22 +94,22 @@ type rowRefs struct {
 }
 
 // add records an extension row. If the row is malformed, it returns the reason instead.
-func (m *rowRefs) add(r *row.Row, at page.No, tx uint64, u pageUsage) (reason string, err error) {
+func (rr *rowRefs) add(r *row.Row, at page.No, tx uint64, u pageUsage) (reason string, err error) {
 	ref := rowRef{page: at, sum: r.Checksum()}
 	switch r.Kind() {
 	case docrow.RevisionKind:
 		// sort revisions in the order of their creation
 		ref.group.Lo, ref.rank = uint64(docrow.Etag(r)), rankOf(tx, u)
 		ref.kind = xxh3.Hash(r.Field(docrow.FieldKey))
-		return "", m.revisions.add(ref)
+		return "", rr.revisions.add(ref)
 	case blobrow.ChunkKind:
 		c, ok := blobrow.DecodeChunk(r)
 		if !ok {
 			return "it is no piece of an attachment", nil
 		}
 		ref.group.Lo, ref.position, ref.rank = c.Number, uint64(c.Index), rankOf(tx, u)
-		m.chunkBytes += int64(len(c.Data))
-		return "", m.chunks.add(ref)
+		rr.chunkBytes += int64(len(c.Data))
+		return "", rr.chunks.add(ref)
 	case countrow.Kind:
 		document, ok := countersOwner(r)
 		if !ok {
@@ -137,20 +137,20 @@ func (m *rowRefs) add(r *row.Row, at page.No, tx uint64, u pageUsage) (reason st
 	default:
 		return "", nil
 	}
-	return "", m.documents.add(ref)
+	return "", rr.documents.add(ref)
 }
 
-func (m *rowRefs) close() error {
-	return errors.Join(m.documents.close(), m.revisions.close(), m.chunks.close())
+func (rr *rowRefs) close() error {
+	return errors.Join(rr.documents.close(), rr.revisions.close(), rr.chunks.close())
 }
 
 // addDocument records a document row if it lists counters or time series.
-func (m *rowRefs) addDocument(f foundRow) error {
+func (rr *rowRefs) addDocument(f foundRow) error {
 	flags, _, _ := docrow.DecodeFlags(f.row.Field(docrow.FieldFlags))
 	if f.row.Kind() == docrow.TombstoneKind || flags&(docrow.HasCounters|docrow.HasTimeSeries) == 0 {
 		return nil
 	}
-	return m.documents.add(rowRef{group: idHash(f.row), kind: documentRef, position: uint64(f.ordinal), page: f.at, sum: f.row.Checksum()})
+	return rr.documents.add(rowRef{group: idHash(f.row), kind: documentRef, position: uint64(f.ordinal), page: f.at, sum: f.row.Checksum()})
 }
 
 // countersOwner returns the lowercase ID of the document that a counter group belongs to.

@@ -42,7 +42,7 @@ const (
 )
 
 // add records a row.
-func (l *versionResolver) add(f foundRow) error {
+func (r *versionResolver) add(f foundRow) error {
 	bits := uint64(f.ordinal) << flagBits
 	switch f.row.Kind() {
 	case docrow.TombstoneKind:
@@ -53,11 +53,11 @@ func (l *versionResolver) add(f foundRow) error {
 	if f.usage == unused {
 		bits |= unusedBit
 	}
-	l.rows = append(l.rows, versionEntry{id: idHash(f.row), etag: docrow.Etag(f.row), bits: bits})
-	if len(l.rows) < l.max {
+	r.rows = append(r.rows, versionEntry{id: idHash(f.row), etag: docrow.Etag(f.row), bits: bits})
+	if len(r.rows) < r.max {
 		return nil
 	}
-	return l.spill()
+	return r.spill()
 }
 
 // conflictBits returns the flag bits for a conflicting version.
@@ -82,17 +82,17 @@ func idHash(r *row.Row) xxh3.Uint128 {
 }
 
 // spill moves the rows in memory to the temporary file.
-func (l *versionResolver) spill() error {
-	block := make([]byte, 0, len(l.rows)*entryBytes)
-	for _, e := range l.rows {
+func (r *versionResolver) spill() error {
+	block := make([]byte, 0, len(r.rows)*entryBytes)
+	for _, e := range r.rows {
 		block = binary.LittleEndian.AppendUint64(block, e.id.Hi)
 		block = binary.LittleEndian.AppendUint64(block, e.id.Lo)
 		block = binary.LittleEndian.AppendUint64(block, uint64(e.etag))
 		block = binary.LittleEndian.AppendUint64(block, e.bits)
 	}
-	l.spilled += len(l.rows)
-	l.rows = l.rows[:0]
-	return l.temp.write(block, l.temp.reserve(len(block)))
+	r.spilled += len(r.rows)
+	r.rows = r.rows[:0]
+	return r.temp.write(block, r.temp.reserve(len(block)))
 }
 
 // resolve decides the disposition of each row. rows is the total number of rows. For the rows of
@@ -107,37 +107,37 @@ func (l *versionResolver) spill() error {
 //   - All other rows are superseded.
 //
 // Apart from its conflicting versions, an ID is therefore written at most once to each file.
-func (l *versionResolver) resolve(rows int64) (dispositions, error) {
+func (r *versionResolver) resolve(rows int64) (dispositions, error) {
 	v := newDispositions(rows)
-	if l.spilled == 0 {
-		decide(l.rows, v)
+	if r.spilled == 0 {
+		decide(r.rows, v)
 		return v, nil
 	}
-	if err := l.spill(); err != nil {
+	if err := r.spill(); err != nil {
 		return nil, err
 	}
-	parts := uint64(l.spilled/l.max + 1) // partition the IDs, so that the rows of one partition fit into memory
+	parts := uint64(r.spilled/r.max + 1) // partition the IDs, so that the rows of one partition fit into memory
 	for part := range parts {
-		if err := l.loadPartition(part, parts); err != nil {
+		if err := r.loadPartition(part, parts); err != nil {
 			return nil, err
 		}
-		decide(l.rows, v)
+		decide(r.rows, v)
 	}
 	return v, nil
 }
 
 // loadPartition loads the spilled rows whose ID hashes fall into partition part of parts.
-func (l *versionResolver) loadPartition(part, parts uint64) error {
-	l.rows = l.rows[:0]
-	block := make([]byte, min(l.spilled, 1<<15)*entryBytes)
-	for at := 0; at < l.spilled*entryBytes; at += len(block) {
-		b := block[:min(len(block), l.spilled*entryBytes-at)]
-		if err := l.temp.read(b, int64(at)); err != nil {
+func (r *versionResolver) loadPartition(part, parts uint64) error {
+	r.rows = r.rows[:0]
+	block := make([]byte, min(r.spilled, 1<<15)*entryBytes)
+	for at := 0; at < r.spilled*entryBytes; at += len(block) {
+		b := block[:min(len(block), r.spilled*entryBytes-at)]
+		if err := r.temp.read(b, int64(at)); err != nil {
 			return err
 		}
 		for ; len(b) > 0; b = b[entryBytes:] {
 			if id := binary.LittleEndian.Uint64(b[8:]); id%parts == part {
-				l.rows = append(l.rows, versionEntry{
+				r.rows = append(r.rows, versionEntry{
 					id:   xxh3.Uint128{Hi: binary.LittleEndian.Uint64(b), Lo: id},
 					etag: int64(binary.LittleEndian.Uint64(b[16:])), bits: binary.LittleEndian.Uint64(b[24:]),
 				})
@@ -218,7 +218,7 @@ func decideConflict(rows []versionEntry, v dispositions) {
 
 func (e versionEntry) ordinal() int64 { return int64(e.bits >> flagBits) }
 
-func (l *versionResolver) close() error { return l.temp.close() }
+func (r *versionResolver) close() error { return r.temp.close() }
 
 // disposition says whether and how a row is written.
 type disposition uint8
@@ -235,10 +235,10 @@ type dispositions []uint8
 
 func newDispositions(rows int64) dispositions { return make(dispositions, (rows+3)/4) }
 
-func (v dispositions) set(ordinal int64, to disposition) {
-	v[ordinal/4] |= uint8(to) << (ordinal % 4 * 2)
+func (d dispositions) set(ordinal int64, to disposition) {
+	d[ordinal/4] |= uint8(to) << (ordinal % 4 * 2)
 }
 
-func (v dispositions) get(ordinal int64) disposition {
-	return disposition(v[ordinal/4] >> (ordinal % 4 * 2) & 3)
+func (d dispositions) get(ordinal int64) disposition {
+	return disposition(d[ordinal/4] >> (ordinal % 4 * 2) & 3)
 }

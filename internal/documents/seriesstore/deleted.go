@@ -21,8 +21,8 @@ type rangeTombstone struct {
 }
 
 // covers reports whether g deletes everything that o deletes.
-func (g *rangeTombstone) covers(o *rangeTombstone) bool {
-	return g.from <= o.from && g.to >= o.to && g.round >= o.round
+func (t *rangeTombstone) covers(o *rangeTombstone) bool {
+	return t.from <= o.from && t.to >= o.to && t.round >= o.round
 }
 
 // addTombstone stores a range that was deleted on this replica, replacing the recent tombstones

@@ -166,43 +166,43 @@ type segmentSource struct {
 	key       []byte // scratch buffer for a primary key
 }
 
-func (r *segmentSource) rowKey(key timeseries.Key) []byte {
-	r.key = timeseries.AppendKey(append(r.key[:0], r.seriesKey...), key)
-	return r.key
+func (s *segmentSource) rowKey(key timeseries.Key) []byte {
+	s.key = timeseries.AppendKey(append(s.key[:0], s.seriesKey...), key)
+	return s.key
 }
 
 // AtOrBefore returns the last segment whose key is at most key.
-func (r *segmentSource) AtOrBefore(key timeseries.Key) (timeseries.Key, []byte, error) {
-	for row, err := range r.store.segments.Descend(r.tx, "", r.rowKey(key)) {
-		return r.open(&row, err)
+func (s *segmentSource) AtOrBefore(key timeseries.Key) (timeseries.Key, []byte, error) {
+	for row, err := range s.store.segments.Descend(s.tx, "", s.rowKey(key)) {
+		return s.open(&row, err)
 	}
 	return timeseries.Key{}, nil, nil
 }
 
 // Before returns the last segment whose key is less than key.
-func (r *segmentSource) Before(key timeseries.Key) (timeseries.Key, []byte, error) {
-	from := r.rowKey(key)
-	for row, err := range r.store.segments.Descend(r.tx, "", from) {
-		if err == nil && bytes.Equal(row.Field(seriesrow.FieldKey), from[len(r.seriesKey):]) && bytes.Equal(row.Field(seriesrow.FieldSeriesKey), r.seriesKey) {
+func (s *segmentSource) Before(key timeseries.Key) (timeseries.Key, []byte, error) {
+	from := s.rowKey(key)
+	for row, err := range s.store.segments.Descend(s.tx, "", from) {
+		if err == nil && bytes.Equal(row.Field(seriesrow.FieldKey), from[len(s.seriesKey):]) && bytes.Equal(row.Field(seriesrow.FieldSeriesKey), s.seriesKey) {
 			continue
 		}
-		return r.open(&row, err)
+		return s.open(&row, err)
 	}
 	return timeseries.Key{}, nil, nil
 }
 
 // After returns the first segment whose key is greater than key.
-func (r *segmentSource) After(key timeseries.Key) (timeseries.Key, []byte, error) {
-	next := append(r.rowKey(key), 0) // the smallest possible key after key
-	for row, err := range r.store.segments.Ascend(r.tx, "", next) {
-		return r.open(&row, err)
+func (s *segmentSource) After(key timeseries.Key) (timeseries.Key, []byte, error) {
+	next := append(s.rowKey(key), 0) // the smallest possible key after key
+	for row, err := range s.store.segments.Ascend(s.tx, "", next) {
+		return s.open(&row, err)
 	}
 	return timeseries.Key{}, nil, nil
 }
 
 // open returns the segment in row, or no segment if the row belongs to another series.
-func (r *segmentSource) open(row *table.Row, err error) (timeseries.Key, []byte, error) {
-	if err != nil || !bytes.Equal(row.Field(seriesrow.FieldSeriesKey), r.seriesKey) {
+func (s *segmentSource) open(row *table.Row, err error) (timeseries.Key, []byte, error) {
+	if err != nil || !bytes.Equal(row.Field(seriesrow.FieldSeriesKey), s.seriesKey) {
 		return timeseries.Key{}, nil, err
 	}
 	key, err := timeseries.DecodeKey(row.Field(seriesrow.FieldKey))

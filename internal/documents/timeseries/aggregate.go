@@ -118,47 +118,47 @@ type openFrame struct {
 }
 
 // endsBefore reports whether a frame is open, and at is past its end.
-func (c *openFrame) endsBefore(at Instant) bool {
-	return len(c.groups) > 0 && c.query.Frame != (Frame{}) && at >= c.to
+func (f *openFrame) endsBefore(at Instant) bool {
+	return len(f.groups) > 0 && f.query.Frame != (Frame{}) && at >= f.to
 }
 
-func (c *openFrame) add(s Sample) error {
-	if len(c.groups) == 0 {
-		c.begin(s.At)
+func (f *openFrame) add(s Sample) error {
+	if len(f.groups) == 0 {
+		f.begin(s.At)
 	}
-	if c.query.Frame == (Frame{}) {
-		c.to = s.At
+	if f.query.Frame == (Frame{}) {
+		f.to = s.At
 	}
 	key := ""
-	if c.query.ByTag {
+	if f.query.ByTag {
 		key = s.Tag
 	}
-	g := c.groups[key]
+	g := f.groups[key]
 	if g == nil {
-		if len(c.groups) == GroupsMax {
+		if len(f.groups) == GroupsMax {
 			return &LimitError{What: "tags in one time frame", Got: GroupsMax + 1, Max: GroupsMax}
 		}
 		g = &group{key: key}
-		c.groups[key] = g
+		f.groups[key] = g
 	}
-	return g.add(s, c.query)
+	return g.add(s, f.query)
 }
 
-func (c *openFrame) begin(at Instant) {
-	c.groups = map[string]*group{}
-	c.from = at
-	if c.query.Frame != (Frame{}) {
-		c.from = c.query.Frame.Start(at)
-		c.to = c.query.Frame.Next(c.from)
+func (f *openFrame) begin(at Instant) {
+	f.groups = map[string]*group{}
+	f.from = at
+	if f.query.Frame != (Frame{}) {
+		f.from = f.query.Frame.Start(at)
+		f.to = f.query.Frame.Next(f.from)
 	}
 }
 
 // flush yields a bucket for each group of the frame, and resets the frame. It returns false if the
 // consumer has stopped.
-func (c *openFrame) flush(yield func(Bucket, error) bool) bool {
-	for _, key := range slices.Sorted(maps.Keys(c.groups)) {
-		g := c.groups[key]
-		b := Bucket{From: c.from, To: c.to, Key: key, Entries: g.entries, Results: g.results(c.query.Measures)}
+func (f *openFrame) flush(yield func(Bucket, error) bool) bool {
+	for _, key := range slices.Sorted(maps.Keys(f.groups)) {
+		g := f.groups[key]
+		b := Bucket{From: f.from, To: f.to, Key: key, Entries: g.entries, Results: g.results(f.query.Measures)}
 		for _, column := range g.columns {
 			b.Counts = append(b.Counts, column.Count)
 		}
@@ -166,6 +166,6 @@ func (c *openFrame) flush(yield func(Bucket, error) bool) bool {
 			return false
 		}
 	}
-	c.groups = nil
+	f.groups = nil
 	return true
 }

@@ -60,40 +60,40 @@ type valueSet struct {
 
 // add adds v, a value from the query, to the set. An array adds nothing, because no value of a
 // field is an array.
-func (w *valueSet) add(v jsondoc.Value) {
+func (s *valueSet) add(v jsondoc.Value) {
 	if v.IsNull() {
-		w.null = true
+		s.null = true
 		return
 	}
 	if n, ok := numberOf(v); ok {
-		if w.numbers == nil {
-			w.numbers = map[number]bool{}
+		if s.numbers == nil {
+			s.numbers = map[number]bool{}
 		}
-		w.numbers[n] = true
+		s.numbers[n] = true
 		return
 	}
-	if text, ok := textOf(v, w.mode); ok {
-		if w.texts == nil {
-			w.texts = map[string]bool{}
+	if text, ok := textOf(v, s.mode); ok {
+		if s.texts == nil {
+			s.texts = map[string]bool{}
 		}
-		w.texts[text] = true
+		s.texts[text] = true
 	}
 }
 
 // has reports whether v, a value from a document, equals a value in the set. A number in the query
 // matches only numbers, whereas a string matches the text of any value.
-func (w *valueSet) has(v jsondoc.Value) bool {
+func (s *valueSet) has(v jsondoc.Value) bool {
 	if v.IsNull() {
-		return w.null
+		return s.null
 	}
-	if n, ok := numberOf(v); ok && w.numbers[n] {
+	if n, ok := numberOf(v); ok && s.numbers[n] {
 		return true
 	}
-	if len(w.texts) == 0 {
+	if len(s.texts) == 0 {
 		return false
 	}
-	text, ok := textOf(v, w.mode)
-	return ok && w.texts[text]
+	text, ok := textOf(v, s.mode)
+	return ok && s.texts[text]
 }
 
 // valueRange is a range of numbers or of strings. A nil bound leaves that side unbounded.
@@ -108,8 +108,8 @@ type bound struct {
 }
 
 // has reports whether v, a value from a document, is in the range.
-func (s *valueRange) has(v jsondoc.Value) bool {
-	return (s.low == nil || s.low.admits(v, s.mode, 1)) && (s.high == nil || s.high.admits(v, s.mode, -1))
+func (r *valueRange) has(v jsondoc.Value) bool {
+	return (r.low == nil || r.low.admits(v, r.mode, 1)) && (r.high == nil || r.high.admits(v, r.mode, -1))
 }
 
 // admits reports whether v is on the inner side of the bound. sign is 1 for a lower bound and -1

@@ -15,27 +15,27 @@ func (s *Set) Presence() *schema.Presence { return s.presence }
 
 // EachPath calls fn with each document path in the requirements, possibly more than once. It skips
 // metadata paths, because the server adds metadata that stored documents do not have.
-func (n *Requirements) EachPath(fn func(path string)) {
+func (r *Requirements) EachPath(fn func(path string)) {
 	visit := func(path string) {
 		if path != "" && !strings.HasPrefix(path, "@") {
 			fn(path)
 		}
 	}
-	for _, k := range n.GroupBy {
+	for _, k := range r.GroupBy {
 		visit(k.Path)
 	}
-	for i := range n.Fields {
-		visit(n.Fields[i].Path)
-		visit(n.Fields[i].Longitude)
+	for i := range r.Fields {
+		visit(r.Fields[i].Path)
+		visit(r.Fields[i].Longitude)
 	}
 }
 
 // Without returns the requirements without the fields that use any of the paths.
-func (n Requirements) Without(paths []string) Requirements {
-	n.Fields = slices.DeleteFunc(slices.Clone(n.Fields), func(f RequiredField) bool {
+func (r Requirements) Without(paths []string) Requirements {
+	r.Fields = slices.DeleteFunc(slices.Clone(r.Fields), func(f RequiredField) bool {
 		return slices.Contains(paths, f.Path) || slices.Contains(paths, f.Longitude)
 	})
-	return n
+	return r
 }
 
 // FieldWatch detects whether auto-indexes process a document that has one of a set of paths. An

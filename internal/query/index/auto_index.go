@@ -37,13 +37,13 @@ func newAutoDefinition(n Requirements) *AutoDefinition {
 // by name and have no duplicates. A Search or Exact field also supports plain comparisons, so the
 // Plain field for the same path is dropped. Groups always get a Count field, which costs nothing
 // and may serve a later query.
-func (n Requirements) canonical() Requirements {
-	c := Requirements{Collection: n.Collection, GroupBy: slices.Clone(n.GroupBy)}
-	if len(n.GroupBy) > 0 {
+func (r Requirements) canonical() Requirements {
+	c := Requirements{Collection: r.Collection, GroupBy: slices.Clone(r.GroupBy)}
+	if len(r.GroupBy) > 0 {
 		c.add(RequiredField{Kind: Count})
 	}
-	for _, f := range n.Fields {
-		if f.Kind != Plain || f.Suggestions || !n.impliesPlain(f.Path) {
+	for _, f := range r.Fields {
+		if f.Kind != Plain || f.Suggestions || !r.impliesPlain(f.Path) {
 			c.add(f)
 		}
 	}
@@ -56,22 +56,22 @@ func (n Requirements) canonical() Requirements {
 
 // impliesPlain reports whether plain comparisons on path are supported without a Plain field for
 // it.
-func (n Requirements) impliesPlain(path string) bool {
-	isKey := slices.ContainsFunc(n.GroupBy, func(k GroupKey) bool { return k.Path == path })
-	return isKey || slices.ContainsFunc(n.Fields, func(f RequiredField) bool { return f.Path == path && (f.Kind == Exact || f.Kind == Search) })
+func (r Requirements) impliesPlain(path string) bool {
+	isKey := slices.ContainsFunc(r.GroupBy, func(k GroupKey) bool { return k.Path == path })
+	return isKey || slices.ContainsFunc(r.Fields, func(f RequiredField) bool { return f.Path == path && (f.Kind == Exact || f.Kind == Search) })
 }
 
 // add adds f. If a field with that name exists, add merges the options of f into it.
-func (n *Requirements) add(f RequiredField) {
-	for i := range n.Fields {
-		existing := &n.Fields[i]
+func (r *Requirements) add(f RequiredField) {
+	for i := range r.Fields {
+		existing := &r.Fields[i]
 		if existing.Name() == f.Name() {
 			existing.Positions = existing.Positions || f.Positions
 			existing.Suggestions = existing.Suggestions || f.Suggestions
 			return
 		}
 	}
-	n.Fields = append(n.Fields, f)
+	r.Fields = append(r.Fields, f)
 }
 
 // displayName returns the field as it appears in an index name: its name, with a function name
@@ -92,18 +92,18 @@ func (f RequiredField) displayName() string {
 func (f RequiredField) sortKey() string { return strings.ReplaceAll(key(f.displayName()), "|", " ") }
 
 // indexName returns the name of the auto-index for n, which must be canonical.
-func (n Requirements) indexName() string {
+func (r Requirements) indexName() string {
 	var fields, keys []string
-	for _, f := range n.Fields {
+	for _, f := range r.Fields {
 		fields = append(fields, f.displayName())
 	}
-	for _, k := range n.GroupBy {
+	for _, k := range r.GroupBy {
 		if k.Array {
 			k.Path = "Array(" + k.Path + ")"
 		}
 		keys = append(keys, k.Path)
 	}
-	name := AutoPrefix + cmp.Or(n.Collection, "AllDocs") + "/By" + strings.Join(fields, "And")
+	name := AutoPrefix + cmp.Or(r.Collection, "AllDocs") + "/By" + strings.Join(fields, "And")
 	if len(keys) > 0 {
 		name += "ReducedBy" + strings.Join(keys, "And")
 	}
@@ -122,8 +122,8 @@ func shortenName(name string) string {
 
 // sameGranularity reports whether the entries of indexes for n and other represent the same things:
 // the documents of one collection, or groups by the same keys.
-func (n Requirements) sameGranularity(other Requirements) bool {
-	return key(n.Collection) == key(other.Collection) && slices.Equal(n.GroupBy, other.GroupBy)
+func (r Requirements) sameGranularity(other Requirements) bool {
+	return key(r.Collection) == key(other.Collection) && slices.Equal(r.GroupBy, other.GroupBy)
 }
 
 // Mismatch returns a human-readable reason why the index cannot serve a query with the requirements
@@ -147,13 +147,13 @@ func (a *AutoDefinition) Mismatch(n Requirements) (reason string) {
 }
 
 // has reports whether n, which must be canonical, provides f.
-func (n Requirements) has(f RequiredField) bool {
-	for _, existing := range n.Fields {
+func (r Requirements) has(f RequiredField) bool {
+	for _, existing := range r.Fields {
 		if existing.Name() == f.Name() {
 			return (existing.Positions || !f.Positions) && (existing.Suggestions || !f.Suggestions)
 		}
 	}
-	return f.Kind == Plain && !f.Suggestions && n.impliesPlain(f.Path)
+	return f.Kind == Plain && !f.Suggestions && r.impliesPlain(f.Path)
 }
 
 // mergeAutoDefinitions returns the definition of an index that serves n and also replaces those of

@@ -94,15 +94,15 @@ type mapRate struct {
 // mapRateWindow is the time constant of the moving average.
 const mapRateWindow = time.Minute
 
-func (s *mapRate) add(now time.Time, documents int64, took time.Duration) {
+func (r *mapRate) add(now time.Time, documents int64, took time.Duration) {
 	if documents == 0 {
 		return
 	}
 	rate := float64(documents) / max(took.Seconds(), 1e-6)
 	weight := 1.0
-	if !s.at.IsZero() {
-		weight = min(1, (now.Sub(s.at).Seconds()+took.Seconds())/mapRateWindow.Seconds()+0.1)
+	if !r.at.IsZero() {
+		weight = min(1, (now.Sub(r.at).Seconds()+took.Seconds())/mapRateWindow.Seconds()+0.1)
 	}
-	s.perSecond += weight * (rate - s.perSecond)
-	s.at = now
+	r.perSecond += weight * (rate - r.perSecond)
+	r.at = now
 }

@@ -126,20 +126,20 @@ func (b *batch) findChangedValues(ctx context.Context, _ *storage.ReadTx) error 
 }
 
 // CompareExchange returns the value for key and records the read as a reference.
-func (w *mapContext) CompareExchange(key string) (jsondoc.Value, bool, error) {
+func (c *mapContext) CompareExchange(key string) (jsondoc.Value, bool, error) {
 	switch {
-	case w.exchange == nil: // readsCompareExchange found no mention in the source
+	case c.exchange == nil: // readsCompareExchange found no mention in the source
 		return jsondoc.Value{}, false, errors.New("a definition that looks at compare-exchange values has to name cmpxchg, or LoadCompareExchangeValue, in its text")
 	case key == "":
 		return jsondoc.Value{}, false, nil
 	case len(key) > exchangeKeyBytesMax || strings.IndexByte(key, 0) >= 0:
 		return jsondoc.Value{}, false, fmt.Errorf("%.40q is no key of a compare-exchange value: these have %d bytes at most, and none is zero", key, exchangeKeyBytesMax)
 	}
-	object, _, found, err := w.exchange.Get(key)
+	object, _, found, err := c.exchange.Get(key)
 	if err != nil {
-		return jsondoc.Value{}, false, w.recordError(err)
+		return jsondoc.Value{}, false, c.recordError(err)
 	}
-	w.addReference(reference{id: exchangePrefix + strings.ToLower(key), missing: !found})
+	c.addReference(reference{id: exchangePrefix + strings.ToLower(key), missing: !found})
 	if !found {
 		return jsondoc.Value{}, false, nil
 	}

@@ -80,12 +80,12 @@ type dryRunner struct {
 }
 
 // run maps the sample and reduces the map results.
-func (t *dryRunner) run(ctx context.Context, sample Sample) error {
-	b := t.batch
-	b.onMapped = t.collect
+func (r *dryRunner) run(ctx context.Context, sample Sample) error {
+	b := r.batch
+	b.onMapped = r.collect
 	limited, cancel := context.WithTimeout(ctx, b.x.set.o.DryRunTimeMax)
 	defer cancel()
-	if err := b.withSnapshots(func(tx *storage.ReadTx) error { return t.mapSample(limited, tx, sample) }); err != nil {
+	if err := b.withSnapshots(func(tx *storage.ReadTx) error { return r.mapSample(limited, tx, sample) }); err != nil {
 		return err
 	}
 	limited, cancel = context.WithTimeout(ctx, b.x.set.o.DryRunTimeMax)
@@ -94,14 +94,14 @@ func (t *dryRunner) run(ctx context.Context, sample Sample) error {
 	if limited.Err() != nil && ctx.Err() == nil {
 		return &DryRunTimeoutError{Step: StepReduce, Limit: b.x.set.o.DryRunTimeMax}
 	}
-	t.Failures = b.failures
+	r.Failures = b.failures
 	return err
 }
 
-func (t *dryRunner) mapSample(ctx context.Context, tx *storage.ReadTx, sample Sample) error {
-	documents := t.firstDocuments(tx, sample.Count)
+func (r *dryRunner) mapSample(ctx context.Context, tx *storage.ReadTx, sample Sample) error {
+	documents := r.firstDocuments(tx, sample.Count)
 	if sample.IDs != nil {
-		documents = t.documentsByID(tx, sample.IDs)
+		documents = r.documentsByID(tx, sample.IDs)
 	}
 	seen := map[string]bool{} // a document can be in several sources
 	for d, err := range documents {
@@ -112,16 +112,16 @@ func (t *dryRunner) mapSample(ctx context.Context, tx *storage.ReadTx, sample Sa
 			continue
 		}
 		seen[d.ID] = true
-		if err := t.batch.mapDocument(ctx, d); err != nil && !errors.Is(err, context.DeadlineExceeded) {
+		if err := r.batch.mapDocument(ctx, d); err != nil && !errors.Is(err, context.DeadlineExceeded) {
 			return err
 		}
 		if ctx.Err() != nil {
-			t.batch.recordFailure(d.ID, actionMap, &DryRunTimeoutError{Step: StepMap, Limit: t.batch.x.set.o.DryRunTimeMax})
-			t.End = EndTime
+			r.batch.recordFailure(d.ID, actionMap, &DryRunTimeoutError{Step: StepMap, Limit: r.batch.x.set.o.DryRunTimeMax})
+			r.End = EndTime
 			return nil
 		}
-		if t.Documents++; t.bytes > dryRunBytesMax {
-			t.End = EndBytes
+		if r.Documents++; r.bytes > dryRunBytesMax {
+			r.End = EndBytes
 			return nil
 		}
 	}
@@ -129,8 +129,8 @@ func (t *dryRunner) mapSample(ctx context.Context, tx *storage.ReadTx, sample Sa
 }
 
 // firstDocuments yields the first documents of each source.
-func (t *dryRunner) firstDocuments(tx *storage.ReadTx, count int) iter.Seq2[docstore.Document, error] {
-	x := t.batch.x
+func (r *dryRunner) firstDocuments(tx *storage.ReadTx, count int) iter.Seq2[docstore.Document, error] {
+	x := r.batch.x
 	perSource := (count + len(x.program.sources) - 1) / len(x.program.sources)
 	return func(yield func(docstore.Document, error) bool) {
 		for _, source := range x.program.sources {
@@ -153,8 +153,8 @@ func (t *dryRunner) firstDocuments(tx *storage.ReadTx, count int) iter.Seq2[docs
 
 // documentsByID yields the documents with the given IDs. It records a failure for each one that
 // cannot be mapped.
-func (t *dryRunner) documentsByID(tx *storage.ReadTx, ids []string) iter.Seq2[docstore.Document, error] {
-	b := t.batch
+func (r *dryRunner) documentsByID(tx *storage.ReadTx, ids []string) iter.Seq2[docstore.Document, error] {
+	b := r.batch
 	return func(yield func(docstore.Document, error) bool) {
 		for _, id := range ids {
 			d, ok, err := b.x.set.store.Get(tx, id)
@@ -175,15 +175,15 @@ func (t *dryRunner) documentsByID(tx *storage.ReadTx, ids []string) iter.Seq2[do
 }
 
 // collect records the map output for a document or one of its extension items.
-func (t *dryRunner) collect(id string, rows []entry.Entry) {
-	if n := len(t.Mapped); n == 0 || t.Mapped[n-1].ID != id {
-		t.Mapped = append(t.Mapped, MappedDocument{ID: id})
+func (r *dryRunner) collect(id string, rows []entry.Entry) {
+	if n := len(r.Mapped); n == 0 || r.Mapped[n-1].ID != id {
+		r.Mapped = append(r.Mapped, MappedDocument{ID: id})
 	}
-	mapped := &t.Mapped[len(t.Mapped)-1]
+	mapped := &r.Mapped[len(r.Mapped)-1]
 	for i := range rows {
 		row := appendEntryJSON(nil, &rows[i])
 		mapped.Entries = append(mapped.Entries, row)
-		t.bytes += len(row)
+		r.bytes += len(row)
 	}
 }
 
@@ -209,22 +209,22 @@ func appendEntryJSON(dst []byte, row *entry.Entry) []byte {
 }
 
 // readResults reads the reduce results, up to dryRunBytesMax.
-func (t *dryRunner) readResults() error {
-	t.AllReduced = true
-	if !t.IsMapReduce() {
+func (r *dryRunner) readResults() error {
+	r.AllReduced = true
+	if !r.IsMapReduce() {
 		return nil
 	}
 	bytes := 0
-	for c, err := range t.groups.Results(0) {
+	for c, err := range r.groups.Results(0) {
 		if err != nil {
 			return err
 		}
 		if bytes += len(c.Row); bytes > dryRunBytesMax {
-			t.AllReduced = false
+			r.AllReduced = false
 			return nil
 		}
 		if c.Row != nil {
-			t.Reduced = append(t.Reduced, c.Row.AppendJSON(nil))
+			r.Reduced = append(r.Reduced, c.Row.AppendJSON(nil))
 		}
 	}
 	return nil

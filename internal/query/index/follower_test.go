@@ -15,17 +15,17 @@ type interceptedDocuments struct {
 	afterRead func()
 }
 
-func (m *interceptedDocuments) View(fn func(tx *storage.ReadTx) error) error {
+func (d *interceptedDocuments) View(fn func(tx *storage.ReadTx) error) error {
 	var sawOrder bool
-	err := m.shop.View(func(tx *storage.ReadTx) (err error) {
+	err := d.shop.View(func(tx *storage.ReadTx) (err error) {
 		if err = fn(tx); err == nil {
-			_, sawOrder, err = m.store.Get(tx, "orders/1")
+			_, sawOrder, err = d.store.Get(tx, "orders/1")
 		}
 		return err
 	})
-	if sawOrder && m.afterRead != nil {
-		hook := m.afterRead
-		m.afterRead = nil
+	if sawOrder && d.afterRead != nil {
+		hook := d.afterRead
+		d.afterRead = nil
 		hook()
 	}
 	return err

@@ -134,30 +134,30 @@ type stepTimer struct {
 }
 
 // lap ends step s.
-func (m *stepTimer) lap(s Step) {
-	now := m.now()
-	took := now.Sub(m.last)
-	read := m.firstRead
-	if m.sampledCount > 0 {
-		read += m.sampledTime * time.Duration(m.documents-1) / time.Duration(m.sampledCount)
+func (t *stepTimer) lap(s Step) {
+	now := t.now()
+	took := now.Sub(t.last)
+	read := t.firstRead
+	if t.sampledCount > 0 {
+		read += t.sampledTime * time.Duration(t.documents-1) / time.Duration(t.sampledCount)
 	}
 	read = min(took, read)
-	m.steps[StepRead] += read
-	m.steps[s] += took - read
-	*m = stepTimer{now: m.now, last: now, steps: m.steps}
+	t.steps[StepRead] += read
+	t.steps[s] += took - read
+	*t = stepTimer{now: t.now, last: now, steps: t.steps}
 }
 
 // documentRead must be called after each document is read.
-func (m *stepTimer) documentRead() {
-	m.documents++
-	if m.readStart.IsZero() {
+func (t *stepTimer) documentRead() {
+	t.documents++
+	if t.readStart.IsZero() {
 		return
 	}
-	took := m.now().Sub(m.readStart)
-	if m.readStart = (time.Time{}); m.documents == 1 {
-		m.firstRead = took
+	took := t.now().Sub(t.readStart)
+	if t.readStart = (time.Time{}); t.documents == 1 {
+		t.firstRead = took
 		return
 	}
-	m.sampledTime += took
-	m.sampledCount++
+	t.sampledTime += took
+	t.sampledCount++
 }

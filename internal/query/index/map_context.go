@@ -47,40 +47,40 @@ type reference struct {
 func (r *reference) isCompareExchange() bool { return strings.HasPrefix(r.id, exchangePrefix) }
 
 // addReference records that a map has loaded r.
-func (w *mapContext) addReference(r reference) {
-	if !slices.Contains(w.loaded, r) {
-		w.loaded = append(w.loaded, r)
+func (c *mapContext) addReference(r reference) {
+	if !slices.Contains(c.loaded, r) {
+		c.loaded = append(c.loaded, r)
 	}
 }
 
 // reset prepares w for the maps of the next item.
-func (w *mapContext) reset(d docstore.Document) {
-	w.item, w.err = d, nil
-	clear(w.loaded)
-	w.loaded, w.metadataBuf = w.loaded[:0], w.metadataBuf[:0]
-	if cap(w.metadataBuf) > retainedBytesMax {
-		w.metadataBuf = nil
+func (c *mapContext) reset(d docstore.Document) {
+	c.item, c.err = d, nil
+	clear(c.loaded)
+	c.loaded, c.metadataBuf = c.loaded[:0], c.metadataBuf[:0]
+	if cap(c.metadataBuf) > retainedBytesMax {
+		c.metadataBuf = nil
 	}
 }
 
 // Load returns a document and records the reference. It rejects documents that derive from the
 // index's own output.
-func (w *mapContext) Load(id, collection string) (entry.Item, bool, error) {
-	if w.isOwnOutput(key(collection)) {
+func (c *mapContext) Load(id, collection string) (entry.Item, bool, error) {
+	if c.isOwnOutput(key(collection)) {
 		return entry.Item{}, false, fmt.Errorf("documents in %s are derived from this index, so it would depend on its own output; load them without tracking, or use another index", collection)
 	}
 	if id != "" {
-		w.addReference(reference{id: string(docstore.Folded(id)), collection: key(collection)})
+		c.addReference(reference{id: string(docstore.Folded(id)), collection: key(collection)})
 	}
-	return w.Peek(id, collection)
+	return c.Peek(id, collection)
 }
 
 // Peek returns a document without recording a reference.
-func (w *mapContext) Peek(id, collection string) (entry.Item, bool, error) {
+func (c *mapContext) Peek(id, collection string) (entry.Item, bool, error) {
 	if id == "" || len(id) > docstore.IDBytesMax {
 		return entry.Item{}, false, nil
 	}
-	d, ok, err := w.get(id)
+	d, ok, err := c.get(id)
 	if err != nil || !ok || collection != "" && !strings.EqualFold(d.Collection, collection) {
 		return entry.Item{}, false, err
 	}
@@ -88,21 +88,21 @@ func (w *mapContext) Peek(id, collection string) (entry.Item, bool, error) {
 }
 
 // getUntracked resets w and reads a document on behalf of the batch rather than a map.
-func (w *mapContext) getUntracked(id string) (docstore.Document, bool, error) {
-	w.reset(docstore.Document{})
-	return w.get(id)
+func (c *mapContext) getUntracked(id string) (docstore.Document, bool, error) {
+	c.reset(docstore.Document{})
+	return c.get(id)
 }
 
 // get reads a document. A document in conflict is treated as missing.
-func (w *mapContext) get(id string) (docstore.Document, bool, error) {
-	if id == w.item.ID {
-		return w.item, true, nil
+func (c *mapContext) get(id string) (docstore.Document, bool, error) {
+	if id == c.item.ID {
+		return c.item, true, nil
 	}
-	d, ok, err := w.store.Get(w.tx, id)
+	d, ok, err := c.store.Get(c.tx, id)
 	if isConflict(err) {
 		return d, false, nil
 	}
-	return d, ok, w.recordError(err)
+	return d, ok, c.recordError(err)
 }
 
 func isConflict(err error) bool {
@@ -111,58 +111,58 @@ func isConflict(err error) bool {
 }
 
 // recordError records and returns an error that is not specific to the item.
-func (w *mapContext) recordError(err error) error {
-	if w.err == nil {
-		w.err = err
+func (c *mapContext) recordError(err error) error {
+	if c.err == nil {
+		c.err = err
 	}
 	return err
 }
 
 // Metadata returns the metadata of a document as clients see it.
-func (w *mapContext) Metadata(id string) (jsondoc.Value, error) {
-	d, ok, err := w.get(id)
+func (c *mapContext) Metadata(id string) (jsondoc.Value, error) {
+	d, ok, err := c.get(id)
 	if err != nil || !ok {
 		return jsondoc.Value{}, err
 	}
-	w.text = d.AppendNamedMetadata(w.text[:0])
-	start := len(w.metadataBuf)
-	if w.metadataBuf, err = w.parser.Append(w.metadataBuf, w.text); err != nil {
+	c.text = d.AppendNamedMetadata(c.text[:0])
+	start := len(c.metadataBuf)
+	if c.metadataBuf, err = c.parser.Append(c.metadataBuf, c.text); err != nil {
 		return jsondoc.Value{}, fmt.Errorf("metadata of %q: %w", id, err)
 	}
-	meta, _ := jsondoc.Doc(w.metadataBuf[start:]).Root().Field("@metadata")
+	meta, _ := jsondoc.Doc(c.metadataBuf[start:]).Root().Field("@metadata")
 	return meta, nil
 }
 
 // Attachment returns the content of an attachment of at most attachmentBytesMax bytes.
-func (w *mapContext) Attachment(id, name string) (content []byte, found bool, err error) {
-	a, ok, err := w.store.Attachment(w.tx, id, name)
+func (c *mapContext) Attachment(id, name string) (content []byte, found bool, err error) {
+	a, ok, err := c.store.Attachment(c.tx, id, name)
 	if err != nil || !ok {
-		return nil, false, w.recordError(err)
+		return nil, false, c.recordError(err)
 	}
 	if a.Length > attachmentBytesMax {
 		return nil, false, fmt.Errorf("attachment %q of %q has %d bytes; maps can look at %d at most", name, id, a.Length, attachmentBytesMax)
 	}
-	r, err := w.store.Blobs().Open(w.tx, a.Hash)
+	r, err := c.store.Blobs().Open(c.tx, a.Hash)
 	if err != nil {
-		return nil, false, w.recordError(err)
+		return nil, false, c.recordError(err)
 	}
 	content = make([]byte, a.Length)
 	_, err = io.ReadFull(r, content)
-	return content, err == nil, w.recordError(err)
+	return content, err == nil, c.recordError(err)
 }
 
 // isOwnOutput calls w.produces, at most once per collection and batch.
-func (w *mapContext) isOwnOutput(collection string) bool {
-	if w.produces == nil {
+func (c *mapContext) isOwnOutput(collection string) bool {
+	if c.produces == nil {
 		return false
 	}
-	own, known := w.producesCache[collection]
+	own, known := c.producesCache[collection]
 	if !known {
-		own = w.produces(collection)
-		if w.producesCache == nil {
-			w.producesCache = map[string]bool{}
+		own = c.produces(collection)
+		if c.producesCache == nil {
+			c.producesCache = map[string]bool{}
 		}
-		w.producesCache[collection] = own
+		c.producesCache[collection] = own
 	}
 	return own
 }

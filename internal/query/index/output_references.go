@@ -74,9 +74,9 @@ func (d *Definition) parseOutputRefPattern(fields []string) (l *outputRefPattern
 }
 
 // idOf returns the ID of the reference document that lists result.
-func (l *outputRefPattern) idOf(result jsondoc.Doc) (string, error) {
+func (o *outputRefPattern) idOf(result jsondoc.Doc) (string, error) {
 	var id strings.Builder
-	for _, p := range l.parts {
+	for _, p := range o.parts {
 		id.WriteString(p.text)
 		if p.field == "" {
 			continue
@@ -127,7 +127,7 @@ func moveOutputRef(tx *storage.WriteTx, result, from, to string) error {
 
 // document builds the current content of a reference document. It returns nil if the document lists
 // no results.
-func (l *outputRefPattern) document(tx storage.Tx, id string) (jsondoc.Doc, error) {
+func (o *outputRefPattern) document(tx storage.Tx, id string) (jsondoc.Doc, error) {
 	tree, _ := tx.Tree(outputRefsTree)
 	prefix := outputRefKey(id, "")
 	text := []byte(`{"ReduceOutputs":[`)
@@ -143,7 +143,7 @@ func (l *outputRefPattern) document(tx storage.Tx, id string) (jsondoc.Doc, erro
 	if err := c.Err(); err != nil || empty {
 		return nil, err
 	}
-	return finishOutputDocument(append(text, ']'), l.collection)
+	return finishOutputDocument(append(text, ']'), o.collection)
 }
 
 // finishOutputDocument completes text, a JSON object without its closing brace, with the metadata

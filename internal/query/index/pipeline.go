@@ -48,20 +48,20 @@ func (b *batch) flushChunk() (err error) {
 
 // transaction waits until no chunk is being written and returns the batch's transaction, opening it
 // if necessary.
-func (a *pipelinedWriter) transaction(env *storage.Env) (*storage.WriteTx, error) {
-	if a.writing.Wait(); a.panicked != nil {
-		panic(a.panicked) // re-panic in the batch's goroutine, which may be serving a request
+func (w *pipelinedWriter) transaction(env *storage.Env) (*storage.WriteTx, error) {
+	if w.writing.Wait(); w.panicked != nil {
+		panic(w.panicked) // re-panic in the batch's goroutine, which may be serving a request
 	}
-	if a.tx == nil && a.err == nil {
-		a.tx, a.err = env.Write()
+	if w.tx == nil && w.err == nil {
+		w.tx, w.err = env.Write()
 	}
-	return a.tx, a.err
+	return w.tx, w.err
 }
 
 // rollback discards the transaction unless it was committed.
-func (a *pipelinedWriter) rollback() {
-	if a.writing.Wait(); a.tx != nil {
-		a.tx.Rollback()
+func (w *pipelinedWriter) rollback() {
+	if w.writing.Wait(); w.tx != nil {
+		w.tx.Rollback()
 	}
-	a.tx, a.chunk = nil, nil
+	w.tx, w.chunk = nil, nil
 }

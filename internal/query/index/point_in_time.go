@@ -65,15 +65,15 @@ func (x *Index) snapshotIfUnchanged(last int64) (*Snapshot, error) {
 
 // sourcesChangedAfter reports whether anything that the index reads was written after the etag
 // last.
-func (r *Snapshot) sourcesChangedAfter(last int64) (changed bool, err error) {
-	x := r.index
+func (sn *Snapshot) sourcesChangedAfter(last int64) (changed bool, err error) {
+	x := sn.index
 	err = x.set.o.Documents.View(func(tx *storage.ReadTx) error {
 		if x.program.kind != entry.Documents {
 			if changed, err = x.hasExtensionChangesAfter(tx, last); changed || err != nil {
 				return err
 			}
 		}
-		for _, c := range r.progress.cursors {
+		for _, c := range sn.progress.cursors {
 			if changed, err = x.set.store.CollectionChanged(tx, c.collection, last); changed || err != nil {
 				return err
 			}
@@ -131,10 +131,10 @@ type fixedDocuments struct {
 	store *bundle.Store
 }
 
-func (p fixedDocuments) View(fn func(tx *storage.ReadTx) error) error {
-	tx := p.tx.Clone() // a separate transaction releases the pages that each batch has read
+func (d fixedDocuments) View(fn func(tx *storage.ReadTx) error) error {
+	tx := d.tx.Clone() // a separate transaction releases the pages that each batch has read
 	defer tx.Close()
 	return fn(tx)
 }
 
-func (p fixedDocuments) Store() *bundle.Store { return p.store }
+func (d fixedDocuments) Store() *bundle.Store { return d.store }

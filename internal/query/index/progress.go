@@ -21,11 +21,11 @@ type attemptCounts struct{ attempts, failures int64 }
 
 // exceedsErrorRate reports whether too many attempts have failed. complete means that the index has
 // processed everything that exists.
-func (t attemptCounts) exceedsErrorRate(complete bool) bool {
-	if t.failures == 0 || t.attempts < failureSampleMin && !complete {
+func (c attemptCounts) exceedsErrorRate(complete bool) bool {
+	if c.failures == 0 || c.attempts < failureSampleMin && !complete {
 		return false
 	}
-	return t.failures*100 >= t.attempts*failurePercentMax
+	return c.failures*100 >= c.attempts*failurePercentMax
 }
 
 // cursor is the position of an index in one collection. The index has processed all changes that a
@@ -93,39 +93,39 @@ type decoder struct {
 	bad bool
 }
 
-func (r *decoder) varint() int64 {
-	n, size := binary.Varint(r.src)
-	return n * r.advance(size)
+func (d *decoder) varint() int64 {
+	n, size := binary.Varint(d.src)
+	return n * d.advance(size)
 }
 
 // advance consumes size bytes and returns 1, or returns 0 if they are not available.
-func (r *decoder) advance(size int) int64 {
-	if r.bad || size <= 0 || size > len(r.src) {
-		r.bad = true
+func (d *decoder) advance(size int) int64 {
+	if d.bad || size <= 0 || size > len(d.src) {
+		d.bad = true
 		return 0
 	}
-	r.src = r.src[size:]
+	d.src = d.src[size:]
 	return 1
 }
 
-func (r *decoder) byte() byte {
-	if len(r.src) == 0 {
-		r.bad = true
+func (d *decoder) byte() byte {
+	if len(d.src) == 0 {
+		d.bad = true
 		return 0
 	}
-	b := r.src[0]
-	r.advance(1)
+	b := d.src[0]
+	d.advance(1)
 	return b
 }
 
-func (r *decoder) text() string {
-	n, size := binary.Uvarint(r.src)
-	if size <= 0 || n > uint64(len(r.src)-size) {
-		r.bad = true
+func (d *decoder) text() string {
+	n, size := binary.Uvarint(d.src)
+	if size <= 0 || n > uint64(len(d.src)-size) {
+		d.bad = true
 		return ""
 	}
-	s := string(r.src[size : size+int(n)])
-	r.advance(size + int(n))
+	s := string(d.src[size : size+int(n)])
+	d.advance(size + int(n))
 	return s
 }
 

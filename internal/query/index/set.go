@@ -87,7 +87,7 @@ type Set struct {
 	watches   atomic.Pointer[[]*FieldWatch]
 
 	builtCh       chan struct{}   // capacity 1; see Built
-	ctx           context.Context //nolint:containedctx // of the goroutines, which Close ends
+	ctx           context.Context //nolint:containedctx // Close cancels it to stop the goroutines
 	stop          context.CancelFunc
 	maintenance   sync.WaitGroup
 	inMemorySlots chan struct{} // semaphore for dry runs and point-in-time builds

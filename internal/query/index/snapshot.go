@@ -47,18 +47,18 @@ func (x *Index) OpenSnapshot() (*Snapshot, error) {
 
 // IsMapReduce reports whether the entries are reduce results. The IDs of hits then name groups
 // rather than documents.
-func (r *Snapshot) IsMapReduce() bool { return r.index.program.newGroupWriter != nil }
+func (sn *Snapshot) IsMapReduce() bool { return sn.index.program.newGroupWriter != nil }
 
 // OnExtensions reports whether the entries come from counters or time series. A document then has
 // one hit for each entry of each of its counters or segments.
-func (r *Snapshot) OnExtensions() bool {
-	return r.index.program.kind != entry.Documents && !r.IsMapReduce()
+func (sn *Snapshot) OnExtensions() bool {
+	return sn.index.program.kind != entry.Documents && !sn.IsMapReduce()
 }
 
 // Fields returns the names of all fields that entries can have. It returns nil if the index has
 // dynamic fields, and for an auto-index, which is chosen by the fields that it has.
-func (r *Snapshot) Fields() []string {
-	if p := r.index.program; !p.dynamic && r.index.spec.Load().static != nil {
+func (sn *Snapshot) Fields() []string {
+	if p := sn.index.program; !p.dynamic && sn.index.spec.Load().static != nil {
 		return p.fields
 	}
 	return nil
@@ -67,8 +67,8 @@ func (r *Snapshot) Fields() []string {
 // ResultFinder returns a function that looks up the reduce result for the ID of a hit. The result
 // is an object with all fields of the entry; it points into a page and is valid until Close. The
 // function is not safe for concurrent use, and its error is a *reduce.CorruptError.
-func (r *Snapshot) ResultFinder() func(id string) (result jsondoc.Doc, found bool, err error) {
-	find := r.groups.Finder()
+func (sn *Snapshot) ResultFinder() func(id string) (result jsondoc.Doc, found bool, err error) {
+	find := sn.groups.Finder()
 	return func(id string) (jsondoc.Doc, bool, error) {
 		group, ok := reduce.ParseGroupID(id)
 		if !ok {
@@ -79,47 +79,47 @@ func (r *Snapshot) ResultFinder() func(id string) (result jsondoc.Doc, found boo
 }
 
 // GroupCounts returns the number of groups and the number of documents that contribute to them.
-func (r *Snapshot) GroupCounts() (groups, documents int) {
-	return r.groups.GroupCount(), r.groups.DocumentCount()
+func (sn *Snapshot) GroupCounts() (groups, documents int) {
+	return sn.groups.GroupCount(), sn.groups.DocumentCount()
 }
 
 // Inspector returns a tool that shows how reduce results derive from documents. It is valid until
 // Close.
-func (r *Snapshot) Inspector() *reduce.Inspector {
-	return &reduce.Inspector{View: r.groups, Totals: r.index.program.totals}
+func (sn *Snapshot) Inspector() *reduce.Inspector {
+	return &reduce.Inspector{View: sn.groups, Totals: sn.index.program.totals}
 }
 
 // Close releases the snapshot and invalidates everything that was read from it.
-func (r *Snapshot) Close() { r.tx.Close() }
+func (sn *Snapshot) Close() { sn.tx.Close() }
 
 // IsStale reports whether documents has changes that the index has not processed. documents must
 // have been opened after the index snapshot.
-func (r *Snapshot) IsStale(documents storage.Tx) (bool, error) {
-	if tree, ok := r.tx.Tree(remapTree); ok && tree.Entries() > 0 {
+func (sn *Snapshot) IsStale(documents storage.Tx) (bool, error) {
+	if tree, ok := sn.tx.Tree(remapTree); ok && tree.Entries() > 0 {
 		return true, nil
 	}
-	if r.index.program.readsCompareExchange {
-		if seen, err := getExchangeIndex(r.tx); err != nil || seen < r.index.set.o.Values.LastChange() {
+	if sn.index.program.readsCompareExchange {
+		if seen, err := getExchangeIndex(sn.tx); err != nil || seen < sn.index.set.o.Values.LastChange() {
 			return true, err
 		}
 	}
-	store := r.index.set.store
-	if last, err := store.LastEtag(documents); err != nil || last <= r.indexedEtag {
+	store := sn.index.set.store
+	if last, err := store.LastEtag(documents); err != nil || last <= sn.indexedEtag {
 		return false, err
 	}
-	for _, s := range r.index.program.sources {
-		if !r.progress.follows(s.Collection, false) {
+	for _, s := range sn.index.program.sources {
+		if !sn.progress.follows(s.Collection, false) {
 			if more, err := store.HasChangesSince(documents, s.Collection, 0, 0); more || err != nil {
 				return more, err
 			}
 		}
 	}
-	if r.index.program.kind != entry.Documents {
-		if more, err := r.index.hasExtensionChangesAfter(documents, r.progress.extensionEtag); more || err != nil {
+	if sn.index.program.kind != entry.Documents {
+		if more, err := sn.index.hasExtensionChangesAfter(documents, sn.progress.extensionEtag); more || err != nil {
 			return more, err
 		}
 	}
-	for _, c := range r.progress.cursors {
+	for _, c := range sn.progress.cursors {
 		if more, err := store.HasChangesSince(documents, c.collection, c.documentEtag, c.tombstoneEtag); more || err != nil {
 			return more, err
 		}

@@ -20,7 +20,7 @@ func (x *Index) Pause() {
 
 func (x *Index) waitForBatch() {
 	x.batchMu.Lock()
-	x.batchMu.Unlock() //nolint:staticcheck // nothing is guarded: it was waited for
+	x.batchMu.Unlock() //nolint:staticcheck // locking only waits for the current holder
 }
 
 // Resume restarts indexing after Pause.
@@ -169,8 +169,8 @@ func (x *Index) etag(tx *storage.ReadTx) int64 {
 }
 
 // collectionProgress returns the progress of the index in each of its collections.
-func (r *Snapshot) collectionProgress(documents storage.Tx, stale bool) ([]CollectionProgress, error) {
-	store := r.index.set.store
+func (sn *Snapshot) collectionProgress(documents storage.Tx, stale bool) ([]CollectionProgress, error) {
+	store := sn.index.set.store
 	names, err := store.Collections(documents)
 	if err != nil {
 		return nil, err
@@ -196,13 +196,13 @@ func (r *Snapshot) collectionProgress(documents storage.Tx, stale bool) ([]Colle
 		list = append(list, p)
 		return err
 	}
-	for _, c := range r.progress.cursors {
+	for _, c := range sn.progress.cursors {
 		if err := add(c); err != nil {
 			return nil, err
 		}
 	}
-	for _, s := range r.index.program.sources {
-		if !r.progress.follows(s.Collection, false) {
+	for _, s := range sn.index.program.sources {
+		if !sn.progress.follows(s.Collection, false) {
 			if err := add(cursor{collection: s.Collection}); err != nil {
 				return nil, err
 			}

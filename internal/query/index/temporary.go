@@ -35,7 +35,7 @@ func (s *Set) Temporary() (list []*AutoDefinition) {
 func (x *Index) IsTemporary() bool { return x.spec.Load().temporary }
 
 // IsTemporary reports whether the snapshot belongs to a temporary index.
-func (r *Snapshot) IsTemporary() bool { return r.index.IsTemporary() }
+func (sn *Snapshot) IsTemporary() bool { return sn.index.IsTemporary() }
 
 // AutoDefinitionsJSON returns definitions as they are stored in the database record: a JSON object
 // keyed by name.

@@ -37,13 +37,13 @@ func unwrap(v jsondoc.Value) (jsondoc.Value, annotations, error) {
 	return v, m, nil
 }
 
-func (m *annotations) read(v jsondoc.Value) error {
+func (a *annotations) read(v jsondoc.Value) error {
 	if name, ok := v.Field("$name"); ok {
-		m.name = name.Str()
-		m.options = &entry.Options{}
+		a.name = name.Str()
+		a.options = &entry.Options{}
 	}
 	if boost, ok := v.Field("$boost"); ok {
-		if m.boost, ok = boost.Float64(); !ok {
+		if a.boost, ok = boost.Float64(); !ok {
 			return errors.New("the factor of boost is not a number")
 		}
 	}
@@ -70,19 +70,19 @@ func (m *annotations) read(v jsondoc.Value) error {
 			return errors.New("the option " + name + " is not known: there are indexing, storage, termVector")
 		}
 	}
-	m.options = &o
+	a.options = &o
 	return nil
 }
 
 // addDynamicFields adds fields whose names are computed at run time. v is one such field or an
 // array of them.
-func (w *entryBuilder) addDynamicFields(start int, v jsondoc.Value) error {
+func (e *entryBuilder) addDynamicFields(start int, v jsondoc.Value) error {
 	if v.IsNull() {
 		return nil
 	}
 	if v.Kind() == jsondoc.Array {
 		for i := range v.Len() {
-			if err := w.addDynamicFields(start, v.At(i)); err != nil {
+			if err := e.addDynamicFields(start, v.At(i)); err != nil {
 				return err
 			}
 		}
@@ -95,15 +95,15 @@ func (w *entryBuilder) addDynamicFields(start int, v jsondoc.Value) error {
 	if m.name == "" {
 		return errors.New("the field _ takes what createField makes")
 	}
-	w.addField(start, entry.Field{Name: m.name, Value: value, Spatial: m.spatial, Boost: m.boost, Options: m.options})
+	e.addField(start, entry.Field{Name: m.name, Value: value, Spatial: m.spatial, Boost: m.boost, Options: m.options})
 	return nil
 }
 
 // addField adds f to the entry whose fields begin at start. Values with the same name are merged
 // into one field.
-func (w *entryBuilder) addField(start int, f entry.Field) {
-	for i := start; f.Options != nil && i < len(w.fields); i++ {
-		old := &w.fields[i]
+func (e *entryBuilder) addField(start int, f entry.Field) {
+	for i := start; f.Options != nil && i < len(e.fields); i++ {
+		old := &e.fields[i]
 		if old.Name != f.Name {
 			continue
 		}
@@ -113,5 +113,5 @@ func (w *entryBuilder) addField(start int, f entry.Field) {
 		}
 		return
 	}
-	w.fields = append(w.fields, f)
+	e.fields = append(e.fields, f)
 }

@@ -98,42 +98,42 @@ const namesMax = 1024
 // errShape reports that a map returned something other than entries.
 var errShape = errors.New("a map returns an object with fields, or an array of such")
 
-func (w *entryBuilder) read(returned []byte) ([]entry.Entry, error) {
-	w.entries, w.fields = w.entries[:0], w.fields[:0]
+func (e *entryBuilder) read(returned []byte) ([]entry.Entry, error) {
+	e.entries, e.fields = e.entries[:0], e.fields[:0]
 	if len(returned) == 0 {
 		return nil, nil
 	}
 	var err error
-	if w.doc, err = w.parser.Append(w.doc[:0], returned); err != nil {
+	if e.doc, err = e.parser.Append(e.doc[:0], returned); err != nil {
 		return nil, &MapError{Msg: err.Error(), cause: err}
 	}
-	if err := w.add(jsondoc.Doc(w.doc).Root()); err != nil {
+	if err := e.add(jsondoc.Doc(e.doc).Root()); err != nil {
 		return nil, &MapError{Msg: err.Error(), cause: err}
 	}
-	return w.entries, nil
+	return e.entries, nil
 }
 
 // add adds the entries in v, which is an object, an array of them, or null.
-func (w *entryBuilder) add(v jsondoc.Value) error {
+func (e *entryBuilder) add(v jsondoc.Value) error {
 	switch v.Kind() {
 	case jsondoc.Null:
 		return nil
 	case jsondoc.Array:
 		for i := range v.Len() {
-			if err := w.add(v.At(i)); err != nil {
+			if err := e.add(v.At(i)); err != nil {
 				return err
 			}
 		}
 		return nil
 	case jsondoc.Object:
-		return w.addEntry(v)
+		return e.addEntry(v)
 	default:
 		return errShape
 	}
 }
 
 // addEntry adds an entry with the fields of v.
-func (w *entryBuilder) addEntry(v jsondoc.Value) error {
+func (e *entryBuilder) addEntry(v jsondoc.Value) error {
 	v, annotations, err := unwrap(v)
 	if err != nil {
 		return err
@@ -141,11 +141,11 @@ func (w *entryBuilder) addEntry(v jsondoc.Value) error {
 	if v.Kind() != jsondoc.Object {
 		return errShape
 	}
-	start := len(w.fields)
+	start := len(e.fields)
 	for i := range v.Len() {
 		name, value := v.Entry(i)
 		if string(name.Raw()) == `"_"` {
-			if err := w.addDynamicFields(start, value); err != nil {
+			if err := e.addDynamicFields(start, value); err != nil {
 				return err
 			}
 			continue
@@ -154,28 +154,28 @@ func (w *entryBuilder) addEntry(v jsondoc.Value) error {
 		if err != nil {
 			return err
 		}
-		f := entry.Field{Name: w.internName(name), Value: value, Spatial: m.spatial, Boost: m.boost, Options: m.options}
+		f := entry.Field{Name: e.internName(name), Value: value, Spatial: m.spatial, Boost: m.boost, Options: m.options}
 		if m.name != "" {
 			f.Name = m.name
 		}
-		w.addField(start, f)
+		e.addField(start, f)
 	}
-	w.entries = append(w.entries, entry.Entry{Fields: w.fields[start:len(w.fields):len(w.fields)], Boost: annotations.boost})
+	e.entries = append(e.entries, entry.Entry{Fields: e.fields[start:len(e.fields):len(e.fields)], Boost: annotations.boost})
 	return nil
 }
 
-func (w *entryBuilder) internName(v jsondoc.Value) string {
+func (e *entryBuilder) internName(v jsondoc.Value) string {
 	var buf [64]byte
 	b := v.Bytes(buf[:0])
-	if name, ok := w.names[string(b)]; ok {
+	if name, ok := e.names[string(b)]; ok {
 		return name
 	}
 	name := string(b)
-	if w.names == nil {
-		w.names = map[string]string{}
+	if e.names == nil {
+		e.names = map[string]string{}
 	}
-	if len(w.names) < namesMax {
-		w.names[name] = name
+	if len(e.names) < namesMax {
+		e.names[name] = name
 	}
 	return name
 }

@@ -33,24 +33,24 @@ type entryBuilder struct {
 // are in the same order as those values.
 type pendingField struct{ entry, field int }
 
-func (w *entryBuilder) reset() {
-	w.entries, w.fields, w.out, w.pending = w.entries[:0], w.fields[:0], w.out[:0], w.pending[:0]
+func (b *entryBuilder) reset() {
+	b.entries, b.fields, b.out, b.pending = b.entries[:0], b.fields[:0], b.out[:0], b.pending[:0]
 }
 
 // allocFields returns an empty slice with capacity for n fields. Slices returned earlier remain
 // valid.
-func (w *entryBuilder) allocFields(n int) []entry.Field {
-	used := len(w.fields)
-	if cap(w.fields)-used < n {
-		w.fields = make([]entry.Field, 0, max(64, 2*cap(w.fields), n))
+func (b *entryBuilder) allocFields(n int) []entry.Field {
+	used := len(b.fields)
+	if cap(b.fields)-used < n {
+		b.fields = make([]entry.Field, 0, max(64, 2*cap(b.fields), n))
 		used = 0
 	}
-	w.fields = w.fields[:used+n]
-	return w.fields[used : used : used+n]
+	b.fields = b.fields[:used+n]
+	return b.fields[used : used : used+n]
 }
 
 // add appends field f with value v to the entry that is being built. A missing value adds no field.
-func (w *entryBuilder) add(row []entry.Field, f entry.Field, v value) []entry.Field {
+func (b *entryBuilder) add(row []entry.Field, f entry.Field, v value) []entry.Field {
 	if v.parts != nil && v.parts.field != nil {
 		o := v.parts.field
 		f.Spatial, f.Boost = o.spatial, o.boost
@@ -65,28 +65,28 @@ func (w *entryBuilder) add(row []entry.Field, f entry.Field, v value) []entry.Fi
 		f.Value = v.json
 		return append(row, f)
 	}
-	w.pending = append(w.pending, pendingField{len(w.entries), len(row)})
+	b.pending = append(b.pending, pendingField{len(b.entries), len(row)})
 	separator := byte(',')
-	if len(w.out) == 0 {
+	if len(b.out) == 0 {
 		separator = '['
 	}
-	w.out = appendJSON(append(w.out, separator), v)
+	b.out = appendJSON(append(b.out, separator), v)
 	return append(row, f)
 }
 
 // finish parses the computed values, and assigns them to their fields.
-func (w *entryBuilder) finish() error {
-	if len(w.pending) == 0 {
+func (b *entryBuilder) finish() error {
+	if len(b.pending) == 0 {
 		return nil
 	}
-	w.out = append(w.out, ']')
+	b.out = append(b.out, ']')
 	var err error
-	if w.doc, err = w.parser.Append(w.doc[:0], w.out); err != nil {
+	if b.doc, err = b.parser.Append(b.doc[:0], b.out); err != nil {
 		return err
 	}
-	all := jsondoc.Doc(w.doc).Root()
-	for i, c := range w.pending {
-		w.entries[c.entry].Fields[c.field].Value = all.At(i)
+	all := jsondoc.Doc(b.doc).Root()
+	for i, c := range b.pending {
+		b.entries[c.entry].Fields[c.field].Value = all.At(i)
 	}
 	return nil
 }

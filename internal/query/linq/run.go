@@ -17,7 +17,7 @@ type eval func(r *run) value
 type run struct {
 	vars   []value // one slot for each variable of the definition
 	mapCtx entry.MapContext
-	ctx    context.Context //nolint:containedctx // of the one call that run is in
+	ctx    context.Context //nolint:containedctx // the struct lives for one call
 	text   string          // the definition, for error positions
 	err    error
 

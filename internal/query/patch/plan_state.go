@@ -24,11 +24,11 @@ type PlanState struct {
 
 // RecordWrite records that the command puts a document, or deletes it if data is nil, before its
 // later patches are applied. Those patches are planned against the recorded version.
-func (t *PlanState) RecordWrite(id string, data jsondoc.Doc) {
-	if t.pending == nil {
-		t.pending = map[string]jsondoc.Doc{}
+func (s *PlanState) RecordWrite(id string, data jsondoc.Doc) {
+	if s.pending == nil {
+		s.pending = map[string]jsondoc.Doc{}
 	}
-	t.pending[string(foldID(id))] = data
+	s.pending[string(foldID(id))] = data
 }
 
 // documentRead records the version of a document that a plan depends on.
@@ -48,9 +48,9 @@ func (r *documentRead) matches(doc *docstore.Document) bool {
 }
 
 // get returns a document as it will be when p is applied, and records the read in p.
-func (t *PlanState) get(tx storage.Tx, store *bundle.Store, id string, p *Plan) (doc docstore.Document, exists bool, err error) {
-	if len(t.pending) > 0 {
-		if data, ok := t.pending[string(foldID(id))]; ok {
+func (s *PlanState) get(tx storage.Tx, store *bundle.Store, id string, p *Plan) (doc docstore.Document, exists bool, err error) {
+	if len(s.pending) > 0 {
+		if data, ok := s.pending[string(foldID(id))]; ok {
 			p.reads = append(p.reads, documentRead{id: id, pending: true, data: data})
 			return docstore.Document{ID: id, Data: data}, data != nil, nil
 		}

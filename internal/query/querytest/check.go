@@ -13,7 +13,7 @@ import (
 )
 
 // Matches returns the sorted IDs of the documents that match q.
-func (s Model) Matches(t rapid.TB, q Query) []string {
+func (m Model) Matches(t rapid.TB, q Query) []string {
 	t.Helper()
 	c, err := condition.New(q.Parsed.Where, condition.Scope{Alias: q.Parsed.From.Alias, Params: q.Params})
 	if err != nil {
@@ -23,15 +23,15 @@ func (s Model) Matches(t rapid.TB, q Query) []string {
 	// results for documents that are stored under several IDs; unused if the query refers to IDs
 	cache := map[*byte]bool{}
 	usesIDs := strings.Contains(q.Text, "id(")
-	for _, id := range s.IDs() {
-		if matches, ok := cache[&s[id][0]]; ok && !usesIDs {
+	for _, id := range m.IDs() {
+		if matches, ok := cache[&m[id][0]]; ok && !usesIDs {
 			if matches {
 				ids = append(ids, id)
 			}
 			continue
 		}
-		matches, err := c.Holds(id, s[id])
-		cache[&s[id][0]] = matches
+		matches, err := c.Holds(id, m[id])
+		cache[&m[id][0]] = matches
 		if err != nil {
 			t.Fatalf("%s with %s on %s: %v", q.Text, q.Params.Text(), id, err)
 		}
@@ -44,33 +44,33 @@ func (s Model) Matches(t rapid.TB, q Query) []string {
 
 // Check fails the test if ids are not exactly the documents that match q, or are in the wrong
 // order. Documents that are equal under all orderings may appear in any order.
-func (s Model) Check(t rapid.TB, q Query, ids []string) {
+func (m Model) Check(t rapid.TB, q Query, ids []string) {
 	t.Helper()
-	want := s.Matches(t, q)
+	want := m.Matches(t, q)
 	got := slices.Sorted(slices.Values(ids))
 	if diff := cmp.Diff(want, append([]string{}, got...)); diff != "" {
-		t.Fatalf("%s\nwith %s\n(-want +got):\n%s%s", q.Text, q.Params.Text(), diff, s.describeDifference(want, got))
+		t.Fatalf("%s\nwith %s\n(-want +got):\n%s%s", q.Text, q.Params.Text(), diff, m.describeDifference(want, got))
 	}
 	orders := ordersOf(q.Parsed)
 	for i := 1; i < len(ids); i++ {
-		if orders.compare(s.row(ids[i-1]), s.row(ids[i])) > 0 {
-			t.Fatalf("%s\nwith %s\n%s is wrongly sorted before %s\n%s", q.Text, q.Params.Text(), ids[i-1], ids[i], s.describeDifference(ids[i-1:i+1], nil))
+		if orders.compare(m.row(ids[i-1]), m.row(ids[i])) > 0 {
+			t.Fatalf("%s\nwith %s\n%s is wrongly sorted before %s\n%s", q.Text, q.Params.Text(), ids[i-1], ids[i], m.describeDifference(ids[i-1:i+1], nil))
 		}
 	}
 }
 
 // describeDifference lists the documents that are in only one of a and b.
-func (s Model) describeDifference(a, b []string) string {
+func (m Model) describeDifference(a, b []string) string {
 	var text strings.Builder
-	for _, id := range s.IDs() {
+	for _, id := range m.IDs() {
 		if slices.Contains(a, id) != slices.Contains(b, id) {
-			text.WriteString(id + ": " + string(s[id].Text()) + "\n")
+			text.WriteString(id + ": " + string(m[id].Text()) + "\n")
 		}
 	}
 	return text.String()
 }
 
-func (s Model) row(id string) row { return row{id, s[id]} }
+func (m Model) row(id string) row { return row{id, m[id]} }
 
 type row struct {
 	id  string

@@ -15,9 +15,9 @@ type Model map[string]jsondoc.Doc
 const Collection = "Things"
 
 // IDs returns the document IDs in sorted order.
-func (s Model) IDs() []string {
-	ids := make([]string, 0, len(s))
-	for id := range s {
+func (m Model) IDs() []string {
+	ids := make([]string, 0, len(m))
+	for id := range m {
 		ids = append(ids, id)
 	}
 	slices.Sort(ids)
@@ -26,10 +26,10 @@ func (s Model) IDs() []string {
 
 // valuesAt returns all values that the documents have at path, so that queries can search for
 // values that exist.
-func (s Model) valuesAt(path string) []jsondoc.Value {
+func (m Model) valuesAt(path string) []jsondoc.Value {
 	var all []jsondoc.Value
-	for _, id := range s.IDs() {
-		s[id].Root().Walk(path, func(v jsondoc.Value) bool {
+	for _, id := range m.IDs() {
+		m[id].Root().Walk(path, func(v jsondoc.Value) bool {
 			all = append(all, v)
 			return true
 		})

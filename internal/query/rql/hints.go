@@ -35,8 +35,8 @@ var (
 )
 
 // lookup returns the hint for word, or "" if there is none.
-func (b hintTable) lookup(word string) string {
-	for _, p := range b {
+func (t hintTable) lookup(word string) string {
+	for _, p := range t {
 		for w := range strings.FieldsSeq(p.words) {
 			if foldEqual(word, w) {
 				return p.hint

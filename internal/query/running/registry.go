@@ -52,14 +52,14 @@ type Query struct {
 //
 // After canceling, Kill calls unblock, if it is not nil, with the registry's lock held. unblock
 // must return immediately and must not call into this package.
-func (l *Registry) Begin(ctx context.Context, spec Spec, unblock func()) (context.Context, *Query) {
+func (r *Registry) Begin(ctx context.Context, spec Spec, unblock func()) (context.Context, *Query) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	q := &Query{registry: l, cancel: cancel, unblock: unblock, status: Status{Spec: spec}}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.lastID++
-	q.status.ID, q.listIndex = l.lastID, len(l.list)
-	l.list = append(l.list, q)
+	q := &Query{registry: r, cancel: cancel, unblock: unblock, status: Status{Spec: spec}}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.lastID++
+	q.status.ID, q.listIndex = r.lastID, len(r.list)
+	r.list = append(r.list, q)
 	return ctx, q
 }
 
@@ -102,11 +102,11 @@ func (q *Query) unregister() (killed bool) {
 
 // List returns the running queries of a database, oldest first. If database is empty, it returns
 // the queries of all databases.
-func (l *Registry) List(database string) []Status {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	list := make([]Status, 0, len(l.list))
-	for _, q := range l.list {
+func (r *Registry) List(database string) []Status {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	list := make([]Status, 0, len(r.list))
+	for _, q := range r.list {
 		if database == "" || q.status.Database == database {
 			list = append(list, q.status)
 		}
@@ -118,16 +118,16 @@ func (l *Registry) List(database string) []Status {
 // Kill cancels a query of the given database, which stops soon afterwards. It returns a
 // *NotFoundError if no such query is running. If index is not empty, it must be the index that
 // serves the query; this guards against a mistaken ID.
-func (l *Registry) Kill(database, index string, id int64) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	i := slices.IndexFunc(l.list, func(q *Query) bool {
+func (r *Registry) Kill(database, index string, id int64) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	i := slices.IndexFunc(r.list, func(q *Query) bool {
 		return q.status.ID == id && q.status.Database == database && (index == "" || q.status.Index == index)
 	})
 	if i < 0 {
 		return &NotFoundError{ID: id}
 	}
-	q := l.list[i]
+	q := r.list[i]
 	q.killed = true
 	q.cancel(errKilled)
 	if q.unblock != nil {

@@ -40,23 +40,23 @@ func newFixtureWith(t *testing.T, o storage.Options) *fixture {
 	return s
 }
 
-func (s *fixture) must(err error) {
-	s.t.Helper()
+func (fi *fixture) must(err error) {
+	fi.t.Helper()
 	if err != nil {
-		s.t.Fatal(err)
+		fi.t.Fatal(err)
 	}
 }
 
 // put writes n documents. doc returns the numeric part of each document's ID, and its fields as
 // JSON.
-func (s *fixture) put(n int, doc func(i int) (id int, fields string)) {
-	s.t.Helper()
-	s.must(s.env.Update(func(tx *storage.WriteTx) error {
+func (fi *fixture) put(n int, doc func(i int) (id int, fields string)) {
+	fi.t.Helper()
+	fi.must(fi.env.Update(func(tx *storage.WriteTx) error {
 		for i := range n {
 			id, fields := doc(i)
 			data, err := jsondoc.Parse([]byte(`{` + fields + `,"@metadata":{"@collection":"Things"}}`))
 			if err == nil {
-				_, err = s.store.Put(tx, docstore.Put{ID: fmt.Sprint("things/", id), Data: data})
+				_, err = fi.store.Put(tx, docstore.Put{ID: fmt.Sprint("things/", id), Data: data})
 			}
 			if err != nil {
 				return err
@@ -66,10 +66,10 @@ func (s *fixture) put(n int, doc func(i int) (id int, fields string)) {
 	}))
 }
 
-func (s *fixture) describe(sample int) (d *schema.Description, byPath map[string]*schema.Field) {
-	s.t.Helper()
-	s.must(s.env.View(func(tx *storage.ReadTx) (err error) {
-		d, err = schema.Describe(s.t.Context(), schema.Collection{Tx: tx, Store: s.store, Name: "things"}, schema.Options{Sample: sample})
+func (fi *fixture) describe(sample int) (d *schema.Description, byPath map[string]*schema.Field) {
+	fi.t.Helper()
+	fi.must(fi.env.View(func(tx *storage.ReadTx) (err error) {
+		d, err = schema.Describe(fi.t.Context(), schema.Collection{Tx: tx, Store: fi.store, Name: "things"}, schema.Options{Sample: sample})
 		return err
 	}))
 	byPath = map[string]*schema.Field{}

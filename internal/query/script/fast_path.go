@@ -110,37 +110,37 @@ func (s fastStep) overlaps(other fastStep) bool {
 	return slices.Equal(s.path[:n], other.path[:n])
 }
 
-func (n fastConstants) parseStep(statement string) (fastStep, bool) {
+func (f fastConstants) parseStep(statement string) (fastStep, bool) {
 	if m := assignStatement.FindStringSubmatch(statement); m != nil {
-		return n.makeStep(opSet, m[1], m[2])
+		return f.makeStep(opSet, m[1], m[2])
 	}
 	if m := incrementStatement.FindStringSubmatch(statement); m != nil {
-		return n.makeStep(fastOp(m[2][0]), m[1], "1")
+		return f.makeStep(fastOp(m[2][0]), m[1], "1")
 	}
 	if m := compoundAssignStatement.FindStringSubmatch(statement); m != nil {
-		return n.makeStep(fastOp(m[2][0]), m[1], m[3])
+		return f.makeStep(fastOp(m[2][0]), m[1], m[3])
 	}
 	if m := arithmeticStatement.FindStringSubmatch(statement); m != nil && m[1] == m[2] {
-		return n.makeStep(fastOp(m[3][0]), m[1], m[4])
+		return f.makeStep(fastOp(m[3][0]), m[1], m[4])
 	}
 	if m := addOrSetStatement.FindStringSubmatch(statement); m != nil && m[1] == m[2] && m[1] == m[3] && m[4] == m[5] {
-		return n.makeStep(opAddOrSet, m[1], m[4])
+		return f.makeStep(opAddOrSet, m[1], m[4])
 	}
 	return fastStep{}, false
 }
 
-func (n fastConstants) makeStep(op fastOp, path, operand string) (step fastStep, ok bool) {
+func (f fastConstants) makeStep(op fastOp, path, operand string) (step fastStep, ok bool) {
 	names := strings.Split(path, ".")
-	if names[0] != "this" && n[names[0]] != "this" {
+	if names[0] != "this" && f[names[0]] != "this" {
 		return step, false
 	}
 	step = fastStep{op: op, path: names[1:]}
-	step.operand, ok = n.parseOperand(operand)
+	step.operand, ok = f.parseOperand(operand)
 	return step, ok && !isInherited(step.operand.arg) && !slices.ContainsFunc(step.path, isInherited)
 }
 
-func (n fastConstants) parseOperand(text string) (t fastOperand, ok bool) {
-	if known, ok := n[text]; ok {
+func (f fastConstants) parseOperand(text string) (t fastOperand, ok bool) {
+	if known, ok := f[text]; ok {
 		text = known
 	}
 	if arg, ok := strings.CutPrefix(text, "args."); ok {
@@ -219,14 +219,14 @@ func (s *fastStep) apply(doc, args jsondoc.Doc) (jsondoc.Doc, bool) {
 }
 
 // value returns the value of the operand, or false if it is undefined.
-func (t *fastOperand) value(args jsondoc.Doc) (v jsondoc.Value, ok bool) {
-	if t.literal != nil {
-		return t.literal.Root(), true
+func (o *fastOperand) value(args jsondoc.Doc) (v jsondoc.Value, ok bool) {
+	if o.literal != nil {
+		return o.literal.Root(), true
 	}
 	if len(args) == 0 {
 		return v, false
 	}
-	return args.Root().Field(t.arg)
+	return args.Root().Field(o.arg)
 }
 
 // newValue returns the JSON text of the field's new value, using buf as scratch space. It returns

@@ -13,36 +13,36 @@ type RewrittenSource struct {
 }
 
 // Text returns the source with the insertions applied.
-func (m *RewrittenSource) Text() string {
-	if len(m.Insertions) == 0 {
-		return m.Original
+func (s *RewrittenSource) Text() string {
+	if len(s.Insertions) == 0 {
+		return s.Original
 	}
 	var b strings.Builder
 	off := 0
-	for _, i := range m.Insertions {
-		b.WriteString(m.Original[off:i.Off] + i.Text)
+	for _, i := range s.Insertions {
+		b.WriteString(s.Original[off:i.Off] + i.Text)
 		off = i.Off
 	}
-	b.WriteString(m.Original[off:])
+	b.WriteString(s.Original[off:])
 	return b.String()
 }
 
 // OriginalColumn maps a column of the rewritten text to the column in the same line of the
 // original.
-func (m *RewrittenSource) OriginalColumn(line, col int) int {
-	if len(m.Insertions) == 0 {
+func (s *RewrittenSource) OriginalColumn(line, col int) int {
+	if len(s.Insertions) == 0 {
 		return col
 	}
 	start := 0
 	for range line - 1 {
-		start += lineLen(m.Original[start:]) + 1
-		if start > len(m.Original) {
+		start += lineLen(s.Original[start:]) + 1
+		if start > len(s.Original) {
 			return col
 		}
 	}
-	end := start + lineLen(m.Original[start:])
-	for _, i := range m.Insertions {
-		if i.Off >= start && i.Off <= end && utf8.RuneCountInString(m.Original[start:i.Off])+1 < col {
+	end := start + lineLen(s.Original[start:])
+	for _, i := range s.Insertions {
+		if i.Off >= start && i.Off <= end && utf8.RuneCountInString(s.Original[start:i.Off])+1 < col {
 			col -= len(i.Text)
 		}
 	}

@@ -85,9 +85,9 @@ type objectBuilder struct {
 	text strings.Builder
 }
 
-func (m *objectBuilder) add(name string, values []string) {
-	if !chance(m.t, 8, "without "+name) {
-		fmt.Fprintf(&m.text, ",%q:%s", name, oneOf(m.t, values, name))
+func (b *objectBuilder) add(name string, values []string) {
+	if !chance(b.t, 8, "without "+name) {
+		fmt.Fprintf(&b.text, ",%q:%s", name, oneOf(b.t, values, name))
 	}
 }
 

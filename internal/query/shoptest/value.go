@@ -141,25 +141,25 @@ type sortKey struct {
 	desc    bool
 }
 
-func (a sortKey) compare(b sortKey) int {
+func (k sortKey) compare(b sortKey) int {
 	c := 0
 	switch {
-	case a.present != b.present:
+	case k.present != b.present:
 		c = 1
 		if b.present {
 			c = -1
 		}
-	case a.number != nil && b.number != nil:
-		c = a.number.Cmp(b.number)
-	case (a.number != nil) != (b.number != nil) && a.present:
+	case k.number != nil && b.number != nil:
+		c = k.number.Cmp(b.number)
+	case (k.number != nil) != (b.number != nil) && k.present:
 		c = 1
-		if a.number != nil {
+		if k.number != nil {
 			c = -1
 		}
 	default:
-		c = cmp.Compare(a.text, b.text)
+		c = cmp.Compare(k.text, b.text)
 	}
-	if a.desc {
+	if k.desc {
 		return -c
 	}
 	return c

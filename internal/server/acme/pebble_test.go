@@ -50,65 +50,65 @@ func newHarness(t *testing.T, p *acmetest.Pebble, names ...string) *harness {
 
 func noFault(string) error { return nil }
 
-func (u *harness) Load(name string) ([]byte, error) { return u.saved[name], nil }
+func (h *harness) Load(name string) ([]byte, error) { return h.saved[name], nil }
 
-func (u *harness) Save(_ context.Context, name string, data []byte) error {
-	if err := u.onStep("before saving " + name); err != nil {
+func (h *harness) Save(_ context.Context, name string, data []byte) error {
+	if err := h.onStep("before saving " + name); err != nil {
 		return err
 	}
-	u.saved[name] = data
-	return u.onStep("after saving " + name)
+	h.saved[name] = data
+	return h.onStep("after saving " + name)
 }
 
-func (u *harness) RoundTrip(req *http.Request) (*http.Response, error) {
-	if err := u.onStep("before " + req.URL.Path); err != nil {
+func (h *harness) RoundTrip(req *http.Request) (*http.Response, error) {
+	if err := h.onStep("before " + req.URL.Path); err != nil {
 		return nil, err
 	}
-	u.requests++
-	resp, err := u.next.RoundTrip(req)
+	h.requests++
+	resp, err := h.next.RoundTrip(req)
 	if err != nil {
 		return nil, err
 	}
-	u.modifyResponse(resp)
-	if err := u.onStep(fmt.Sprint("after ", req.URL.Path, " ", resp.StatusCode)); err != nil {
+	h.modifyResponse(resp)
+	if err := h.onStep(fmt.Sprint("after ", req.URL.Path, " ", resp.StatusCode)); err != nil {
 		return nil, errors.Join(err, resp.Body.Close())
 	}
 	return resp, nil
 }
 
-func (u *harness) client() *acme.Client {
-	c, err := acme.New(acme.Options{ACME: u.settings, Transport: u, Now: func() time.Time { return time.Now().Add(u.clockOffset) }, Logger: slog.New(slog.DiscardHandler)})
+func (h *harness) client() *acme.Client {
+	c, err := acme.New(acme.Options{ACME: h.settings, Transport: h, Now: func() time.Time { return time.Now().Add(h.clockOffset) }, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
-		u.t.Fatal(err)
+		h.t.Fatal(err)
 	}
 	return c
 }
 
 // obtain calls Obtain, and checks that the certificate verifies for all configured names.
-func (u *harness) obtain() (acme.State, *x509.Certificate) {
-	u.t.Helper()
-	state, err := u.client().Obtain(u.t.Context(), u)
+func (h *harness) obtain() (acme.State, *x509.Certificate) {
+	h.t.Helper()
+	state, err := h.client().Obtain(h.t.Context(), h)
 	if err != nil {
-		u.t.Fatal(err)
+		h.t.Fatal(err)
 	}
 	pair, err := state.Pair()
 	if err != nil {
-		u.t.Fatal(err)
+		h.t.Fatal(err)
 	}
 	intermediates := x509.NewCertPool()
 	intermediates.AppendCertsFromPEM(cert.PEM(pair.Issuers...))
-	for _, name := range u.settings.Names {
-		if _, err := pair.Leaf.Verify(x509.VerifyOptions{DNSName: strings.Replace(name, "*", "any", 1), Roots: u.pebble.Roots(), Intermediates: intermediates}); err != nil {
-			u.t.Fatal(err)
+	for _, name := range h.settings.Names {
+		if _, err := pair.Leaf.Verify(x509.VerifyOptions{DNSName: strings.Replace(name, "*", "any", 1), Roots: h.pebble.Roots(), Intermediates: intermediates}); err != nil {
+			h.t.Fatal(err)
 		}
 	}
 	return state, pair.Leaf
 }
 
-func (u *harness) wantFailure(want *errcode.Descriptor) string {
-	u.t.Helper()
-	_, err := u.client().Obtain(u.t.Context(), u)
-	wantErrorCode(u.t, err, want)
+func (h *harness) wantFailure(want *errcode.Descriptor) string {
+	h.t.Helper()
+	_, err := h.client().Obtain(h.t.Context(), h)
+	wantErrorCode(h.t, err, want)
 	return err.Error()
 }
 

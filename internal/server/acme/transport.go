@@ -46,31 +46,31 @@ type responseRecorder struct {
 	stickyErr error
 }
 
-func (t *responseRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
-	if t.stickyErr != nil {
-		return nil, t.stickyErr
+func (r *responseRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
+	if r.stickyErr != nil {
+		return nil, r.stickyErr
 	}
-	resp, err := t.next.RoundTrip(req)
+	resp, err := r.next.RoundTrip(req)
 	var body []byte
 	if err == nil {
 		body, err = io.ReadAll(http.MaxBytesReader(nil, resp.Body, responseBytesMax))
 		err = errors.Join(err, resp.Body.Close())
 	}
 	if err != nil {
-		if t.noRetry {
-			t.stickyErr = err
+		if r.noRetry {
+			r.stickyErr = err
 		}
 		return nil, err
 	}
-	t.header, t.body, resp.Body = resp.Header, body, io.NopCloser(bytes.NewReader(body))
+	r.header, r.body, resp.Body = resp.Header, body, io.NopCloser(bytes.NewReader(body))
 	return resp, nil
 }
 
 var nextLink = regexp.MustCompile(`<([^>]+)>;\s*rel="next"`)
 
 // nextPage returns the URL of the page after the last response, or "" if there is none.
-func (t *responseRecorder) nextPage() string {
-	if found := nextLink.FindStringSubmatch(strings.Join(t.header.Values("Link"), ",")); found != nil {
+func (r *responseRecorder) nextPage() string {
+	if found := nextLink.FindStringSubmatch(strings.Join(r.header.Values("Link"), ",")); found != nil {
 		return found[1]
 	}
 	return ""
@@ -78,14 +78,14 @@ func (t *responseRecorder) nextPage() string {
 
 // looksLikeACME reports whether the last response could have come from an ACME server, as opposed
 // to, say, a web page.
-func (t *responseRecorder) looksLikeACME() bool {
-	return len(t.body) == 0 || json.Valid(t.body) || bytes.HasPrefix(t.body, []byte("-----BEGIN"))
+func (r *responseRecorder) looksLikeACME() bool {
+	return len(r.body) == 0 || json.Valid(r.body) || bytes.HasPrefix(r.body, []byte("-----BEGIN"))
 }
 
 // retryAfter returns the delay from the Retry-After header of the last response, or 0 if there is
 // none.
-func (t *responseRecorder) retryAfter(now time.Time) time.Duration {
-	text := t.header.Get("Retry-After")
+func (r *responseRecorder) retryAfter(now time.Time) time.Duration {
+	text := r.header.Get("Retry-After")
 	if seconds, err := strconv.ParseUint(text, 10, 31); err == nil {
 		return time.Duration(seconds) * time.Second
 	}

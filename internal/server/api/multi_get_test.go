@@ -133,7 +133,7 @@ type hookRecorder struct {
 	beforeWrite func()
 }
 
-func (m *hookRecorder) Write(b []byte) (int, error) {
-	m.beforeWrite()
-	return m.ResponseRecorder.Write(b)
+func (r *hookRecorder) Write(b []byte) (int, error) {
+	r.beforeWrite()
+	return r.ResponseRecorder.Write(b)
 }

@@ -41,71 +41,71 @@ func newFixture(t testing.TB, disk vfs.FS) *fixture {
 	return w
 }
 
-func (w *fixture) options() audit.Options {
-	return audit.Options{FS: w.disk, Dir: "audit", KeepFor: 30 * day, KeepBytes: w.keepBytes, Anchors: w, Now: func() time.Time { return w.now }, Logger: slog.New(slog.DiscardHandler)}
+func (f *fixture) options() audit.Options {
+	return audit.Options{FS: f.disk, Dir: "audit", KeepFor: 30 * day, KeepBytes: f.keepBytes, Anchors: f, Now: func() time.Time { return f.now }, Logger: slog.New(slog.DiscardHandler)}
 }
 
-func (w *fixture) reopen() {
-	w.t.Helper()
-	if w.Log != nil {
-		_ = w.Close() // the old disk may have failed
+func (f *fixture) reopen() {
+	f.t.Helper()
+	if f.Log != nil {
+		_ = f.Close() // the old disk may have failed
 	}
 	var err error
-	w.Log, err = audit.Open(w.options())
-	w.must(err)
+	f.Log, err = audit.Open(f.options())
+	f.must(err)
 }
 
-func (w *fixture) Load() (audit.Anchor, uint64)  { return w.anchor, w.version }
-func (w *fixture) CatchUp(context.Context) error { return w.clusterErr }
+func (f *fixture) Load() (audit.Anchor, uint64)  { return f.anchor, f.version }
+func (f *fixture) CatchUp(context.Context) error { return f.clusterErr }
 
-func (w *fixture) Store(_ context.Context, a audit.Anchor, version uint64) error {
-	if version != w.version {
+func (f *fixture) Store(_ context.Context, a audit.Anchor, version uint64) error {
+	if version != f.version {
 		return errors.New("version mismatch")
 	}
-	w.anchor, w.version = a, version+1
+	f.anchor, f.version = a, version+1
 	return nil
 }
 
-func (w *fixture) must(err error) {
-	w.t.Helper()
+func (f *fixture) must(err error) {
+	f.t.Helper()
 	if err != nil {
-		w.t.Fatal(err)
+		f.t.Fatal(err)
 	}
 }
 
-func (w *fixture) record(n int) {
+func (f *fixture) record(n int) {
 	for i := range n {
-		w.Record(audit.Entry{Caller: "ann", Action: "act", Target: fmt.Sprint("thing ", i), Outcome: audit.Succeeded})
+		f.Record(audit.Entry{Caller: "ann", Action: "act", Target: fmt.Sprint("thing ", i), Outcome: audit.Succeeded})
 	}
 }
 
-func (w *fixture) maintain() {
-	w.t.Helper()
-	w.must(w.Maintain(w.t.Context()))
+func (f *fixture) maintain() {
+	f.t.Helper()
+	f.must(f.Maintain(f.t.Context()))
 }
 
 // wantProblem verifies the log, and fails the test unless some problem contains part. An empty part
 // means that there must be no problems.
-func (w *fixture) wantProblem(part string) audit.Report {
-	w.t.Helper()
-	r, err := w.Verify(w.t.Context())
-	w.must(err)
+func (f *fixture) wantProblem(part string) audit.Report {
+	f.t.Helper()
+	r, err := f.Verify(f.t.Context())
+	f.must(err)
 	if got := strings.Join(r.Problems, "\n"); (part == "") != (got == "") || !strings.Contains(got, part) {
-		w.t.Errorf("problems: %q, want %q", got, part)
+		f.t.Errorf("problems: %q, want %q", got, part)
 	}
 	return r
 }
 
-func (w *fixture) list(before uint64, limit int) []audit.Entry {
-	w.t.Helper()
-	list, err := w.List(w.t.Context(), before, limit)
-	w.must(err)
+func (f *fixture) list(before uint64, limit int) []audit.Entry {
+	f.t.Helper()
+	list, err := f.List(f.t.Context(), before, limit)
+	f.must(err)
 	return list
 }
 
-func (w *fixture) files() (names []string) {
-	all, err := w.disk.List("audit")
-	w.must(err)
+func (f *fixture) files() (names []string) {
+	all, err := f.disk.List("audit")
+	f.must(err)
 	for _, name := range all {
 		if name != "lock" {
 			names = append(names, "audit/"+name)

@@ -97,9 +97,9 @@ func (r *refusalLimiter) summaries(now time.Time, all bool) (list []Entry) {
 }
 
 // take returns the last refusal with its Count set, and resets the count.
-func (t *refusalCounter) take() Entry {
-	e := t.last
-	e.Count, t.count = t.count, 0
+func (c *refusalCounter) take() Entry {
+	e := c.last
+	e.Count, c.count = c.count, 0
 	return e
 }
 

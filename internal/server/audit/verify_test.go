@@ -30,10 +30,10 @@ func threeDayLog(t testing.TB, caller string) *fixture {
 	return w
 }
 
-func (w *fixture) edit(file int, change func(lines []string) []string) {
-	data, err := vfs.ReadFile(w.disk, w.files()[file])
-	w.must(err)
-	w.must(vfs.WriteFileDurable(w.disk, w.files()[file], []byte(strings.Join(change(slices.Collect(strings.Lines(string(data)))), ""))))
+func (f *fixture) edit(file int, change func(lines []string) []string) {
+	data, err := vfs.ReadFile(f.disk, f.files()[file])
+	f.must(err)
+	f.must(vfs.WriteFileDurable(f.disk, f.files()[file], []byte(strings.Join(change(slices.Collect(strings.Lines(string(data)))), ""))))
 }
 
 // Verify detects damage immediately, and still does after more entries and anchors are written,

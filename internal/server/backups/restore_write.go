@@ -194,7 +194,7 @@ func (r *restoration) adoptSnapshot(ctx context.Context, db *database.DB) error 
 type inheritWrites struct{ tag, replicaID string }
 
 // Run adds the last etag of the original replica to the change vector of known writes.
-func (c *inheritWrites) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (w *inheritWrites) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	last, err := store.LastEtag(tx)
 	if err != nil || last == 0 {
 		return err
@@ -203,12 +203,12 @@ func (c *inheritWrites) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if err != nil {
 		return err
 	}
-	epochs := written.OfReplica(c.tag, c.replicaID)
-	return store.AdvanceKnown(tx, epochs.With(c.tag, last, epochs.Latest(c.tag, c.replicaID).DatabaseID))
+	epochs := written.OfReplica(w.tag, w.replicaID)
+	return store.AdvanceKnown(tx, epochs.With(w.tag, last, epochs.Latest(w.tag, w.replicaID).DatabaseID))
 }
 
 // SizeBytes returns 0, because the command carries no data.
-func (c *inheritWrites) SizeBytes() int { return 0 }
+func (w *inheritWrites) SizeBytes() int { return 0 }
 
 // importFiles imports logical backups, or exports, into the empty database.
 func (r *restoration) importFiles(ctx context.Context, db *database.DB, data *clusterdata.Data) error {

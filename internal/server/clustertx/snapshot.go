@@ -68,24 +68,24 @@ func (s *Service) View(ctx context.Context, name string, ids []string, holding *
 
 // aheadOfLog returns the index of the newest transaction that has written one of the documents and
 // that the snapshot may contain only in part. It returns 0 if there is none.
-func (v *Snapshot) aheadOfLog(ids []string) (ahead uint64, err error) {
+func (s *Snapshot) aheadOfLog(ids []string) (ahead uint64, err error) {
 	if len(ids) < 2 {
 		return 0, nil
 	}
-	store := v.DB.Store().Documents()
-	applied, err := store.LastClusterTx(v.Tx, v.Guards.clusterTxID)
+	store := s.DB.Store().Documents()
+	applied, err := store.LastClusterTx(s.Tx, s.Guards.clusterTxID)
 	if err != nil {
 		return 0, err
 	}
 	for _, id := range ids {
-		index, err := v.Guards.writtenAt(v.Tx, store, id)
+		index, err := s.Guards.writtenAt(s.Tx, store, id)
 		if err != nil {
 			return 0, err
 		}
-		if index > max(uint64(applied), v.Guards.Index) {
+		if index > max(uint64(applied), s.Guards.Index) {
 			ahead = max(ahead, index)
 		}
-		v.Tx.ReleasePages()
+		s.Tx.ReleasePages()
 	}
 	return ahead, nil
 }

@@ -40,8 +40,8 @@ func Of(err error) *Descriptor {
 
 // Errorf returns an *Error with m's code. The formatted text should say what happened; the error's
 // message appends the fix and the code.
-func (m *Descriptor) Errorf(format string, args ...any) error {
-	return &Error{Descriptor: m, What: fmt.Sprintf(format, args...)}
+func (d *Descriptor) Errorf(format string, args ...any) error {
+	return &Error{Descriptor: d, What: fmt.Sprintf(format, args...)}
 }
 
 // Error is an error with a code from the catalog.

@@ -58,65 +58,65 @@ func New(next slog.Handler, level slog.Level) *Handler {
 }
 
 // Level returns the minimum level of the records that are forwarded.
-func (b *Handler) Level() slog.Level { return b.level.Level() }
+func (h *Handler) Level() slog.Level { return h.level.Level() }
 
 // SetLevel sets the minimum level of forwarded records, for all handlers that share state with this
 // one.
-func (b *Handler) SetLevel(level slog.Level) { b.level.Set(level) }
+func (h *Handler) SetLevel(level slog.Level) { h.level.Set(level) }
 
 // Lines returns the retained lines.
-func (b *Handler) Lines() *ringbuffer.Log[Line] { return b.lines }
+func (h *Handler) Lines() *ringbuffer.Log[Line] { return h.lines }
 
 // Enabled reports whether a record at level would be retained or forwarded.
-func (b *Handler) Enabled(ctx context.Context, level slog.Level) bool {
-	return level >= slog.LevelInfo || b.forwards(ctx, level)
+func (h *Handler) Enabled(ctx context.Context, level slog.Level) bool {
+	return level >= slog.LevelInfo || h.forwards(ctx, level)
 }
 
-func (b *Handler) forwards(ctx context.Context, level slog.Level) bool {
-	return level >= b.level.Level() && b.next.Enabled(ctx, level)
+func (h *Handler) forwards(ctx context.Context, level slog.Level) bool {
+	return level >= h.level.Level() && h.next.Enabled(ctx, level)
 }
 
 // Handle retains and forwards r according to its level. Frequently repeated warnings and errors are
 // counted instead.
-func (b *Handler) Handle(ctx context.Context, r slog.Record) error {
-	if b.isSuppressed(ctx, r) {
+func (h *Handler) Handle(ctx context.Context, r slog.Record) error {
+	if h.isSuppressed(ctx, r) {
 		return nil
 	}
-	return b.log(ctx, r)
+	return h.log(ctx, r)
 }
 
-func (b *Handler) log(ctx context.Context, r slog.Record) error {
+func (h *Handler) log(ctx context.Context, r slog.Record) error {
 	if r.Level >= slog.LevelInfo {
-		b.retain(ctx, r)
+		h.retain(ctx, r)
 	}
-	if !b.forwards(ctx, r.Level) {
+	if !h.forwards(ctx, r.Level) {
 		return nil
 	}
-	return b.next.Handle(ctx, r)
+	return h.next.Handle(ctx, r)
 }
 
-func (b *Handler) retain(ctx context.Context, r slog.Record) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	text := b.render(ctx, r)
-	b.lines.Add(Line{At: r.Time.UTC(), Level: r.Level, Text: strings.ToValidUTF8(string(text[:min(len(text), lineBytesMax)]), "")})
+func (h *Handler) retain(ctx context.Context, r slog.Record) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	text := h.render(ctx, r)
+	h.lines.Add(Line{At: r.Time.UTC(), Level: r.Level, Text: strings.ToValidUTF8(string(text[:min(len(text), lineBytesMax)]), "")})
 }
 
 // render formats r as a line, which is valid until the next call. The caller must hold mu.
-func (b *Handler) render(ctx context.Context, r slog.Record) []byte {
-	b.line.Reset()
-	_ = b.text.Handle(ctx, r) // writing to a buffer cannot fail
-	return bytes.TrimSuffix(b.line.Bytes(), []byte("\n"))
+func (h *Handler) render(ctx context.Context, r slog.Record) []byte {
+	h.line.Reset()
+	_ = h.text.Handle(ctx, r) // writing to a buffer cannot fail
+	return bytes.TrimSuffix(h.line.Bytes(), []byte("\n"))
 }
 
 // WithAttrs returns a handler that adds attrs to both forwarded and retained records.
-func (b *Handler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return &Handler{sharedState: b.sharedState, next: b.next.WithAttrs(attrs), text: b.text.WithAttrs(attrs)}
+func (h *Handler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return &Handler{sharedState: h.sharedState, next: h.next.WithAttrs(attrs), text: h.text.WithAttrs(attrs)}
 }
 
 // WithGroup returns a handler that applies the group to both forwarded and retained records.
-func (b *Handler) WithGroup(name string) slog.Handler {
-	return &Handler{sharedState: b.sharedState, next: b.next.WithGroup(name), text: b.text.WithGroup(name)}
+func (h *Handler) WithGroup(name string) slog.Handler {
+	return &Handler{sharedState: h.sharedState, next: h.next.WithGroup(name), text: h.text.WithGroup(name)}
 }
 
 // Mode is a log level with the name that settings and clients use for it.

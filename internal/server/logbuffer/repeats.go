@@ -80,16 +80,16 @@ func (r *repeatLimiter) keyOf(text []byte) uint64 {
 }
 
 // isSuppressed counts rec, and reports whether it is a repeat that should not be logged now.
-func (b *Handler) isSuppressed(ctx context.Context, rec slog.Record) bool {
+func (h *Handler) isSuppressed(ctx context.Context, rec slog.Record) bool {
 	if rec.Level < slog.LevelWarn {
 		return false
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	text := b.render(ctx, rec)
-	return !b.repeats.admit(text, func(suppressed int) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	text := h.render(ctx, rec)
+	return !h.repeats.admit(text, func(suppressed int) {
 		last := rec.Clone()
 		last.AddAttrs(slog.Int("repeated", suppressed))
-		_ = b.log(context.WithoutCancel(ctx), last) // as with any log line, there is nowhere to report the error
+		_ = h.log(context.WithoutCancel(ctx), last) // as with any log line, there is nowhere to report the error
 	})
 }

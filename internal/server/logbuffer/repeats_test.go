@@ -22,7 +22,7 @@ func TestHandler_CountsRepeatedWarnings(t *testing.T) {
 			log.Info("step", "n", i)
 		}
 		log.Warn("not written", "err", "the disk is on fire")
-		time.Sleep(time.Minute) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+		time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 		synctest.Wait()
 		text := out.String()
 		if n := strings.Count(text, "make journal"); n != 4 || !strings.Contains(text, `make journal 999: no space left" repeated=997`) {

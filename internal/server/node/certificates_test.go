@@ -45,26 +45,26 @@ func newCertFixture(t *testing.T) *certFixture {
 	return s
 }
 
-func (s *certFixture) must(err error) {
-	s.t.Helper()
+func (f *certFixture) must(err error) {
+	f.t.Helper()
 	if err != nil {
-		s.t.Fatal(err)
+		f.t.Fatal(err)
 	}
 }
 
-func (s *certFixture) newCA() *cert.Pair {
+func (f *certFixture) newCA() *cert.Pair {
 	ca, err := cert.NewAuthority(time.Now())
-	s.must(err)
+	f.must(err)
 	return ca
 }
 
 // issue returns a server and client certificate for db.test that expires in the given number of
 // days. Both key and change may be nil.
-func (s *certFixture) issue(ca *cert.Pair, days int, key crypto.Signer, change func(*x509.Certificate)) *cert.Pair {
+func (f *certFixture) issue(ca *cert.Pair, days int, key crypto.Signer, change func(*x509.Certificate)) *cert.Pair {
 	var err error
 	if key == nil {
 		key, err = cert.NewKey()
-		s.must(err)
+		f.must(err)
 	}
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: "db.test"}, DNSNames: []string{"db.test"}, NotBefore: time.Now().AddDate(0, 0, -2), NotAfter: time.Now().AddDate(0, 0, days),
@@ -74,74 +74,74 @@ func (s *certFixture) issue(ca *cert.Pair, days int, key crypto.Signer, change f
 		change(template)
 	}
 	leaf, err := ca.Sign(template, key.Public())
-	s.must(err)
+	f.must(err)
 	return &cert.Pair{Key: key, Leaf: leaf, Issuers: []*x509.Certificate{ca.Leaf}}
 }
 
-func (s *certFixture) newCert() *cert.Pair { return s.issue(s.ca, 30, nil, nil) }
+func (f *certFixture) newCert() *cert.Pair { return f.issue(f.ca, 30, nil, nil) }
 
 func withUsage(usage x509.ExtKeyUsage) func(*x509.Certificate) {
 	return func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{usage} }
 }
 
-func (s *certFixture) pfx(pair *cert.Pair, password string) []byte {
+func (f *certFixture) pfx(pair *cert.Pair, password string) []byte {
 	data, err := pair.PFX(password)
-	s.must(err)
+	f.must(err)
 	return data
 }
 
-func (s *certFixture) write(name string, data []byte) string {
-	file := filepath.Join(s.dir, name)
-	s.must(os.WriteFile(file+".tmp", data, 0o700))
-	s.must(os.Rename(file+".tmp", file))
+func (f *certFixture) write(name string, data []byte) string {
+	file := filepath.Join(f.dir, name)
+	f.must(os.WriteFile(file+".tmp", data, 0o700))
+	f.must(os.Rename(file+".tmp", file))
 	return file
 }
 
 // writeServerCert writes pair to the server's certificate file, and returns the setting that refers
 // to the file.
-func (s *certFixture) writeServerCert(pair *cert.Pair) string {
-	return "--Security.Certificate.Path=" + s.write("server.pfx", s.pfx(pair, ""))
+func (f *certFixture) writeServerCert(pair *cert.Pair) string {
+	return "--Security.Certificate.Path=" + f.write("server.pfx", f.pfx(pair, ""))
 }
 
 // script writes a shell script that runs in the fixture's directory, and returns the settings that
 // make it the certificate program with the given name.
-func (s *certFixture) script(name, text string) []string {
+func (f *certFixture) script(name, text string) []string {
 	if runtime.GOOS == "windows" {
-		s.t.Skip("needs a shell")
+		f.t.Skip("needs a shell")
 	}
 	key := "--Security.Certificate." + name + ".Exec"
-	return []string{key + "=sh", fmt.Sprintf("%s.Arguments=%q", key, s.write(name+".sh", []byte("cd \"$(dirname \"$0\")\"\n"+text)))}
+	return []string{key + "=sh", fmt.Sprintf("%s.Arguments=%q", key, f.write(name+".sh", []byte("cd \"$(dirname \"$0\")\"\n"+text)))}
 }
 
 // tryStart starts the node, in memory unless settings override that.
-func (s *certFixture) tryStart(settings ...string) error {
-	cfg, _, err := config.Parse(append([]string{"--DataDir=" + filepath.Join(s.dir, "data"), "--RunInMemory=true", "--ServerUrl=https://127.0.0.1:0"}, settings...), nil, nil)
+func (f *certFixture) tryStart(settings ...string) error {
+	cfg, _, err := config.Parse(append([]string{"--DataDir=" + filepath.Join(f.dir, "data"), "--RunInMemory=true", "--ServerUrl=https://127.0.0.1:0"}, settings...), nil, nil)
 	if err != nil {
 		return err
 	}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	s.must(err)
+	f.must(err)
 	n, err := node.Start(node.Options{Config: cfg, Logger: slog.New(slog.DiscardHandler), URL: "https://" + l.Addr().String(), Hosts: []string{"127.0.0.1"}, Listeners: []net.Listener{l}})
 	if err == nil {
-		s.Node, s.address, s.kill = n, l.Addr().String(), sync.OnceFunc(func() { s.must(n.Kill()) })
-		s.t.Cleanup(s.kill)
+		f.Node, f.address, f.kill = n, l.Addr().String(), sync.OnceFunc(func() { f.must(n.Kill()) })
+		f.t.Cleanup(f.kill)
 	}
 	return err
 }
 
 // transport returns a transport that verifies the server as db.test. Like a browser, it only sends
 // a client certificate whose issuer the server lists.
-func (s *certFixture) transport(client *cert.Pair) *http.Transport {
+func (f *certFixture) transport(client *cert.Pair) *http.Transport {
 	c := &tls.Config{ServerName: "db.test", RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{*client.TLS()}}
-	c.RootCAs.AddCert(s.ca.Leaf)
+	c.RootCAs.AddCert(f.ca.Leaf)
 	return &http.Transport{TLSClientConfig: c, DisableKeepAlives: true}
 }
 
 // send sends a request, and returns the status, headers and body as one string, or the text of the
 // error.
-func (s *certFixture) send(transport *http.Transport, method, path string, body any) string {
+func (f *certFixture) send(transport *http.Transport, method, path string, body any) string {
 	text, _ := json.Marshal(body)
-	req, _ := http.NewRequestWithContext(s.t.Context(), method, "https://"+s.address+path, strings.NewReader(string(text)))
+	req, _ := http.NewRequestWithContext(f.t.Context(), method, "https://"+f.address+path, strings.NewReader(string(text)))
 	if body == nil {
 		// keep net/http from hiding a broken connection by retrying
 		req.Body, req.ContentLength, req.GetBody = io.NopCloser(strings.NewReader("")), -1, nil
@@ -157,31 +157,31 @@ func (s *certFixture) send(transport *http.Transport, method, path string, body 
 	return fmt.Sprintf("status %d %v %s", resp.StatusCode, resp.Header, text)
 }
 
-func (s *certFixture) want(client *cert.Pair, method, path string, body any, want string) {
-	s.t.Helper()
-	wantText(s.t, s.send(s.transport(client), method, path, body), want)
+func (f *certFixture) want(client *cert.Pair, method, path string, body any, want string) {
+	f.t.Helper()
+	wantText(f.t, f.send(f.transport(client), method, path, body), want)
 }
 
-func (s *certFixture) wantCaller(client *cert.Pair, want string) {
-	s.t.Helper()
-	transport := s.transport(client)
+func (f *certFixture) wantCaller(client *cert.Pair, want string) {
+	f.t.Helper()
+	transport := f.transport(client)
 	// always send the certificate, so that a rejection is about that certificate
 	if !strings.HasPrefix(want, "Cluster") {
 		transport.TLSClientConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return client.TLS(), nil }
 	}
-	wantText(s.t, s.send(transport, "GET", "/certificates/whoami", nil), want)
+	wantText(f.t, f.send(transport, "GET", "/certificates/whoami", nil), want)
 }
 
-func (s *certFixture) presents(pair *cert.Pair, name string, protocols ...string) bool {
-	conn, err := tls.Dial("tcp", s.address, &tls.Config{ServerName: name, NextProtos: append(protocols, "http/1.1"), InsecureSkipVerify: true})
-	s.must(err)
+func (f *certFixture) presents(pair *cert.Pair, name string, protocols ...string) bool {
+	conn, err := tls.Dial("tcp", f.address, &tls.Config{ServerName: name, NextProtos: append(protocols, "http/1.1"), InsecureSkipVerify: true})
+	f.must(err)
 	defer conn.Close()
 	return conn.ConnectionState().PeerCertificates[0].Equal(pair.Leaf)
 }
 
-func (s *certFixture) awaitPresented(pair *cert.Pair) {
-	s.t.Helper()
-	acmetest.Await(s.t, "the certificate", func() bool { return s.presents(pair, "db.test") })
+func (f *certFixture) awaitPresented(pair *cert.Pair) {
+	f.t.Helper()
+	acmetest.Await(f.t, "the certificate", func() bool { return f.presents(pair, "db.test") })
 }
 
 const refreshPath, replacePath = "/admin/certificates/refresh", "/admin/certificates/replace-cluster-cert?replaceImmediately=true"
@@ -323,8 +323,8 @@ func TestWellKnown_AreAdministrators(t *testing.T) {
 }
 
 // lookalikeCA returns a CA with the same name as ca but a different key.
-func (s *certFixture) lookalikeCA(ca *cert.Pair) *cert.Pair {
-	return s.issue(s.newCA(), 1, nil, func(c *x509.Certificate) {
+func (f *certFixture) lookalikeCA(ca *cert.Pair) *cert.Pair {
+	return f.issue(f.newCA(), 1, nil, func(c *x509.Certificate) {
 		c.IsCA, c.BasicConstraintsValid, c.RawSubject = true, true, ca.Leaf.RawSubject
 	})
 }

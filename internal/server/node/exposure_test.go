@@ -19,8 +19,8 @@ type fakeAddrListener struct {
 	addr string
 }
 
-func (b fakeAddrListener) Addr() net.Addr {
-	return net.TCPAddrFromAddrPort(netip.MustParseAddrPort(b.addr))
+func (l fakeAddrListener) Addr() net.Addr {
+	return net.TCPAddrFromAddrPort(netip.MustParseAddrPort(l.addr))
 }
 
 // exposureWarnings is a log writer that sends one element for each warning about an unauthenticated

@@ -119,30 +119,30 @@ func (s *shopClient) stream(query string) *streamReader {
 
 // want reads to the end of a batch or of the stream, checks that the text contains all parts, and
 // returns the ID of the batch.
-func (l *streamReader) want(parts ...string) (batch string) {
-	l.t.Helper()
+func (r *streamReader) want(parts ...string) (batch string) {
+	r.t.Helper()
 	text := ""
 	for heartbeats := 0; heartbeats < 100; {
-		line, err := l.ReadString('\n')
+		line, err := r.ReadString('\n')
 		if line == "\n" {
 			heartbeats++
 			continue
 		}
 		var end struct{ EndOfBatch, Closed string }
 		if err != nil || json.Unmarshal([]byte(line), &end) != nil {
-			l.t.Fatalf("after %q came %q, %v", text, line, err)
+			r.t.Fatalf("after %q came %q, %v", text, line, err)
 		}
 		if text += line; end.EndOfBatch+end.Closed != "" {
-			wantParts(l.t, text, parts...)
+			wantParts(r.t, text, parts...)
 			return end.EndOfBatch
 		}
 	}
-	l.t.Fatalf("only heartbeats after %q", text)
+	r.t.Fatalf("only heartbeats after %q", text)
 	return ""
 }
 
 func advanceTime(d time.Duration) {
-	time.Sleep(d) //nolint:forbidigo // of the bubble: no time passes
+	time.Sleep(d) //nolint:forbidigo // virtual time
 	synctest.Wait()
 }
 

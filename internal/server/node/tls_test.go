@@ -56,7 +56,7 @@ func TestSecured_AcceptsOnlyRegisteredCertificates(t *testing.T) {
 	settings := n.TLS(nil)
 	// only sent if the server lists its issuer
 	settings.Certificates = []tls.Certificate{*reader.TLS()}
-	feed, _, err := websocket.Dial(ctx, n.URL+"/databases/Shop/changes", &websocket.DialOptions{ //nolint:bodyclose // the socket has it
+	feed, _, err := websocket.Dial(ctx, n.URL+"/databases/Shop/changes", &websocket.DialOptions{ //nolint:bodyclose // the WebSocket owns the body
 		HTTPClient: &http.Client{Transport: &http.Transport{TLSClientConfig: settings}},
 	})
 	if err != nil {

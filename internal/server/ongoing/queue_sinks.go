@@ -47,7 +47,7 @@ func checkQueueSink(o boundTask, _ state.OngoingTask, change *Change) error {
 		_, err = o.newConsumer(to, node, nil)
 	}
 	if err != nil {
-		return nil //nolint:nilerr // what is wrong with the connection string alone is for the task to tell: it is corrected apart, and differs between environments
+		return nil //nolint:nilerr // the task reports errors of the connection string, which is edited separately
 	}
 	for i, s := range def.Scripts {
 		if _, err := o.newConsumer(to, node, s.Queues); err != nil {

@@ -177,9 +177,9 @@ func TestStatus_FinishedOperationsExpire(t *testing.T) {
 		r := start(t)
 		id := mustStart(t, r, func(context.Context, func(any)) (any, error) { return nil, nil })
 		long := mustStart(t, r, waitForCancel)
-		time.Sleep(59 * time.Minute) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+		time.Sleep(59 * time.Minute) //nolint:forbidigo // virtual time
 		wantState(t, r, id, operation.Completed)
-		time.Sleep(2 * time.Minute) //nolint:forbidigo // as above
+		time.Sleep(2 * time.Minute) //nolint:forbidigo // virtual time
 		_, err := r.Status("", id)
 		wantKind(t, err, fault.NotFound)
 		wantState(t, r, long, operation.InProgress)
@@ -205,7 +205,7 @@ func TestIDs_AreUniqueAcrossRestarts(t *testing.T) {
 		if len(slices.Compact(ids)) != 20 {
 			t.Errorf("ids repeat: %v", ids)
 		}
-		time.Sleep(time.Second) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+		time.Sleep(time.Second) //nolint:forbidigo // virtual time
 		after := start(t)
 		if id := after.Reserve("Shop"); id <= ids[19] || id > 1<<53 {
 			t.Errorf("id %d after a restart, %d before", id, ids[19])

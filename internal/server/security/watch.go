@@ -36,16 +36,16 @@ func (s *Service) Watch(conn io.Closer, check func() error) (done func()) {
 
 // recheck closes the connections whose check fails. It skips watches that were added since the
 // previous call, so that a request that revokes its own certificate still gets its response.
-func (r *watchSet) recheck() {
+func (s *watchSet) recheck() {
 	var due []*connWatch
-	r.mu.Lock()
-	for w := range r.watches {
+	s.mu.Lock()
+	for w := range s.watches {
 		if w.seen {
 			due = append(due, w)
 		}
 		w.seen = true
 	}
-	r.mu.Unlock()
+	s.mu.Unlock()
 	for _, w := range due {
 		if w.check() != nil {
 			_ = w.conn.Close() // closing the connection ends its handler

@@ -46,61 +46,61 @@ func newFakeNode(t *testing.T, connectErrs ...error) *fakeNode {
 	return s
 }
 
-func (s *fakeNode) NodeTag() string { return "A" }
+func (n *fakeNode) NodeTag() string { return "A" }
 
-func (s *fakeNode) isRevisionsSubscription(_, _ string) bool { return false }
+func (n *fakeNode) isRevisionsSubscription(_, _ string) bool { return false }
 
-func (s *fakeNode) authorize(_ context.Context, _ net.Conn, database string, revoke func()) (func(), error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.revoke = revoke; database == "Secret" {
+func (n *fakeNode) authorize(_ context.Context, _ net.Conn, database string, revoke func()) (func(), error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.revoke = revoke; database == "Secret" {
 		return nil, errors.New("no access")
 	}
 	return func() {}, nil
 }
 
-func (s *fakeNode) connect(_ context.Context, _, _ string, o subscription.WorkerOptions) (_ worker, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.options = o; len(s.connectErrs) > 0 {
-		err, s.connectErrs = s.connectErrs[0], s.connectErrs[1:]
+func (n *fakeNode) connect(_ context.Context, _, _ string, o subscription.WorkerOptions) (_ worker, err error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.options = o; len(n.connectErrs) > 0 {
+		err, n.connectErrs = n.connectErrs[0], n.connectErrs[1:]
 	}
-	return s, err
+	return n, err
 }
 
-func (s *fakeNode) Next(ctx context.Context) (*subscription.Batch, error) {
+func (n *fakeNode) Next(ctx context.Context) (*subscription.Batch, error) {
 	select {
-	case b := <-s.batches:
+	case b := <-n.batches:
 		return b, nil
-	case <-s.ended:
-		return nil, s.cause
+	case <-n.ended:
+		return nil, n.cause
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
-func (s *fakeNode) Ack(ctx context.Context, id string, _ []subscription.Failure) error {
+func (n *fakeNode) Ack(ctx context.Context, id string, _ []subscription.Failure) error {
 	err := ctx.Err()
 	if err == nil {
-		s.acked <- id
+		n.acked <- id
 	}
 	return err
 }
 
-func (s *fakeNode) Done() <-chan struct{} { return s.ended }
-func (s *fakeNode) Err() error            { return s.cause }
-func (s *fakeNode) Release(string)        { s.released.Store(true) }
-func (s *fakeNode) Close()                { s.closed.Store(true) }
+func (n *fakeNode) Done() <-chan struct{} { return n.ended }
+func (n *fakeNode) Err() error            { return n.cause }
+func (n *fakeNode) Release(string)        { n.released.Store(true) }
+func (n *fakeNode) Close()                { n.closed.Store(true) }
 
-func (s *fakeNode) end(cause error) {
-	s.cause = cause
-	close(s.ended)
+func (n *fakeNode) end(cause error) {
+	n.cause = cause
+	close(n.ended)
 }
 
-func (s *fakeNode) wantClosed(want bool) {
-	s.t.Helper()
-	if synctest.Wait(); s.closed.Load() != want {
-		s.t.Fatalf("the worker is closed: %t, want %t", !want, want)
+func (n *fakeNode) wantClosed(want bool) {
+	n.t.Helper()
+	if synctest.Wait(); n.closed.Load() != want {
+		n.t.Fatalf("the worker is closed: %t, want %t", !want, want)
 	}
 }
 
@@ -110,10 +110,10 @@ type client struct {
 	in *json.Decoder
 }
 
-func (s *fakeNode) dial() *client {
+func (n *fakeNode) dial() *client {
 	ours, theirs := net.Pipe()
-	s.server.start(theirs)
-	return &client{Conn: ours, t: s.t, in: json.NewDecoder(ours)}
+	n.server.start(theirs)
+	return &client{Conn: ours, t: n.t, in: json.NewDecoder(ours)}
 }
 
 func headerOf(version int) string {
@@ -121,9 +121,9 @@ func headerOf(version int) string {
 }
 
 // open connects a client, and sends the header and the options.
-func (s *fakeNode) open(version int) *client {
-	s.t.Helper()
-	c := s.dial()
+func (n *fakeNode) open(version int) *client {
+	n.t.Helper()
+	c := n.dial()
 	c.send(headerOf(version))
 	c.want(fmt.Sprintf(`{"Status":"Ok","Message":null,"Version":%d,"LicensedFeatures":{"DataCompression":false}}`, version))
 	c.send(`{"SubscriptionName":"feed","TimeToWaitBeforeConnectionRetry":"00:00:05.0000000","Strategy":"TakeOver","MaxDocsPerBatch":7,"CloseWhenNoDocsLeft":true,"WorkerId":"w1"}` + "\n")
@@ -131,10 +131,10 @@ func (s *fakeNode) open(version int) *client {
 }
 
 // openWithBatch returns a client that has read a batch and not yet acknowledged it.
-func (s *fakeNode) openWithBatch() *client {
-	s.t.Helper()
-	c := s.open(versionBase)
-	s.batches <- &subscription.Batch{ID: "1", Items: []subscription.Item{{Data: []byte(`{}`)}}}
+func (n *fakeNode) openWithBatch() *client {
+	n.t.Helper()
+	c := n.open(versionBase)
+	n.batches <- &subscription.Batch{ID: "1", Items: []subscription.Item{{Data: []byte(`{}`)}}}
 	c.want("Accepted", `"Data"`, "EndOfBatch")
 	return c
 }

@@ -39,6 +39,6 @@ type peekedTLSConn struct {
 	tlsConn *tls.Conn
 }
 
-func (c peekedTLSConn) ConnectionState() tls.ConnectionState { return c.tlsConn.ConnectionState() }
+func (t peekedTLSConn) ConnectionState() tls.ConnectionState { return t.tlsConn.ConnectionState() }
 
-func (c peekedTLSConn) CloseWrite() error { return c.tlsConn.CloseWrite() }
+func (t peekedTLSConn) CloseWrite() error { return t.tlsConn.CloseWrite() }

@@ -227,18 +227,18 @@ type protocolListener struct {
 	close  func()
 }
 
-func (q *protocolListener) Accept() (net.Conn, error) {
+func (l *protocolListener) Accept() (net.Conn, error) {
 	select {
-	case conn := <-q.conns:
+	case conn := <-l.conns:
 		return conn, nil
-	case <-q.closed:
+	case <-l.closed:
 		return nil, net.ErrClosed
 	}
 }
 
-func (q *protocolListener) Close() error {
-	q.close()
+func (l *protocolListener) Close() error {
+	l.close()
 	return nil
 }
 
-func (q *protocolListener) Addr() net.Addr { return q.addr }
+func (l *protocolListener) Addr() net.Addr { return l.addr }

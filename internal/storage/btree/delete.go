@@ -181,10 +181,10 @@ func (t *Tree) loadSiblings(parent node, level, i int) (siblings, error) {
 }
 
 // mergedBytes returns the space that the entries of both pages would take in one.
-func (p *siblings) mergedBytes() int {
-	n := p.left.used() + p.right.used()
-	if p.left.isBranch() {
-		n += len(p.sep) // the separator moves down as the key of right's first child
+func (s *siblings) mergedBytes() int {
+	n := s.left.used() + s.right.used()
+	if s.left.isBranch() {
+		n += len(s.sep) // the separator moves down as the key of right's first child
 	}
 	return n
 }
@@ -257,11 +257,11 @@ func (t *Tree) borrow(p siblings) (err error) {
 // rebalancer presents the entries of two siblings as one sequence.
 type rebalancer struct{ left, right node }
 
-func (s *rebalancer) entry(j int) (entry, bool) {
-	if n := s.left.count(); j >= n {
-		return s.right.entry(j - n)
+func (r *rebalancer) entry(j int) (entry, bool) {
+	if n := r.left.count(); j >= n {
+		return r.right.entry(j - n)
 	}
-	return s.left.entry(j)
+	return r.left.entry(j)
 }
 
 // moveBetween moves entries between two sibling leaves until the left one has at entries.

@@ -21,41 +21,41 @@ type branchlessSearch struct {
 
 // begin starts a search for key among the entries of n from index from on. It returns false if an
 // entry is malformed.
-func (h *branchlessSearch) begin(n node, from int, key []byte) (ok bool) {
+func (s *branchlessSearch) begin(n node, from int, key []byte) (ok bool) {
 	count := n.count()
-	h.p, h.lo, h.remaining = (*[page.SizeBytes]byte)(n), from, 0
+	s.p, s.lo, s.remaining = (*[page.SizeBytes]byte)(n), from, 0
 	if count-from <= smallSearchMax {
 		return true
 	}
 	skip, order, ok := n.commonPrefix(from, count, key)
 	switch {
 	case order < 0:
-		h.lo = count
+		s.lo = count
 	case order == 0 && ok:
-		h.skip, h.want, h.remaining = skip, keyHead(key[skip:]), count-from
+		s.skip, s.want, s.remaining = skip, keyHead(key[skip:]), count-from
 	}
 	return ok
 }
 
 // middle returns the index of the entry whose head the next step needs. remaining must be positive.
-func (h *branchlessSearch) middle() int { return h.lo + h.remaining>>1 }
+func (s *branchlessSearch) middle() int { return s.lo + s.remaining>>1 }
 
 // step halves the remaining range, given the head of the middle entry. It does nothing if one entry
 // remains.
-func (h *branchlessSearch) step(middle uint64) {
-	half := h.remaining >> 1
-	h.lo += half & -boolToInt(middle < h.want)
-	h.remaining -= half
+func (s *branchlessSearch) step(middle uint64) {
+	half := s.remaining >> 1
+	s.lo += half & -boolToInt(middle < s.want)
+	s.remaining -= half
 }
 
 // finish returns the same results as node.search, after the last step. It compares full keys to
 // decide between equal heads.
-func (h *branchlessSearch) finish(key []byte) (i int, found, ok bool) {
-	n, lo := node(h.p[:]), h.lo
-	if h.remaining == 0 {
+func (s *branchlessSearch) finish(key []byte) (i int, found, ok bool) {
+	n, lo := node(s.p[:]), s.lo
+	if s.remaining == 0 {
 		return n.bisect(lo, n.count(), key)
 	}
-	if lo += boolToInt(headAfter(h.p, lo, h.skip) < h.want); lo == n.count() {
+	if lo += boolToInt(headAfter(s.p, lo, s.skip) < s.want); lo == n.count() {
 		return lo, false, true
 	}
 	at, ok := n.keyAt(n.off(lo))

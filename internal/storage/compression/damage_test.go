@@ -31,12 +31,12 @@ const pageBytes = 8192 // page size of the data file
 // copy.
 type fallbackCounter struct{ count int }
 
-func (r *fallbackCounter) Enabled(context.Context, slog.Level) bool { return true }
-func (r *fallbackCounter) WithAttrs([]slog.Attr) slog.Handler       { return r }
-func (r *fallbackCounter) WithGroup(string) slog.Handler            { return r }
-func (r *fallbackCounter) Handle(_ context.Context, record slog.Record) error {
+func (c *fallbackCounter) Enabled(context.Context, slog.Level) bool { return true }
+func (c *fallbackCounter) WithAttrs([]slog.Attr) slog.Handler       { return c }
+func (c *fallbackCounter) WithGroup(string) slog.Handler            { return c }
+func (c *fallbackCounter) Handle(_ context.Context, record slog.Record) error {
 	if record.Message == "dictionary read from a copy" {
-		r.count++
+		c.count++
 	}
 	return nil
 }

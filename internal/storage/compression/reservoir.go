@@ -15,11 +15,11 @@ type reservoir struct {
 }
 
 // offer may add a copy of value to the sample. For a long value, it keeps a randomly placed part.
-func (s *reservoir) offer(value []byte, rng rand.Source) {
-	s.seen++
-	slot := uint64(len(s.items))
+func (r *reservoir) offer(value []byte, rng rand.Source) {
+	r.seen++
+	slot := uint64(len(r.items))
 	if slot >= samplesMax {
-		if slot = rng.Uint64() % s.seen; slot >= samplesMax {
+		if slot = rng.Uint64() % r.seen; slot >= samplesMax {
 			return
 		}
 	}
@@ -27,51 +27,51 @@ func (s *reservoir) offer(value []byte, rng rand.Source) {
 		from := int(rng.Uint64() % uint64(excess+1))
 		value = value[from : from+zdict.SampleBytesMax]
 	}
-	if slot == uint64(len(s.items)) {
-		s.items = append(s.items, nil)
+	if slot == uint64(len(r.items)) {
+		r.items = append(r.items, nil)
 	}
-	s.items[slot] = append(s.items[slot][:0], value...)
+	r.items[slot] = append(r.items[slot][:0], value...)
 }
 
 // merge moves the samples of t into s, and leaves t empty. Once s is full, each of its slots is
 // replaced with a probability equal to t's share of all values seen.
-func (s *reservoir) merge(t *reservoir, rng rand.Source) {
-	seen := s.seen + t.seen
-	for len(s.items) < samplesMax && len(t.items) > 0 {
-		s.items = append(s.items, t.popRandom(rng))
+func (r *reservoir) merge(t *reservoir, rng rand.Source) {
+	seen := r.seen + t.seen
+	for len(r.items) < samplesMax && len(t.items) > 0 {
+		r.items = append(r.items, t.popRandom(rng))
 	}
-	for i := range s.items {
+	for i := range r.items {
 		if len(t.items) == 0 {
 			break
 		}
 		if rng.Uint64()%seen < t.seen {
-			s.items[i] = t.popRandom(rng)
+			r.items[i] = t.popRandom(rng)
 		}
 	}
-	s.seen = seen
+	r.seen = seen
 	t.items, t.seen = nil, 0
 }
 
 // popRandom removes and returns a random sample.
-func (s *reservoir) popRandom(rng rand.Source) []byte {
-	i, last := int(rng.Uint64()%uint64(len(s.items))), len(s.items)-1
-	taken := s.items[i]
-	s.items[i], s.items[last] = s.items[last], nil
-	s.items = s.items[:last]
+func (r *reservoir) popRandom(rng rand.Source) []byte {
+	i, last := int(rng.Uint64()%uint64(len(r.items))), len(r.items)-1
+	taken := r.items[i]
+	r.items[i], r.items[last] = r.items[last], nil
+	r.items = r.items[:last]
 	return taken
 }
 
 // shuffled shuffles the samples and returns them. Without that, the earliest values would come
 // first.
-func (s *reservoir) shuffled(rng rand.Source) [][]byte {
-	rand.New(rng).Shuffle(len(s.items), func(i, j int) { s.items[i], s.items[j] = s.items[j], s.items[i] })
-	return s.items
+func (r *reservoir) shuffled(rng rand.Source) [][]byte {
+	rand.New(rng).Shuffle(len(r.items), func(i, j int) { r.items[i], r.items[j] = r.items[j], r.items[i] })
+	return r.items
 }
 
 // wipe overwrites the samples.
-func (s *reservoir) wipe() {
-	for _, b := range s.items {
+func (r *reservoir) wipe() {
+	for _, b := range r.items {
 		clear(b[:cap(b)])
 	}
-	s.items = nil
+	r.items = nil
 }

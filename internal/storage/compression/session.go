@@ -185,14 +185,14 @@ func (s *Session) encoder(id uint32) (*zdict.Encoder, error) {
 }
 
 // record adds a stored value to the statistics and the samples.
-func (l *nameState) record(value []byte, stored int, rng rand.Source) {
+func (s *nameState) record(value []byte, stored int, rng rand.Source) {
 	if len(value) < zdict.CompressBytesMin || len(value) > zdict.DictionaryValueBytesMax {
 		return
 	}
-	l.values++
-	l.raw += len(value)
-	l.stored += stored
-	if l.collecting {
-		l.samples.offer(value, rng)
+	s.values++
+	s.raw += len(value)
+	s.stored += stored
+	if s.collecting {
+		s.samples.offer(value, rng)
 	}
 }

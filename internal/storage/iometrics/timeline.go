@@ -25,23 +25,23 @@ var shades = []rune(" ▁▂▃▄▅▆▇█")
 // Draw writes x to w as text. For each environment it writes one row per track, in which each
 // column covers an equal time slice and shows how busy the disk was. The rows are followed by
 // statistics per kind of operation, and by the longest and the failed operations.
-func (p Timeline) Draw(w io.Writer, x Export) error {
-	if p.Width == 0 {
-		p.Width = 100
+func (t Timeline) Draw(w io.Writer, x Export) error {
+	if t.Width == 0 {
+		t.Width = 100
 	}
-	p.Width = min(max(p.Width, 10), timelineWidthMax)
+	t.Width = min(max(t.Width, 10), timelineWidthMax)
 	var b strings.Builder
 	fmt.Fprintf(&b, "database %s on node %s, recorded %s\n", printable(x.Database), printable(x.Node), formatTime(x.Taken))
 	for _, env := range x.Environments {
 		fmt.Fprintf(&b, "\n%s (%s) in %s\n", printable(env.Name), printable(env.Type), printable(env.Path))
-		p.drawEnvironment(&b, env)
+		t.drawEnvironment(&b, env)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
-func (p Timeline) drawEnvironment(b *strings.Builder, env Environment) {
-	events := p.visibleEvents(env.Events)
+func (t Timeline) drawEnvironment(b *strings.Builder, env Environment) {
+	events := t.visibleEvents(env.Events)
 	if len(events) == 0 {
 		b.WriteString("  no events\n")
 		return
@@ -50,18 +50,18 @@ func (p Timeline) drawEnvironment(b *strings.Builder, env Environment) {
 	if env.Lost > 0 && len(events) == len(env.Events) {
 		fmt.Fprintf(b, "  %d events before these were not kept\n", env.Lost)
 	}
-	p.drawTracks(b, events, from, to)
+	t.drawTracks(b, events, from, to)
 	writeStats(b, events)
 	writeLongest(b, events)
 }
 
 // visibleEvents returns the events that end within the time range being drawn.
-func (p Timeline) visibleEvents(events []Event) []Event {
-	if p.Last == 0 || len(events) == 0 {
+func (t Timeline) visibleEvents(events []Event) []Event {
+	if t.Last == 0 || len(events) == 0 {
 		return events
 	}
 	_, to := timeRange(events)
-	return slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return e.End().Before(to.Add(-p.Last)) })
+	return slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return e.End().Before(to.Add(-t.Last)) })
 }
 
 // timeRange returns the earliest start and the latest end of events, which must not be empty.
@@ -79,16 +79,16 @@ func timeRange(events []Event) (from, to time.Time) {
 }
 
 // drawTracks draws the time axis and, below it, one row per track.
-func (p Timeline) drawTracks(b *strings.Builder, events []Event, from, to time.Time) {
-	width := time.Duration(p.Width)
+func (t Timeline) drawTracks(b *strings.Builder, events []Event, from, to time.Time) {
+	width := time.Duration(t.Width)
 	column := max(to.Sub(from)/width, 1)
 	if column*width < to.Sub(from) {
 		column++ // round up, so that the last event falls into the last column
 	}
 	left, right := formatTime(from), "+"+formatDuration(to.Sub(from))
-	fmt.Fprintf(b, "  %s%s%s, %s a column\n", left, strings.Repeat(" ", max(1, p.Width+10-len(left)-len(right))), right, formatDuration(column))
+	fmt.Fprintf(b, "  %s%s%s, %s a column\n", left, strings.Repeat(" ", max(1, t.Width+10-len(left)-len(right))), right, formatDuration(column))
 	for track := range trackEnd {
-		line, busy := drawTrack(events, track, from, column, p.Width)
+		line, busy := drawTrack(events, track, from, column, t.Width)
 		if busy {
 			fmt.Fprintf(b, "  %-8s|%s|\n", track, line)
 		}

@@ -66,8 +66,8 @@ type minute struct {
 	time, longest int64
 }
 
-func (f *kindStats) add(s *slot) {
-	t := &f.totals
+func (k *kindStats) add(s *slot) {
+	t := &k.totals
 	t.Count++
 	t.Bytes += s.bytes
 	t.Time += time.Duration(s.duration)
@@ -76,11 +76,11 @@ func (f *kindStats) add(s *slot) {
 	if s.failed {
 		t.Failed++
 	}
-	if f.minutes == nil {
-		f.minutes = new([MinutesMax]minute)
+	if k.minutes == nil {
+		k.minutes = new([MinutesMax]minute)
 	}
 	number := (s.start + s.duration) / int64(time.Minute)
-	m := &f.minutes[uint64(number)%MinutesMax]
+	m := &k.minutes[uint64(number)%MinutesMax]
 	if m.number != number {
 		*m = minute{number: number}
 	}

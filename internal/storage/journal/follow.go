@@ -112,7 +112,7 @@ func (f *Follower) read(p Position) (Header, []byte, error) {
 	}
 	stored, decodeErr := storedBytes(head)
 	if decodeErr != nil {
-		return Header{}, nil, nil //nolint:nilerr // what is no record is not an error of reading
+		return Header{}, nil, nil //nolint:nilerr // an invalid record is not a read error
 	}
 	record, err := f.window.bytes(p.Off, HeaderBytes+stored)
 	if err != nil {

@@ -129,7 +129,7 @@ func NewerVersion(head []byte, read func(n int) ([]byte, error)) (found uint16, 
 	binary.LittleEndian.PutUint16(patched[versionOff:], Version)
 	stored, err := storedBytes(patched)
 	if err != nil {
-		return found, nil //nolint:nilerr // what makes no sense in our version does in another
+		return found, nil //nolint:nilerr // another version may define this input
 	}
 	whole, err := read(HeaderBytes + stored)
 	if err != nil || len(whole) < HeaderBytes+stored {

@@ -15,10 +15,10 @@ type countingPrefetcher struct {
 	locations int
 }
 
-func (r *countingPrefetcher) InMemory() bool { return true }
+func (p *countingPrefetcher) InMemory() bool { return true }
 
-func (r *countingPrefetcher) Prefetch(at []page.Location) uint64 {
-	r.locations += len(at)
+func (p *countingPrefetcher) Prefetch(at []page.Location) uint64 {
+	p.locations += len(at)
 	return 0
 }
 

@@ -187,47 +187,47 @@ type batchVerifier struct {
 	failed  bool
 }
 
-func (s *batchVerifier) add(e entry) {
+func (v *batchVerifier) add(e entry) {
 	if len(e.id) != rowIDBytes {
-		s.failed = true
+		v.failed = true
 		return
 	}
-	s.checker.key = append(s.checker.key[:0], e.key...)
-	if s.index.allowsDuplicates() {
-		s.checker.key = append(s.checker.key, e.id...)
+	v.checker.key = append(v.checker.key[:0], e.key...)
+	if v.index.allowsDuplicates() {
+		v.checker.key = append(v.checker.key, e.id...)
 	}
-	if s.entries > 0 && bytes.Compare(s.checker.key, s.last) <= 0 {
-		s.failed = true
+	if v.entries > 0 && bytes.Compare(v.checker.key, v.last) <= 0 {
+		v.failed = true
 	}
-	s.last = append(s.last[:0], s.checker.key...)
-	s.keys = append(s.keys, e.key...)
-	s.batch.IDs[s.n] = section.RowID(binary.BigEndian.Uint64(e.id))
-	s.ends[s.n] = len(s.keys)
-	s.n++
-	s.entries++
-	if s.n == s.rows.BatchSize() {
-		s.flush()
+	v.last = append(v.last[:0], v.checker.key...)
+	v.keys = append(v.keys, e.key...)
+	v.batch.IDs[v.n] = section.RowID(binary.BigEndian.Uint64(e.id))
+	v.ends[v.n] = len(v.keys)
+	v.n++
+	v.entries++
+	if v.n == v.rows.BatchSize() {
+		v.flush()
 	}
 }
 
 // flush fetches and verifies the rows of the current batch, and empties it.
-func (s *batchVerifier) flush() {
-	got, err := s.rows.GetBatch(s.batch, s.n)
-	s.failed = s.failed || err != nil
+func (v *batchVerifier) flush() {
+	got, err := v.rows.GetBatch(v.batch, v.n)
+	v.failed = v.failed || err != nil
 	from := 0
-	for i, b := range s.batch.Rows[:got] {
+	for i, b := range v.batch.Rows[:got] {
 		var row Row
-		if s.checker.table.parseRow(s.batch.IDs[i], b, &row) != nil || row.Verify() != nil {
-			s.failed = true
+		if v.checker.table.parseRow(v.batch.IDs[i], b, &row) != nil || row.Verify() != nil {
+			v.failed = true
 			return
 		}
-		s.checker.key = s.index.appendKey(s.checker.key[:0], &row)
-		if !bytes.Equal(s.checker.key, s.keys[from:s.ends[i]]) {
-			s.failed = true
+		v.checker.key = v.index.appendKey(v.checker.key[:0], &row)
+		if !bytes.Equal(v.checker.key, v.keys[from:v.ends[i]]) {
+			v.failed = true
 		}
-		from = s.ends[i]
+		from = v.ends[i]
 	}
-	s.n, s.keys = 0, s.keys[:0]
+	v.n, v.keys = 0, v.keys[:0]
 }
 
 // entry is an entry of any kind of index: its key without the row ID, and the encoded row ID.

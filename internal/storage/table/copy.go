@@ -54,26 +54,26 @@ type tableCopier struct {
 }
 
 // Names returns the names of the table's sections and index trees.
-func (p *tableCopier) Names() []string {
-	names := []string{p.table.rows}
-	for _, ix := range p.order {
+func (c *tableCopier) Names() []string {
+	names := []string{c.table.rows}
+	for _, ix := range c.order {
 		names = append(names, ix.tree)
 	}
 	return names
 }
 
 // Entries returns the total number of entries in all indexes.
-func (p *tableCopier) Entries(from storage.Tx) (n uint64) {
-	for _, ix := range p.order {
+func (c *tableCopier) Entries(from storage.Tx) (n uint64) {
+	for _, ix := range c.order {
 		n += ix.entries(from)
 	}
 	return n
 }
 
 // Copy copies index entries, and the rows of the leading index, until the batch is full.
-func (p *tableCopier) Copy(b *storage.Batch) (done bool, err error) {
-	for p.done < len(p.order) {
-		s, err := p.begin(b)
+func (c *tableCopier) Copy(b *storage.Batch) (done bool, err error) {
+	for c.done < len(c.order) {
+		s, err := c.begin(b)
 		if err != nil {
 			return false, err
 		}
@@ -84,19 +84,19 @@ func (p *tableCopier) Copy(b *storage.Batch) (done bool, err error) {
 		if !ended {
 			return false, nil
 		}
-		p.done++
-		p.last = nil
+		c.done++
+		c.last = nil
 	}
-	return true, p.checkCounts(b.From)
+	return true, c.checkCounts(b.From)
 }
 
 // checkCounts returns an error unless every index has exactly one entry per row. Otherwise the copy
 // would silently lack rows or entries.
-func (p *tableCopier) checkCounts(from storage.Tx) error {
-	rows := p.table.sections(from).State().Rows
-	for _, ix := range p.order {
+func (c *tableCopier) checkCounts(from storage.Tx) error {
+	rows := c.table.sections(from).State().Rows
+	for _, ix := range c.order {
 		if n := ix.entries(from); n != rows {
-			return &CorruptIndexError{Table: p.table.schema.Name, Index: ix.Name, Reason: fmt.Sprintf("it has %d entries for %d rows", n, rows)}
+			return &CorruptIndexError{Table: c.table.schema.Name, Index: ix.Name, Reason: fmt.Sprintf("it has %d entries for %d rows", n, rows)}
 		}
 	}
 	return nil
@@ -124,10 +124,10 @@ type indexCopier struct {
 
 // begin opens the structures needed to copy the current index. It creates them in the destination
 // even if they will stay empty.
-func (p *tableCopier) begin(b *storage.Batch) (*indexCopier, error) {
-	s := &indexCopier{tableCopier: p, batch: b, ix: p.order[p.done], from: p.table.sections(b.From)}
+func (c *tableCopier) begin(b *storage.Batch) (*indexCopier, error) {
+	s := &indexCopier{tableCopier: c, batch: b, ix: c.order[c.done], from: c.table.sections(b.From)}
 	var err error
-	if s.to, err = b.To.WriteSections(p.table.rows); err != nil {
+	if s.to, err = b.To.WriteSections(c.table.rows); err != nil {
 		return nil, err
 	}
 	if s.ix.Uint64 {
@@ -140,121 +140,121 @@ func (p *tableCopier) begin(b *storage.Batch) (*indexCopier, error) {
 
 // run copies entries until the batch is full or the index ends. ended reports whether the index is
 // complete.
-func (s *indexCopier) run() (ended bool, err error) {
-	if s.ix.Uint64 {
-		return s.runFixed()
+func (i *indexCopier) run() (ended bool, err error) {
+	if i.ix.Uint64 {
+		return i.runFixed()
 	}
-	tree, ok := s.batch.From.Tree(s.ix.tree)
+	tree, ok := i.batch.From.Tree(i.ix.tree)
 	if !ok {
 		return true, nil
 	}
 	c := tree.Cursor()
-	for ok := s.resume(&c); ok; ok = c.Next() {
-		key, id := s.ix.split(c.Key(), c.Value())
-		if err := s.copyEntry(key, id); err != nil {
+	for ok := i.resume(&c); ok; ok = c.Next() {
+		key, id := i.ix.split(c.Key(), c.Value())
+		if err := i.copyEntry(key, id); err != nil {
 			return false, err
 		}
-		if s.batch.Full() {
-			s.last = append(s.last[:0], c.Key()...)
+		if i.batch.Full() {
+			i.last = append(i.last[:0], c.Key()...)
 			return false, nil
 		}
 	}
 	return true, c.Err()
 }
 
-func (s *indexCopier) resume(c *btree.Cursor) bool {
-	if s.last == nil {
+func (i *indexCopier) resume(c *btree.Cursor) bool {
+	if i.last == nil {
 		return c.First()
 	}
-	return c.Seek(s.last) && c.Next()
+	return c.Seek(i.last) && c.Next()
 }
 
 // runFixed implements run for an index stored in a fixed-size tree.
-func (s *indexCopier) runFixed() (ended bool, err error) {
-	tree, ok := s.batch.From.FixedTree(s.ix.tree)
+func (i *indexCopier) runFixed() (ended bool, err error) {
+	tree, ok := i.batch.From.FixedTree(i.ix.tree)
 	if !ok {
 		return true, nil
 	}
 	var key [8]byte
 	c := tree.Cursor()
-	for ok := s.resumeFixed(&c); ok; ok = c.Next() {
+	for ok := i.resumeFixed(&c); ok; ok = c.Next() {
 		binary.BigEndian.PutUint64(key[:], c.Key())
-		if err := s.copyEntry(key[:], c.Value()); err != nil {
+		if err := i.copyEntry(key[:], c.Value()); err != nil {
 			return false, err
 		}
-		if s.batch.Full() {
-			s.last = append(s.last[:0], key[:]...)
+		if i.batch.Full() {
+			i.last = append(i.last[:0], key[:]...)
 			return false, nil
 		}
 	}
 	return true, c.Err()
 }
 
-func (s *indexCopier) resumeFixed(c *btree.FixedCursor) bool {
-	if s.last == nil {
+func (i *indexCopier) resumeFixed(c *btree.FixedCursor) bool {
+	if i.last == nil {
 		return c.First()
 	}
-	return c.Seek(binary.BigEndian.Uint64(s.last)) && c.Next()
+	return c.Seek(binary.BigEndian.Uint64(i.last)) && c.Next()
 }
 
 // copyEntry copies the entry for key, which points to the source row with the encoded ID id.
-func (s *indexCopier) copyEntry(key, id []byte) error {
-	row, err := s.table.loadEntryRow(s.from, s.ix, key, id)
+func (i *indexCopier) copyEntry(key, id []byte) error {
+	row, err := i.table.loadEntryRow(i.from, i.ix, key, id)
 	if err != nil {
 		return err
 	}
-	if s.key = s.ix.appendKey(s.key[:0], &row); !bytes.Equal(s.key, key) {
-		return s.corrupt(key, "leads to a row of another key")
+	if i.key = i.ix.appendKey(i.key[:0], &row); !bytes.Equal(i.key, key) {
+		return i.corrupt(key, "leads to a row of another key")
 	}
 	var rowID section.RowID
-	if s.ix == s.leading {
-		rowID, err = s.copyRow(&row)
+	if i.ix == i.leading {
+		rowID, err = i.copyRow(&row)
 	} else {
-		rowID, err = s.copiedRowID(&row)
+		rowID, err = i.copiedRowID(&row)
 	}
 	if err != nil {
 		return err
 	}
-	s.batch.Count()
-	return s.put(key, rowID)
+	i.batch.Count()
+	return i.put(key, rowID)
 }
 
 // copyRow verifies row and inserts it into the destination.
-func (s *indexCopier) copyRow(row *Row) (section.RowID, error) {
+func (i *indexCopier) copyRow(row *Row) (section.RowID, error) {
 	if err := row.Verify(); err != nil {
 		return 0, err
 	}
-	return s.to.Insert(row.Bytes())
+	return i.to.Insert(row.Bytes())
 }
 
 // copiedRowID returns the ID that row received in the destination.
-func (s *indexCopier) copiedRowID(row *Row) (section.RowID, error) {
-	s.key = s.leading.appendKey(s.key[:0], row)
-	value, ok, err := s.leading.lookup(s.batch.To, s.key)
+func (i *indexCopier) copiedRowID(row *Row) (section.RowID, error) {
+	i.key = i.leading.appendKey(i.key[:0], row)
+	value, ok, err := i.leading.lookup(i.batch.To, i.key)
 	if err != nil {
 		return 0, err
 	}
 	if !ok {
-		return 0, s.corrupt(s.key, "leads to a row that the leading index does not have")
+		return 0, i.corrupt(i.key, "leads to a row that the leading index does not have")
 	}
-	return s.table.rowID(s.leading, s.key, value)
+	return i.table.rowID(i.leading, i.key, value)
 }
 
 // put adds the entry to the destination's index.
-func (s *indexCopier) put(key []byte, id section.RowID) error {
+func (i *indexCopier) put(key []byte, id section.RowID) error {
 	var idBytes [rowIDBytes]byte
 	binary.BigEndian.PutUint64(idBytes[:], uint64(id))
 	switch {
-	case s.ix.Uint64:
-		return s.tree.fixed.Put(binary.BigEndian.Uint64(key), idBytes[:])
-	case s.ix.Unique:
-		return s.tree.tree.Put(key, idBytes[:])
+	case i.ix.Uint64:
+		return i.tree.fixed.Put(binary.BigEndian.Uint64(key), idBytes[:])
+	case i.ix.Unique:
+		return i.tree.tree.Put(key, idBytes[:])
 	default:
-		s.key = append(append(s.key[:0], key...), idBytes[:]...)
-		return s.tree.tree.Put(s.key, nil)
+		i.key = append(append(i.key[:0], key...), idBytes[:]...)
+		return i.tree.tree.Put(i.key, nil)
 	}
 }
 
-func (s *indexCopier) corrupt(key []byte, reason string) error {
-	return &CorruptIndexError{Table: s.table.schema.Name, Index: s.ix.Name, Key: bytes.Clone(key), Reason: reason}
+func (i *indexCopier) corrupt(key []byte, reason string) error {
+	return &CorruptIndexError{Table: i.table.schema.Name, Index: i.ix.Name, Key: bytes.Clone(key), Reason: reason}
 }

@@ -88,8 +88,8 @@ func (t *Table) sections(tx storage.Tx) section.View {
 type missingSections struct{ table string }
 
 // Page always returns a *CorruptRowError.
-func (n missingSections) Page(storage.PageNo) ([]byte, error) {
-	return nil, &CorruptRowError{Table: n.table, Reason: "the table has indexes, but no rows"}
+func (s missingSections) Page(storage.PageNo) ([]byte, error) {
+	return nil, &CorruptRowError{Table: s.table, Reason: "the table has indexes, but no rows"}
 }
 
 // load sets row to the row with the given ID.

@@ -51,18 +51,18 @@ type walkSegment struct {
 
 // walk yields rows until the segment has read its quota. It returns false if the whole Walk is
 // finished.
-func (l *walkSegment) walk(tx *storage.ReadTx, from []byte) (more bool) {
-	for row, err := range l.table.Ascend(tx, l.index.Name, from) {
+func (s *walkSegment) walk(tx *storage.ReadTx, from []byte) (more bool) {
+	for row, err := range s.table.Ascend(tx, s.index.Name, from) {
 		if err != nil {
-			l.yield(row, err)
+			s.yield(row, err)
 			return false
 		}
-		l.bytes += int64(len(row.Bytes()))
-		exhausted := l.bytes >= tx.PulseBytes() || tx.HeldBytes() >= tx.PulseBytes()
+		s.bytes += int64(len(row.Bytes()))
+		exhausted := s.bytes >= tx.PulseBytes() || tx.HeldBytes() >= tx.PulseBytes()
 		if exhausted {
-			l.next = l.index.appendKey(nil, &row)
+			s.next = s.index.appendKey(nil, &row)
 		}
-		if !l.yield(row, nil) {
+		if !s.yield(row, nil) {
 			return false
 		}
 		if exhausted {
@@ -74,12 +74,12 @@ func (l *walkSegment) walk(tx *storage.ReadTx, from []byte) (more bool) {
 
 // advanceKey replaces next with the smallest key that is greater. It returns false if there is
 // none.
-func (l *walkSegment) advanceKey() bool {
-	if !l.index.Uint64 {
-		l.next = append(l.next, 0)
+func (s *walkSegment) advanceKey() bool {
+	if !s.index.Uint64 {
+		s.next = append(s.next, 0)
 		return true
 	}
-	key := binary.BigEndian.Uint64(l.next)
-	binary.BigEndian.PutUint64(l.next, key+1)
+	key := binary.BigEndian.Uint64(s.next)
+	binary.BigEndian.PutUint64(s.next, key+1)
 	return key < math.MaxUint64
 }

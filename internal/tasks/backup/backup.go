@@ -53,25 +53,25 @@ type backupRun struct {
 
 // backUp backs up to the given destinations. Targets that were dropped from the first pass for
 // being slow get a second pass of their own. The caller holds Runner.runMu.
-func (u *backupRun) backUp(ctx context.Context, destinations []*destination) (Result, error) {
-	u.started = u.o.Now()
-	defer u.clearProgress()
-	if err := logical.Release(ctx, u.o.DB, func(hold string) bool { return u.isObsoleteHold(hold, u.holdsTombstones()) }); err != nil {
-		u.o.Logger.Warn("cannot release tombstones that a backup task no longer needs", "err", err)
+func (r *backupRun) backUp(ctx context.Context, destinations []*destination) (Result, error) {
+	r.started = r.o.Now()
+	defer r.clearProgress()
+	if err := logical.Release(ctx, r.o.DB, func(hold string) bool { return r.isObsoleteHold(hold, r.holdsTombstones()) }); err != nil {
+		r.o.Logger.Warn("cannot release tombstones that a backup task no longer needs", "err", err)
 	}
 	uploads := make([]*targetUpload, len(destinations))
 	for i, d := range destinations {
 		uploads[i] = &targetUpload{destination: d, result: TargetResult{Target: string(d.Kind()), Location: d.Location()}}
 	}
-	u.runPass(ctx, uploads)
+	r.runPass(ctx, uploads)
 	if slow := slices.DeleteFunc(slices.Clone(uploads), func(up *targetUpload) bool { return !errors.Is(up.err, errLagging) }); len(slow) > 0 {
 		for _, up := range slow {
 			up.err = nil
 		}
-		u.waitForSlow = true
-		u.runPass(ctx, slow)
+		r.waitForSlow = true
+		r.runPass(ctx, slow)
 	}
-	result := Result{Started: u.started, Duration: u.o.Now().Sub(u.started)}
+	result := Result{Started: r.started, Duration: r.o.Now().Sub(r.started)}
 	var failures []error
 	for _, up := range uploads {
 		if up.err != nil {
@@ -85,56 +85,56 @@ func (u *backupRun) backUp(ctx context.Context, destinations []*destination) (Re
 
 // runPass performs all steps of a backup for the given targets, and records each target's error in
 // its targetUpload.
-func (u *backupRun) runPass(ctx context.Context, uploads []*targetUpload) {
-	u.beginStage(StagePreparing, 0, 0)
-	timeline := u.listTargets(ctx, uploads)
-	u.readEtag(uploads)
+func (r *backupRun) runPass(ctx context.Context, uploads []*targetUpload) {
+	r.beginStage(StagePreparing, 0, 0)
+	timeline := r.listTargets(ctx, uploads)
+	r.readEtag(uploads)
 	for _, up := range activeUploads(uploads) {
-		u.chooseMethod(ctx, up)
+		r.chooseMethod(ctx, up)
 	}
 	for _, group := range groupUploads(uploads) {
-		if u.progress.Full = group[0].parent == nil; u.c.Kind == archive.Snapshot {
-			u.writeSnapshot(ctx, group, timeline)
+		if r.progress.Full = group[0].parent == nil; r.c.Kind == archive.Snapshot {
+			r.writeSnapshot(ctx, group, timeline)
 		} else {
-			u.writeLogical(ctx, group, timeline)
+			r.writeLogical(ctx, group, timeline)
 		}
 	}
-	u.flushLogs(ctx, uploads)
-	u.recordOutcomes(ctx, uploads)
+	r.flushLogs(ctx, uploads)
+	r.recordOutcomes(ctx, uploads)
 	for _, up := range activeUploads(uploads) {
-		if u.c.Drill && up.result.Method == MethodFull {
-			u.beginStage(StageDrill, 0, 0)
-			if up.err = u.drill(ctx, up.destination, plan.Request{LastFileName: up.result.File}); is[*verify.NoSpaceError](up.err) {
-				u.beginStage(StageRetention, 0, 0)
-				_ = u.applyRetention(ctx, up) // retention may free the missing space; its errors go into the result
+		if r.c.Drill && up.result.Method == MethodFull {
+			r.beginStage(StageDrill, 0, 0)
+			if up.err = r.drill(ctx, up.destination, plan.Request{LastFileName: up.result.File}); is[*verify.NoSpaceError](up.err) {
+				r.beginStage(StageRetention, 0, 0)
+				_ = r.applyRetention(ctx, up) // retention may free the missing space; its errors go into the result
 			}
 		}
 	}
-	u.beginStage(StageRetention, 0, 0)
-	startFanOut(ctx, uploads, u.applyRetention).wait(true)
-	u.saveState()
+	r.beginStage(StageRetention, 0, 0)
+	startFanOut(ctx, uploads, r.applyRetention).wait(true)
+	r.saveState()
 }
 
 // listTargets lists the targets, and returns a timeline that none of them contradicts.
-func (u *backupRun) listTargets(ctx context.Context, uploads []*targetUpload) *archive.Timeline {
-	timeline := u.currentTimeline()
+func (r *backupRun) listTargets(ctx context.Context, uploads []*targetUpload) *archive.Timeline {
+	timeline := r.currentTimeline()
 	var diverged atomic.Bool
 	startFanOut(ctx, uploads, func(ctx context.Context, up *targetUpload) (err error) {
-		shipping := u.isShipping(up.destination, timeline)
-		if up.targetListing, err = u.Runner.listTarget(ctx, up.destination, timeline); err != nil {
+		shipping := r.isShipping(up.destination, timeline)
+		if up.targetListing, err = r.Runner.listTarget(ctx, up.destination, timeline); err != nil {
 			return err
 		}
-		conflicting := u.contradicts(up.targetListing)
-		if err = u.checkOpen(); err == nil && !shipping {
-			conflicting, err = u.diverged(ctx, up.destination, up.targetListing)
+		conflicting := r.contradicts(up.targetListing)
+		if err = r.checkOpen(); err == nil && !shipping {
+			conflicting, err = r.diverged(ctx, up.destination, up.targetListing)
 		}
 		if conflicting && err == nil {
 			diverged.Store(true)
 		}
 		return err
-	}).wait(u.waitForSlow)
+	}).wait(r.waitForSlow)
 	if diverged.Load() {
-		timeline = u.startTimeline(timeline, reasonRolledBack)
+		timeline = r.startTimeline(timeline, reasonRolledBack)
 		for _, up := range activeUploads(uploads) {
 			up.targetListing = &targetListing{target: up.target, catalog: up.catalog, timeline: timeline}
 		}
@@ -142,51 +142,51 @@ func (u *backupRun) listTargets(ctx context.Context, uploads []*targetUpload) *a
 	return timeline
 }
 
-func (u *backupRun) readEtag(uploads []*targetUpload) {
-	stats, err := u.o.DB.Stats()
-	if u.etag = stats.Documents.LastEtag; err != nil {
+func (r *backupRun) readEtag(uploads []*targetUpload) {
+	stats, err := r.o.DB.Stats()
+	if r.etag = stats.Documents.LastEtag; err != nil {
 		failUploads(uploads, err)
 	}
 }
 
 // chooseMethod decides which kind of backup a target gets, and on which parent it builds.
-func (u *backupRun) chooseMethod(ctx context.Context, up *targetUpload) {
-	if up.parent = up.head(); u.full || up.parent == nil || !u.lockSuffices(up.parent.KeepUntil) {
+func (r *backupRun) chooseMethod(ctx context.Context, up *targetUpload) {
+	if up.parent = up.head(); r.full || up.parent == nil || !r.lockSuffices(up.parent.KeepUntil) {
 		up.parent = nil
 	}
-	if up.draft = u.resumableDraft(up); up.draft != nil && up.draft.Manifest.Full() {
+	if up.draft = r.resumableDraft(up); up.draft != nil && up.draft.Manifest.Full() {
 		up.parent = nil
 	}
 	switch {
 	case up.parent == nil:
 		up.result.Method = MethodFull
-	case u.forceSnapshot || u.c.Kind == archive.Logical:
+	case r.forceSnapshot || r.c.Kind == archive.Logical:
 		up.result.Method = MethodIncremental
-	case u.isUnchanged(up):
-		u.finishWithoutFiles(up, MethodUnchanged)
-	case up.draft == nil && u.logSuffices(ctx, up):
-		u.finishWithoutFiles(up, MethodLog)
+	case r.isUnchanged(up):
+		r.finishWithoutFiles(up, MethodUnchanged)
+	case up.draft == nil && r.logSuffices(ctx, up):
+		r.finishWithoutFiles(up, MethodLog)
 	default:
 		up.result.Method = MethodIncremental
 	}
 }
 
 // finishWithoutFiles fills in the result of an incremental backup that writes no backup files.
-func (u *backupRun) finishWithoutFiles(up *targetUpload, method Method) {
-	up.result.Summary = u.summary(&up.parent.Manifest, method)
-	up.result.Time = u.started
+func (r *backupRun) finishWithoutFiles(up *targetUpload, method Method) {
+	up.result.Summary = r.summary(&up.parent.Manifest, method)
+	up.result.Time = r.started
 }
 
-func (u *backupRun) summary(m *archive.Manifest, method Method) Summary {
-	s := Summary{Method: method, Folder: m.Folder, File: m.FileName(), Time: m.Time, Duration: u.o.Now().Sub(u.started), Etag: u.etag}
+func (r *backupRun) summary(m *archive.Manifest, method Method) Summary {
+	s := Summary{Method: method, Folder: m.Folder, File: m.FileName(), Time: m.Time, Duration: r.o.Now().Sub(r.started), Etag: r.etag}
 	if m.Documents != nil {
 		s.Tx = m.Documents.End.Tx
 	}
 	return s
 }
 
-func (u *backupRun) isUnchanged(up *targetUpload) bool {
-	return samePoint(up.parent.Documents.End, u.env.LastCommit()) && u.hasClusterData(up)
+func (r *backupRun) isUnchanged(up *targetUpload) bool {
+	return samePoint(up.parent.Documents.End, r.env.LastCommit()) && r.hasClusterData(up)
 }
 
 func samePoint(a, b storage.LogPoint) bool { return a.Tx == b.Tx && a.Hash == b.Hash }
@@ -218,12 +218,12 @@ func groupUploads(uploads []*targetUpload) (all [][]*targetUpload) {
 }
 
 // newManifest starts the manifest of the backup for one group of uploads.
-func (u *backupRun) newManifest(uploads []*targetUpload, timeline *archive.Timeline) archive.Manifest {
+func (r *backupRun) newManifest(uploads []*targetUpload, timeline *archive.Timeline) archive.Manifest {
 	m := archive.Manifest{
-		Kind: u.c.Kind, Owner: u.owner, Database: u.o.DB.Name(), Node: u.o.NodeTag, ReplicaID: u.o.DB.ID(), Timeline: timeline.Name(),
-		Encrypted: u.c.Key != nil, DatabaseEncrypted: timeline.Identity.Encrypted, Continuous: u.c.Continuous,
+		Kind: r.c.Kind, Owner: r.owner, Database: r.o.DB.Name(), Node: r.o.NodeTag, ReplicaID: r.o.DB.ID(), Timeline: timeline.Name(),
+		Encrypted: r.c.Key != nil, DatabaseEncrypted: timeline.Identity.Encrypted, Continuous: r.c.Continuous,
 	}
-	now := u.o.Now()
+	now := r.o.Now()
 	stamp := now
 	// IDs must increase even if the clock goes back, because the newest backup is found by its ID.
 	for _, up := range uploads {
@@ -232,36 +232,36 @@ func (u *backupRun) newManifest(uploads []*targetUpload, timeline *archive.Timel
 		}
 	}
 	if parent := uploads[0].parent; parent != nil {
-		m.Follow(&parent.Manifest, stamp, u.o.Random)
+		m.Follow(&parent.Manifest, stamp, r.o.Random)
 		m.KeepUntil = parent.KeepUntil
 	} else {
-		m.StartChain(stamp, u.o.Random)
-		m.KeepUntil = u.keepUntil(now)
+		m.StartChain(stamp, r.o.Random)
+		m.KeepUntil = r.keepUntil(now)
 	}
 	return m
 }
 
 // addSentBytes counts a file that was uploaded and verified. It is called from the goroutines of a
 // fanOut.
-func (u *backupRun) addSentBytes(up *targetUpload, bytes int64) {
-	u.written.Add(bytes)
-	u.mu.Lock()
-	defer u.mu.Unlock()
+func (r *backupRun) addSentBytes(up *targetUpload, bytes int64) {
+	r.written.Add(bytes)
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	up.result.SentBytes += bytes
 }
 
 // complete records a backup whose manifest has been stored in the target of up.
-func (u *backupRun) complete(up *targetUpload, m *archive.Manifest, mark *clusterdata.Mark) {
+func (r *backupRun) complete(up *targetUpload, m *archive.Manifest, mark *clusterdata.Mark) {
 	method, chainStart := MethodFull, m.Time
 	if !m.Full() {
 		method, chainStart = MethodIncremental, up.chain[0].Time
 	}
-	summary := u.summary(m, method)
-	u.mu.Lock()
-	defer u.mu.Unlock()
+	summary := r.summary(m, method)
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	summary.SentBytes, summary.Resumed = up.result.SentBytes, up.result.Resumed
 	up.result.Summary, up.state.Draft, up.state.Manifest = summary, nil, m.Name()
-	if up.timeline != u.state.Timeline {
+	if up.timeline != r.state.Timeline {
 		return
 	}
 	up.setBase(baseOf(m, chainStart))
@@ -275,9 +275,9 @@ func (u *backupRun) complete(up *targetUpload, m *archive.Manifest, mark *cluste
 	}
 }
 
-func (u *backupRun) recordOutcomes(ctx context.Context, uploads []*targetUpload) {
-	now := u.o.Now()
-	u.mu.Lock()
+func (r *backupRun) recordOutcomes(ctx context.Context, uploads []*targetUpload) {
+	now := r.o.Now()
+	r.mu.Lock()
 	for _, up := range uploads {
 		switch summary := up.result.Summary; {
 		case errors.Is(up.err, errLagging):
@@ -293,23 +293,23 @@ func (u *backupRun) recordOutcomes(ctx context.Context, uploads []*targetUpload)
 			up.state.Error = updateFailure(up.state.Error, up.err, now)
 		}
 	}
-	u.mu.Unlock()
-	u.saveState()
+	r.mu.Unlock()
+	r.saveState()
 }
 
-func (u *backupRun) beginStage(stage Stage, round int, totalBytes int64) {
-	u.progress = Progress{Stage: stage, Full: u.progress.Full || u.full && stage == StagePreparing, Round: round, TotalBytes: totalBytes}
-	u.reportProgress(0)
+func (r *backupRun) beginStage(stage Stage, round int, totalBytes int64) {
+	r.progress = Progress{Stage: stage, Full: r.progress.Full || r.full && stage == StagePreparing, Round: round, TotalBytes: totalBytes}
+	r.reportProgress(0)
 }
 
-func (u *backupRun) reportProgress(readBytes int64) {
-	u.progress.ReadBytes, u.progress.SentBytes = readBytes, u.written.Load()
-	p := u.progress
-	u.mu.Lock()
-	u.running = &p
-	u.mu.Unlock()
-	if u.report != nil {
-		u.report(p)
+func (r *backupRun) reportProgress(readBytes int64) {
+	r.progress.ReadBytes, r.progress.SentBytes = readBytes, r.written.Load()
+	p := r.progress
+	r.mu.Lock()
+	r.running = &p
+	r.mu.Unlock()
+	if r.report != nil {
+		r.report(p)
 	}
 }
 

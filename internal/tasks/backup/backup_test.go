@@ -386,20 +386,20 @@ func TestBackup_LeavesNoClearText(t *testing.T) {
 	}
 }
 
-func (w *fixture) wantLogical(m *targettest.Memory) {
-	w.t.Helper()
-	p, err := plan.Find(w.catalog(m), plan.Request{})
-	must(w.t, err)
+func (f *fixture) wantLogical(m *targettest.Memory) {
+	f.t.Helper()
+	p, err := plan.Find(f.catalog(m), plan.Request{})
+	must(f.t, err)
 	var files []logical.File
 	for _, b := range p.Backups {
 		files = append(files, func() (io.ReadCloser, error) {
-			return archive.OpenStream(w.t.Context(), m.Clone(), w.config.Key, *b.Export)
+			return archive.OpenStream(f.t.Context(), m.Clone(), f.config.Key, *b.Export)
 		})
 	}
-	db := backuptest.Open(w.t, memfs.New(memfs.WithoutCrashes()), "copy")
-	must(w.t, logical.Restore(w.t.Context(), db, logical.RestoreOptions{}, files...))
-	backuptest.Equal(w.t, backuptest.Digest(w.t, db), backuptest.Digest(w.t, w.db))
-	w.wantClusterData(m)
+	db := backuptest.Open(f.t, memfs.New(memfs.WithoutCrashes()), "copy")
+	must(f.t, logical.Restore(f.t.Context(), db, logical.RestoreOptions{}, files...))
+	backuptest.Equal(f.t, backuptest.Digest(f.t, db), backuptest.Digest(f.t, f.db))
+	f.wantClusterData(m)
 }
 
 func TestBackup_Logical(t *testing.T) {

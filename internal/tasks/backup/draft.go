@@ -56,24 +56,24 @@ func (c *envCopy) canResume(name string, env *storage.Env) bool {
 // resumableDraft returns the interrupted snapshot to resume in a target, or nil. An interrupted
 // full backup is resumed even if an incremental one was requested. A draft that cannot be resumed
 // is discarded.
-func (u *backupRun) resumableDraft(up *targetUpload) *draft {
-	u.mu.Lock()
+func (r *backupRun) resumableDraft(up *targetUpload) *draft {
+	r.mu.Lock()
 	d := up.state.Draft
-	u.mu.Unlock()
+	r.mu.Unlock()
 	if d == nil {
 		return nil
 	}
 	m := &d.Manifest
 	switch {
-	case m.Timeline != up.timeline.Name() || m.Continuous != u.c.Continuous || !u.lockSuffices(m.KeepUntil):
-	case u.o.Now().Sub(m.ID.Time()) > draftAgeMax || up.newest != nil && up.newest.ID >= m.ID:
+	case m.Timeline != up.timeline.Name() || m.Continuous != r.c.Continuous || !r.lockSuffices(m.KeepUntil):
+	case r.o.Now().Sub(m.ID.Time()) > draftAgeMax || up.newest != nil && up.newest.ID >= m.ID:
 	case !m.Full() && (up.parent == nil || up.parent.ID != m.Parent):
 	case slices.ContainsFunc(up.catalog.Unreadable, func(f archive.Unreadable) bool { return f.ID == m.ID }):
 	case d.isListedIn(up.catalog):
 		return d
 	}
-	u.mu.Lock()
-	defer u.mu.Unlock()
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	up.state.Draft = nil
 	return nil
 }

@@ -56,19 +56,19 @@ func startFanOut(ctx context.Context, uploads []*targetUpload, work func(context
 
 // wait waits for all goroutines and records each error in its upload. Unless waitForSlow is set, an
 // upload fails with errLagging if it is still running lagMax after the first one succeeded.
-func (s *fanOut) wait(waitForSlow bool) {
-	for up, cancel := range s.cancels {
+func (f *fanOut) wait(waitForSlow bool) {
+	for up, cancel := range f.cancels {
 		if up.err != nil { // it failed in the previous fanOut
 			cancel(up.err)
 		}
 	}
 	var lagTimer <-chan time.Time
 	timedOut := false
-	for len(s.cancels) > 0 {
+	for len(f.cancels) > 0 {
 		select {
-		case o := <-s.outcomes:
-			s.cancels[o.upload](nil)
-			delete(s.cancels, o.upload)
+		case o := <-f.outcomes:
+			f.cancels[o.upload](nil)
+			delete(f.cancels, o.upload)
 			if timedOut && o.err != nil && !isBadUpload(o.err) {
 				o.err = errLagging
 			}
@@ -80,7 +80,7 @@ func (s *fanOut) wait(waitForSlow bool) {
 			}
 		case <-lagTimer:
 			timedOut = true
-			for _, cancel := range s.cancels {
+			for _, cancel := range f.cancels {
 				cancel(errLagging)
 			}
 		}

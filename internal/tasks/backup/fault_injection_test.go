@@ -43,102 +43,102 @@ type crashImage struct {
 	targets []*targettest.Memory
 }
 
-func (x *faultInjector) fault(c targettest.Call) targettest.Fault {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if x.cutIn--; x.cutIn == -1 {
-		x.cutPower()
+func (fi *faultInjector) fault(c targettest.Call) targettest.Fault {
+	fi.mu.Lock()
+	defer fi.mu.Unlock()
+	if fi.cutIn--; fi.cutIn == -1 {
+		fi.cutPower()
 	}
-	if x.faultRand.IntN(100) >= x.percent {
+	if fi.faultRand.IntN(100) >= fi.percent {
 		return targettest.None
 	}
-	f := x.faults[x.faultRand.IntN(len(x.faults))]
-	if f == targettest.Lose && c.Verb != targettest.Put || c.Verb == targettest.Get && (f == targettest.Flip || f == targettest.Shorten) && x.faultRand.IntN(2) == 0 {
+	f := fi.faults[fi.faultRand.IntN(len(fi.faults))]
+	if f == targettest.Lose && c.Verb != targettest.Put || c.Verb == targettest.Get && (f == targettest.Flip || f == targettest.Shorten) && fi.faultRand.IntN(2) == 0 {
 		return targettest.None
 	}
-	x.damaged = x.damaged || f == targettest.Flip || f == targettest.Shorten
+	fi.damaged = fi.damaged || f == targettest.Flip || f == targettest.Shorten
 	return f
 }
 
-func (x *faultInjector) cutPower() {
-	x.cut = &crashImage{status: x.runner.Status(), disk: x.disk.AfterCrash(memfs.CrashModes()[x.faultRand.IntN(4)], x.faultRand.Uint64())}
-	for _, m := range x.targets {
-		x.cut.targets = append(x.cut.targets, m.Clone())
+func (fi *faultInjector) cutPower() {
+	fi.cut = &crashImage{status: fi.runner.Status(), disk: fi.disk.AfterCrash(memfs.CrashModes()[fi.faultRand.IntN(4)], fi.faultRand.Uint64())}
+	for _, m := range fi.targets {
+		fi.cut.targets = append(fi.cut.targets, m.Clone())
 	}
 }
 
-func (x *faultInjector) isCut() bool {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	return x.cut != nil
+func (fi *faultInjector) isCut() bool {
+	fi.mu.Lock()
+	defer fi.mu.Unlock()
+	return fi.cut != nil
 }
 
 // runUntilPowerCut starts the node, runs random steps until a power cut, and checks what remains.
-func (x *faultInjector) runUntilPowerCut() {
-	x.start()
-	x.mu.Lock()
-	x.cutIn, x.cut = x.faultRand.IntN(120), nil
-	x.mu.Unlock()
-	for _, m := range x.targets {
-		m.SetFaults(x.fault)
+func (fi *faultInjector) runUntilPowerCut() {
+	fi.start()
+	fi.mu.Lock()
+	fi.cutIn, fi.cut = fi.faultRand.IntN(120), nil
+	fi.mu.Unlock()
+	for _, m := range fi.targets {
+		m.SetFaults(fi.fault)
 	}
-	for steps := 0; steps < 12 && !x.isCut(); steps++ {
-		x.step()
+	for steps := 0; steps < 12 && !fi.isCut(); steps++ {
+		fi.step()
 	}
-	x.mu.Lock()
-	if x.cutIn = -1; x.cut == nil {
-		x.cutPower()
+	fi.mu.Lock()
+	if fi.cutIn = -1; fi.cut == nil {
+		fi.cutPower()
 	} else {
-		x.seen["a power cut in a call"]++
+		fi.seen["a power cut in a call"]++
 	}
-	cut := x.cut
-	x.mu.Unlock()
-	x.shutDown()
-	x.disk, x.targets = cut.disk, cut.targets
-	x.wantReportedPoints(cut.status)
-	if x.wait(time.Second); x.rng.IntN(10) == 0 {
-		_, err := database.Compact(x.t.Context(), x.options(x.disk), nil)
-		must(x.t, err)
+	cut := fi.cut
+	fi.mu.Unlock()
+	fi.shutDown()
+	fi.disk, fi.targets = cut.disk, cut.targets
+	fi.wantReportedPoints(cut.status)
+	if fi.wait(time.Second); fi.rng.IntN(10) == 0 {
+		_, err := database.Compact(fi.t.Context(), fi.options(fi.disk), nil)
+		must(fi.t, err)
 	}
 }
 
-func (x *faultInjector) step() {
-	switch x.rng.IntN(7) {
+func (fi *faultInjector) step() {
+	switch fi.rng.IntN(7) {
 	case 0, 1:
-		ctx, cancel := context.WithTimeout(x.t.Context(), []time.Duration{time.Second, time.Hour}[x.rng.IntN(2)])
+		ctx, cancel := context.WithTimeout(fi.t.Context(), []time.Duration{time.Second, time.Hour}[fi.rng.IntN(2)])
 		defer cancel()
-		x.recordState()
-		result, _ := x.runner.Backup(ctx, x.rng.IntN(3) == 0, nil)
+		fi.recordState()
+		result, _ := fi.runner.Backup(ctx, fi.rng.IntN(3) == 0, nil)
 		for _, t := range result.Targets {
 			if t.Error == "" {
-				x.seen[string(t.Method)]++
+				fi.seen[string(t.Method)]++
 			}
 			if t.Resumed {
-				x.seen["a resumed backup"]++
+				fi.seen["a resumed backup"]++
 			}
 			if t.Removed > 0 {
-				x.seen["a removal"]++
+				fi.seen["a removal"]++
 			}
 		}
 	case 2:
-		x.change(12)
-		must(x.t, errors.Join(x.db.Env().Flush(), x.db.Env().Sync()))
+		fi.change(12)
+		must(fi.t, errors.Join(fi.db.Env().Flush(), fi.db.Env().Sync()))
 	case 3:
-		if x.cluster != nil {
-			backuptest.ChangeCluster(x.t, x.cluster, dbName, x.rng, 2)
+		if fi.cluster != nil {
+			backuptest.ChangeCluster(fi.t, fi.cluster, dbName, fi.rng, 2)
 		}
 		fallthrough
 	default:
-		x.change(1)
-		x.wait(time.Duration(x.rng.IntN(8000)) * time.Millisecond)
+		fi.change(1)
+		fi.wait(time.Duration(fi.rng.IntN(8000)) * time.Millisecond)
 	}
 }
 
 // wantReportedPoints restores the points that the status reported as safe, and one point that the
 // listing offers.
-func (x *faultInjector) wantReportedPoints(s Status) {
+func (fi *faultInjector) wantReportedPoints(s Status) {
 	for i, t := range s.Targets {
-		m := x.targets[i]
+		m := fi.targets[i]
 		var wants []plan.Request
 		if last := t.LastFull; t.Log == nil && last != nil {
 			if next := t.LastIncremental; next != nil && !next.Time.Before(last.Time) && next.Folder == last.Folder {
@@ -148,51 +148,51 @@ func (x *faultInjector) wantReportedPoints(s Status) {
 		}
 		if t.Log != nil && t.Log.Tx != 0 {
 			wants = append(wants, plan.Request{Timeline: s.Timeline, Tx: t.Log.Tx})
-			x.seen["a gap"] += len(t.Log.Gaps)
+			fi.seen["a gap"] += len(t.Log.Gaps)
 		}
 		for _, want := range wants {
-			r, err := x.tryRestore(m, want)
-			if err != nil && want.LastFileName != "" && x.isSuperseded(m, want.LastFileName) {
+			r, err := fi.tryRestore(m, want)
+			if err != nil && want.LastFileName != "" && fi.isSuperseded(m, want.LastFileName) {
 				continue
 			}
 			if err != nil || want.Tx != 0 && r.point.Tx != want.Tx {
-				x.t.Fatalf("%s: restore %+v: transaction %d, %v\nstatus %+v\nlog %+v", t.Location, want, r.point.Tx, err, t, t.Log)
+				fi.t.Fatalf("%s: restore %+v: transaction %d, %v\nstatus %+v\nlog %+v", t.Location, want, r.point.Tx, err, t, t.Log)
 			}
-			if x.wantConsistent(r) {
-				x.seen["a reported point compared"]++
+			if fi.wantConsistent(r) {
+				fi.seen["a reported point compared"]++
 			}
 		}
-		x.wantListedPoint(m)
+		fi.wantListedPoint(m)
 	}
 }
 
 // isSuperseded reports whether a target has a later backup, in which case retention may have
 // deleted this one.
-func (x *faultInjector) isSuperseded(m *targettest.Memory, file string) bool {
-	all := x.catalog(m).Backups
-	return x.config.Retention != plan.Rule{} && len(all) > 0 && all[len(all)-1].FileName() > file
+func (fi *faultInjector) isSuperseded(m *targettest.Memory, file string) bool {
+	all := fi.catalog(m).Backups
+	return fi.config.Retention != plan.Rule{} && len(all) > 0 && all[len(all)-1].FileName() > file
 }
 
-func (x *faultInjector) wantListedPoint(m *targettest.Memory) {
-	points := plan.Points(x.catalog(m))
+func (fi *faultInjector) wantListedPoint(m *targettest.Memory) {
+	points := plan.Points(fi.catalog(m))
 	for _, b := range points.Backups {
 		if len(b.Faults) > 0 {
-			x.t.Fatalf("%s: manifest %s is there, but %v", m.Location(), b.Name(), b.Faults[0])
+			fi.t.Fatalf("%s: manifest %s is there, but %v", m.Location(), b.Name(), b.Faults[0])
 		}
 	}
 	if len(points.Spans) == 0 {
 		return
 	}
-	span := points.Spans[x.rng.IntN(len(points.Spans))]
-	want := plan.Request{Timeline: span.From.Timeline, Tx: span.From.Tx + storage.TxID(x.rng.Uint64N(uint64(span.To.Tx-span.From.Tx)+1))}
-	r, err := x.tryRestore(m, want)
-	if is[*archive.DamagedError](err) && x.damaged { // a listing cannot detect corrupt content
+	span := points.Spans[fi.rng.IntN(len(points.Spans))]
+	want := plan.Request{Timeline: span.From.Timeline, Tx: span.From.Tx + storage.TxID(fi.rng.Uint64N(uint64(span.To.Tx-span.From.Tx)+1))}
+	r, err := fi.tryRestore(m, want)
+	if is[*archive.DamagedError](err) && fi.damaged { // a listing cannot detect corrupt content
 		return
 	}
 	if err != nil || r.point.Tx != want.Tx {
-		x.t.Fatalf("%s: restore %+v: transaction %d, %v", m.Location(), want, r.point.Tx, err)
+		fi.t.Fatalf("%s: restore %+v: transaction %d, %v", m.Location(), want, r.point.Tx, err)
 	}
-	x.wantConsistent(r)
+	fi.wantConsistent(r)
 }
 
 // ROOKERY_BACKUP_SCHEDULES sets the number of random schedules, and SEED the first seed.
@@ -244,18 +244,18 @@ func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 	}
 }
 
-func (x *faultInjector) configure() {
-	x.config.Continuous = x.rng.IntN(3) > 0
-	x.storage.HeldLogBytesMax = []int64{128 << 10, 0}[x.rng.IntN(2)]
-	x.tuning.replayBytesMax = []int64{20_000, replayBytesMax}[x.rng.IntN(2)]
-	x.tuning.partPages = []int{8, 64}[x.rng.IntN(2)]
-	if x.rng.IntN(2) == 0 {
-		x.config.Retention = plan.Rule{MinimumChains: 1}
+func (fi *faultInjector) configure() {
+	fi.config.Continuous = fi.rng.IntN(3) > 0
+	fi.storage.HeldLogBytesMax = []int64{128 << 10, 0}[fi.rng.IntN(2)]
+	fi.tuning.replayBytesMax = []int64{20_000, replayBytesMax}[fi.rng.IntN(2)]
+	fi.tuning.partPages = []int{8, 64}[fi.rng.IntN(2)]
+	if fi.rng.IntN(2) == 0 {
+		fi.config.Retention = plan.Rule{MinimumChains: 1}
 	}
-	if x.rng.IntN(2) == 0 {
-		x.cluster = backuptest.Cluster(x.t, dbName)
+	if fi.rng.IntN(2) == 0 {
+		fi.cluster = backuptest.Cluster(fi.t, dbName)
 	}
-	if x.rng.IntN(2) == 0 {
-		x.config.Key, x.encrypted = testKey(), x.rng.IntN(2) == 0
+	if fi.rng.IntN(2) == 0 {
+		fi.config.Key, fi.encrypted = testKey(), fi.rng.IntN(2) == 0
 	}
 }

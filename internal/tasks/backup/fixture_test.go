@@ -70,79 +70,79 @@ func withFixture(t *testing.T, seed uint64, targets int, test func(w *fixture)) 
 	})
 }
 
-func (w *fixture) options(disk *memfs.FS) database.Options {
+func (f *fixture) options(disk *memfs.FS) database.Options {
 	o := backuptest.Options(disk, dbName)
-	o.Storage, o.Rand = w.storage, rand.New(rand.NewPCG(w.rng.Uint64(), 1))
-	if w.encrypted {
-		o.Encryption = storagetest.Encryption(0, byte(w.rng.Uint32()))
+	o.Storage, o.Rand = f.storage, rand.New(rand.NewPCG(f.rng.Uint64(), 1))
+	if f.encrypted {
+		o.Encryption = storagetest.Encryption(0, byte(f.rng.Uint32()))
 	}
 	return o
 }
 
 // open opens the database without starting its task. A new database gets some initial contents.
-func (w *fixture) open() database.Options {
-	w.t.Helper()
-	o := w.options(w.disk)
+func (f *fixture) open() database.Options {
+	f.t.Helper()
+	o := f.options(f.disk)
 	db, err := database.Open(o)
-	must(w.t, err)
-	w.db = db
-	backuptest.Configure(w.t, db)
-	if len(w.states) == 0 {
-		backuptest.Change(w.t, db, w.rng, 25)
+	must(f.t, err)
+	f.db = db
+	backuptest.Configure(f.t, db)
+	if len(f.states) == 0 {
+		backuptest.Change(f.t, db, f.rng, 25)
 	}
-	w.recordState()
+	f.recordState()
 	return o
 }
 
 // start opens the database if it is closed, and runs the task.
-func (w *fixture) start() {
-	w.t.Helper()
-	if w.db == nil {
-		w.open()
+func (f *fixture) start() {
+	f.t.Helper()
+	if f.db == nil {
+		f.open()
 	}
-	w.config.Destinations = nil
-	for _, m := range w.targets {
-		w.config.Destinations = append(w.config.Destinations, m.Destination())
+	f.config.Destinations = nil
+	for _, m := range f.targets {
+		f.config.Destinations = append(f.config.Destinations, m.Destination())
 	}
-	o := Options{DB: w.db, Cluster: w.cluster, NodeTag: "A", Open: targettest.Opener(w.targets...), FS: w.disk, Dir: dbName, ConfirmOwnership: w.confirm}
-	if w.encrypted {
+	o := Options{DB: f.db, Cluster: f.cluster, NodeTag: "A", Open: targettest.Opener(f.targets...), FS: f.disk, Dir: dbName, ConfirmOwnership: f.confirm}
+	if f.encrypted {
 		o.DatabaseKey = storagetest.Encryption(0, 0).Key
 	}
-	r := New(o, w.config)
-	r.tuning = w.tuning
-	ctx, cancel := context.WithCancel(w.t.Context())
+	r := New(o, f.config)
+	r.tuning = f.tuning
+	ctx, cancel := context.WithCancel(f.t.Context())
 	var wg sync.WaitGroup
-	if w.config.Continuous {
+	if f.config.Continuous {
 		wg.Go(func() {
 			if err := r.Ship(ctx); err != nil {
-				w.t.Error(err)
+				f.t.Error(err)
 			}
 		})
 	}
-	w.runner, w.stop = r, sync.OnceFunc(func() { cancel(); wg.Wait(); r.Close() })
+	f.runner, f.stop = r, sync.OnceFunc(func() { cancel(); wg.Wait(); r.Close() })
 	synctest.Wait()
 }
 
-func (w *fixture) shutDown() {
-	w.t.Helper()
-	if w.stop(); w.db != nil {
-		must(w.t, w.db.Close())
-		w.db = nil
+func (f *fixture) shutDown() {
+	f.t.Helper()
+	if f.stop(); f.db != nil {
+		must(f.t, f.db.Close())
+		f.db = nil
 	}
 }
 
-func (w *fixture) restart() {
-	w.t.Helper()
-	w.shutDown()
-	w.start()
+func (f *fixture) restart() {
+	f.t.Helper()
+	f.shutDown()
+	f.start()
 }
 
 // recordState records the database's contents at the last commit, and returns that commit.
-func (w *fixture) recordState() (p storage.LogPoint) {
-	w.t.Helper()
-	must(w.t, w.db.View(func(tx *storage.ReadTx) error {
-		if p = tx.Point(); w.states[p.Hash] == nil {
-			w.states[p.Hash] = backuptest.DigestOf(w.t, w.db.Store(), tx, false)
+func (f *fixture) recordState() (p storage.LogPoint) {
+	f.t.Helper()
+	must(f.t, f.db.View(func(tx *storage.ReadTx) error {
+		if p = tx.Point(); f.states[p.Hash] == nil {
+			f.states[p.Hash] = backuptest.DigestOf(f.t, f.db.Store(), tx, false)
 		}
 		return nil
 	}))
@@ -150,41 +150,41 @@ func (w *fixture) recordState() (p storage.LogPoint) {
 }
 
 // change makes n changes, and records the state after the last one.
-func (w *fixture) change(n int) storage.LogPoint {
-	w.t.Helper()
-	for before := w.db.Env().LastCommit(); before.Tx == w.db.Env().LastCommit().Tx; n = 1 {
-		backuptest.Change(w.t, w.db, w.rng, n)
+func (f *fixture) change(n int) storage.LogPoint {
+	f.t.Helper()
+	for before := f.db.Env().LastCommit(); before.Tx == f.db.Env().LastCommit().Tx; n = 1 {
+		backuptest.Change(f.t, f.db, f.rng, n)
 	}
 	synctest.Wait()
-	return w.recordState()
+	return f.recordState()
 }
 
-func (w *fixture) wait(d time.Duration) {
+func (f *fixture) wait(d time.Duration) {
 	<-time.After(d)
 	synctest.Wait()
 }
 
 // backUp takes a backup, and checks that it succeeds in each target with the given methods.
-func (w *fixture) backUp(full bool, methods ...Method) Result {
-	w.t.Helper()
+func (f *fixture) backUp(full bool, methods ...Method) Result {
+	f.t.Helper()
 	synctest.Wait()
-	w.recordState()
-	result, err := w.runner.Backup(w.t.Context(), full, nil)
-	must(w.t, err)
+	f.recordState()
+	result, err := f.runner.Backup(f.t.Context(), full, nil)
+	must(f.t, err)
 	for i, want := range methods {
 		if got := result.Targets[i].Method; got != want {
-			w.t.Fatalf("target %d got a backup of the kind %s, want %s", i, got, want)
+			f.t.Fatalf("target %d got a backup of the kind %s, want %s", i, got, want)
 		}
 	}
 	return result
 }
 
-func (w *fixture) status(i int) TargetStatus { return w.runner.Status().Targets[i] }
+func (f *fixture) status(i int) TargetStatus { return f.runner.Status().Targets[i] }
 
-func (w *fixture) catalog(m *targettest.Memory) *archive.Catalog {
-	w.t.Helper()
-	c, err := archive.List(w.t.Context(), m.Clone(), w.config.Key)
-	must(w.t, err)
+func (f *fixture) catalog(m *targettest.Memory) *archive.Catalog {
+	f.t.Helper()
+	c, err := archive.List(f.t.Context(), m.Clone(), f.config.Key)
+	must(f.t, err)
 	return c
 }
 
@@ -195,18 +195,18 @@ type restored struct {
 	point storage.LogPoint
 }
 
-func (w *fixture) tryRestore(m *targettest.Memory, want plan.Request) (r restored, err error) {
-	w.t.Helper()
-	if r.path, err = plan.Find(w.catalog(m), want); err != nil {
+func (f *fixture) tryRestore(m *targettest.Memory, want plan.Request) (r restored, err error) {
+	f.t.Helper()
+	if r.path, err = plan.Find(f.catalog(m), want); err != nil {
 		return r, err
 	}
 	disk := memfs.New(memfs.WithoutCrashes())
-	result, err := restore.Files(w.t.Context(), m.Clone(), r.path, w.config.Key, disk, dbName, nil)
+	result, err := restore.Files(f.t.Context(), m.Clone(), r.path, f.config.Key, disk, dbName, nil)
 	if err != nil {
 		return r, err
 	}
 	o := backuptest.Options(disk, dbName)
-	if w.encrypted {
+	if f.encrypted {
 		o.Encryption = storagetest.Encryption(0, 9)
 	}
 	r.point = result.Point
@@ -216,59 +216,59 @@ func (w *fixture) tryRestore(m *targettest.Memory, want plan.Request) (r restore
 
 // wantConsistent checks a restored database, compares it with the original if that state was
 // recorded, and closes it.
-func (w *fixture) wantConsistent(r restored) (compared bool) {
-	w.t.Helper()
+func (f *fixture) wantConsistent(r restored) (compared bool) {
+	f.t.Helper()
 	defer r.Close()
-	must(w.t, r.View(func(tx *storage.ReadTx) error {
+	must(f.t, r.View(func(tx *storage.ReadTx) error {
 		if got := tx.Point(); !samePoint(got, r.point) {
 			return fmt.Errorf("the restored database is at %+v, want %+v", got, r.point)
 		}
 		return nil
 	}))
-	got := backuptest.Digest(w.t, r.DB)
-	want, compared := w.states[r.point.Hash]
+	got := backuptest.Digest(f.t, r.DB)
+	want, compared := f.states[r.point.Hash]
 	if compared {
-		backuptest.Equal(w.t, got, want)
+		backuptest.Equal(f.t, got, want)
 	}
 	return compared
 }
 
 // wantPoint restores from m, and checks that the result is the state recorded at p.
-func (w *fixture) wantPoint(m *targettest.Memory, want plan.Request, p storage.LogPoint) {
-	w.t.Helper()
-	r, err := w.tryRestore(m, want)
+func (f *fixture) wantPoint(m *targettest.Memory, want plan.Request, p storage.LogPoint) {
+	f.t.Helper()
+	r, err := f.tryRestore(m, want)
 	if err != nil {
-		w.t.Fatalf("restore %+v from %s: %v", want, m.Location(), err)
+		f.t.Fatalf("restore %+v from %s: %v", want, m.Location(), err)
 	}
-	if compared := w.wantConsistent(r); !compared || !samePoint(r.point, p) {
-		w.t.Fatalf("restore %+v from %s gave transaction %d, want %d (recorded: %v)", want, m.Location(), r.point.Tx, p.Tx, compared)
+	if compared := f.wantConsistent(r); !compared || !samePoint(r.point, p) {
+		f.t.Fatalf("restore %+v from %s gave transaction %d, want %d (recorded: %v)", want, m.Location(), r.point.Tx, p.Tx, compared)
 	}
 }
 
 // wantNewest checks that the newest restore point of each target is the current state of the
 // database.
-func (w *fixture) wantNewest() {
-	w.t.Helper()
-	for _, m := range w.targets {
-		w.wantPoint(m, plan.Request{}, w.recordState())
+func (f *fixture) wantNewest() {
+	f.t.Helper()
+	for _, m := range f.targets {
+		f.wantPoint(m, plan.Request{}, f.recordState())
 	}
 }
 
 // wantClusterData checks that the newest restore point of a target has the current cluster data.
-func (w *fixture) wantClusterData(m *targettest.Memory) {
-	w.t.Helper()
-	b := restore.Backup{Target: m.Clone(), Key: w.config.Key}
-	p, err := plan.Find(w.catalog(m), plan.Request{})
-	must(w.t, err)
+func (f *fixture) wantClusterData(m *targettest.Memory) {
+	f.t.Helper()
+	b := restore.Backup{Target: m.Clone(), Key: f.config.Key}
+	p, err := plan.Find(f.catalog(m), plan.Request{})
+	must(f.t, err)
 	var got clusterdata.Data
-	must(w.t, b.ClusterData(w.t.Context(), p, got.Add))
+	must(f.t, b.ClusterData(f.t.Context(), p, got.Add))
 	var current strings.Builder
-	_, err = clusterdata.Capture(w.runner.source(), nil, 0, &current)
-	must(w.t, err)
+	_, err = clusterdata.Capture(f.runner.source(), nil, 0, &current)
+	must(f.t, err)
 	want, err := clusterdata.Read(strings.NewReader(current.String()))
-	must(w.t, err)
+	must(f.t, err)
 	if got.Digest() != want.Digest() {
-		w.t.Fatalf("%s has other cluster data than the cluster", m.Location())
+		f.t.Fatalf("%s has other cluster data than the cluster", m.Location())
 	}
 }
 

@@ -36,11 +36,11 @@ type logRange struct {
 }
 
 // head returns the backup on which an incremental backup can build, or nil.
-func (s *targetListing) head() *archive.Backup {
-	if len(s.chain) == 0 {
+func (l *targetListing) head() *archive.Backup {
+	if len(l.chain) == 0 {
 		return nil
 	}
-	return s.newest
+	return l.newest
 }
 
 // listTarget lists a target, and updates the destination's base backup from the listing.
@@ -94,19 +94,19 @@ func (d *destination) invalidateBase() {
 
 // analyze derives the timeline's newest backup, chain and log range from the catalog. damaged must
 // be sorted.
-func (s *targetListing) analyze(damaged []string) {
-	s.newest, s.chain, s.log = nil, nil, logRange{}
+func (l *targetListing) analyze(damaged []string) {
+	l.newest, l.chain, l.log = nil, nil, logRange{}
 	byID := map[archive.ID]*archive.Backup{}
-	for _, b := range s.catalog.Backups {
-		if b.Timeline == s.timeline.Name() && b.Owner == s.timeline.Owner && b.Encrypted == s.timeline.Encrypted {
-			s.newest, byID[b.ID] = b, b
+	for _, b := range l.catalog.Backups {
+		if b.Timeline == l.timeline.Name() && b.Owner == l.timeline.Owner && b.Encrypted == l.timeline.Encrypted {
+			l.newest, byID[b.ID] = b, b
 		}
 	}
-	if s.newest != nil && !slices.ContainsFunc(damaged, func(name string) bool { return inFolder(name, s.newest.Folder) }) {
-		s.chain = chainOf(s.newest, byID)
+	if l.newest != nil && !slices.ContainsFunc(damaged, func(name string) bool { return inFolder(name, l.newest.Folder) }) {
+		l.chain = chainOf(l.newest, byID)
 	}
-	if log := s.catalog.Log(s.timeline.Name()); log != nil {
-		s.analyzeLog(log, damaged)
+	if log := l.catalog.Log(l.timeline.Name()); log != nil {
+		l.analyzeLog(log, damaged)
 	}
 }
 
@@ -122,12 +122,12 @@ func chainOf(b *archive.Backup, byID map[archive.ID]*archive.Backup) (chain []*a
 	return nil
 }
 
-func (s *targetListing) analyzeLog(log *archive.LogFolder, damaged []string) {
+func (l *targetListing) analyzeLog(log *archive.LogFolder, damaged []string) {
 	wrongSize := map[string]bool{}
 	for _, f := range log.Faults {
 		wrongSize[f.Name] = true
 	}
-	at, since := &s.log, time.Time{}
+	at, since := &l.log, time.Time{}
 	for i, f := range log.Files {
 		_, bad := slices.BinarySearch(damaged, f.Name)
 		switch {
@@ -147,7 +147,7 @@ func (s *targetListing) analyzeLog(log *archive.LogFolder, damaged []string) {
 		if f.Last > at.end {
 			at.end, since = f.Last, f.Time
 		}
-		if s.newest != nil && s.newest.Documents != nil && f.Last > s.newest.Documents.End.Tx {
+		if l.newest != nil && l.newest.Documents != nil && f.Last > l.newest.Documents.End.Tx {
 			at.bytes += f.Size
 		}
 	}

@@ -22,16 +22,16 @@ type logicalBackup struct {
 	cluster  *clusterCapture
 }
 
-func (u *backupRun) writeLogical(ctx context.Context, uploads []*targetUpload, timeline *archive.Timeline) {
-	x := &logicalBackup{backupRun: u, uploads: uploads, manifest: u.newManifest(uploads, timeline)}
+func (r *backupRun) writeLogical(ctx context.Context, uploads []*targetUpload, timeline *archive.Timeline) {
+	x := &logicalBackup{backupRun: r, uploads: uploads, manifest: r.newManifest(uploads, timeline)}
 	err := x.write(ctx)
 	x.close()
 	if is[*logical.FullNeededError](err) && uploads[0].parent != nil {
-		u.o.Logger.Info("taking a full backup instead of an incremental one", "reason", err)
+		r.o.Logger.Info("taking a full backup instead of an incremental one", "reason", err)
 		for _, up := range uploads {
-			up.parent, up.result.Method, u.progress.Full = nil, MethodFull, true
+			up.parent, up.result.Method, r.progress.Full = nil, MethodFull, true
 		}
-		u.writeLogical(ctx, uploads, timeline)
+		r.writeLogical(ctx, uploads, timeline)
 	} else if err != nil {
 		failUploads(uploads, err)
 	}
@@ -43,19 +43,19 @@ func (r *Runner) holdsTombstones() bool {
 	return r.c.Kind == archive.Logical && r.c.Incremental && r.c.TaskID != 0
 }
 
-func (x *logicalBackup) write(ctx context.Context) error {
-	result, err := x.read(ctx)
+func (l *logicalBackup) write(ctx context.Context) error {
+	result, err := l.read(ctx)
 	if err != nil {
 		return err
 	}
-	if result.Unchanged && x.hasClusterData(x.uploads[0]) {
-		for _, up := range x.uploads {
-			x.finishWithoutFiles(up, MethodUnchanged)
+	if result.Unchanged && l.hasClusterData(l.uploads[0]) {
+		for _, up := range l.uploads {
+			l.finishWithoutFiles(up, MethodUnchanged)
 		}
 		return nil
 	}
-	m := &x.manifest
-	stream, err := x.stream.Finish()
+	m := &l.manifest
+	stream, err := l.stream.Finish()
 	if err != nil {
 		return err
 	}
@@ -63,53 +63,53 @@ func (x *logicalBackup) write(ctx context.Context) error {
 		return err
 	}
 	stream.Name = m.ExportName()
-	m.Export, m.Finished = &stream, x.o.Now()
+	m.Export, m.Finished = &stream, l.o.Now()
 	m.Counts = map[string]int64{"Documents": result.Counts.Documents, "Revisions": result.Counts.Revisions, "Versions": result.Counts.Versions}
-	x.cluster.addTo(m)
-	x.beginStage(StageUploading, 0, stream.Size)
-	startFanOut(ctx, x.uploads, x.send).wait(true)
-	for _, up := range activeUploads(x.uploads) {
-		x.complete(up, m, x.cluster.mark)
-		if !x.holdsTombstones() {
+	l.cluster.addTo(m)
+	l.beginStage(StageUploading, 0, stream.Size)
+	startFanOut(ctx, l.uploads, l.send).wait(true)
+	for _, up := range activeUploads(l.uploads) {
+		l.complete(up, m, l.cluster.mark)
+		if !l.holdsTombstones() {
 			continue
 		}
-		if err := logical.Advance(ctx, x.o.DB, up.hold, result.Point); err != nil {
-			x.o.Logger.Warn("cannot record the end of a logical backup; the next one will be a full backup", "err", err)
+		if err := logical.Advance(ctx, l.o.DB, up.hold, result.Point); err != nil {
+			l.o.Logger.Warn("cannot record the end of a logical backup; the next one will be a full backup", "err", err)
 		}
 	}
 	return nil
 }
 
 // read exports the database into the spool, and captures the cluster data.
-func (x *logicalBackup) read(ctx context.Context) (logical.Result, error) {
+func (l *logicalBackup) read(ctx context.Context) (logical.Result, error) {
 	var after logical.Point
-	if parent := x.uploads[0].parent; parent != nil {
+	if parent := l.uploads[0].parent; parent != nil {
 		if err := json.Unmarshal(parent.Resume, &after); err != nil || after.IsZero() {
 			return logical.Result{}, &logical.FullNeededError{Reason: "the last backup does not say where it ends"}
 		}
 	}
-	pace := pacer{env: x.env}
+	pace := pacer{env: l.env}
 	src := logical.Source{
-		DB: x.o.DB, Cluster: x.o.Cluster, Encrypted: x.c.Key != nil, ClearText: x.c.AllowClearText, FS: x.o.TempFS, TempDir: x.o.TempDir,
-		Compression: map[archive.Compression]dump.Compression{archive.Zstd: dump.Zstd, archive.NoCompression: dump.Plain}[x.c.Compression],
-		Progress:    func(p logical.Progress) { x.reportProgress(p.Bytes) },
+		DB: l.o.DB, Cluster: l.o.Cluster, Encrypted: l.c.Key != nil, ClearText: l.c.AllowClearText, FS: l.o.TempFS, TempDir: l.o.TempDir,
+		Compression: map[archive.Compression]dump.Compression{archive.Zstd: dump.Zstd, archive.NoCompression: dump.Plain}[l.c.Compression],
+		Progress:    func(p logical.Progress) { l.reportProgress(p.Bytes) },
 	}
-	for _, up := range x.uploads {
-		if x.holdsTombstones() {
+	for _, up := range l.uploads {
+		if l.holdsTombstones() {
 			src.Holds = append(src.Holds, up.hold)
 		}
 	}
-	x.beginStage(StageDocuments, 0, 0)
+	l.beginStage(StageDocuments, 0, 0)
 	result, err := logical.Write(ctx, src, after, func(lastClusterTx uint64) (w io.Writer, err error) {
-		x.close()
-		x.manifest.Time, x.spool = x.o.Now(), &spool{runner: x.Runner}
-		x.stream = archive.NewStreamWriter(x.spool, archive.Packing{Compression: archive.NoCompression, Key: x.c.Key})
-		x.cluster, err = x.capture(ctx, lastClusterTx)
+		l.close()
+		l.manifest.Time, l.spool = l.o.Now(), &spool{runner: l.Runner}
+		l.stream = archive.NewStreamWriter(l.spool, archive.Packing{Compression: archive.NoCompression, Key: l.c.Key})
+		l.cluster, err = l.capture(ctx, lastClusterTx)
 		return writerFunc(func(b []byte) (int, error) {
 			if err := pace.step(ctx); err != nil {
 				return 0, err
 			}
-			return x.stream.Write(b)
+			return l.stream.Write(b)
 		}), err
 	})
 	if err != nil {
@@ -123,19 +123,19 @@ type writerFunc func([]byte) (int, error)
 func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 
 // send uploads all files to one target, independently of the other targets.
-func (x *logicalBackup) send(ctx context.Context, up *targetUpload) error {
-	m := &x.manifest
-	if err := up.put(ctx, yieldingTarget{up.target, x.env}, m.Export.Object, x.spool, m.KeepUntil); err != nil {
+func (l *logicalBackup) send(ctx context.Context, up *targetUpload) error {
+	m := &l.manifest
+	if err := up.put(ctx, yieldingTarget{up.target, l.env}, m.Export.Object, l.spool, m.KeepUntil); err != nil {
 		return err
 	}
-	if err := up.put(ctx, up.target, m.Cluster.Object, x.cluster.spool, m.KeepUntil); err != nil {
+	if err := up.put(ctx, up.target, m.Cluster.Object, l.cluster.spool, m.KeepUntil); err != nil {
 		return err
 	}
-	x.addSentBytes(up, m.Bytes())
-	return m.Put(ctx, up.target, x.c.Key)
+	l.addSentBytes(up, m.Bytes())
+	return m.Put(ctx, up.target, l.c.Key)
 }
 
-func (x *logicalBackup) close() {
-	x.spool.close()
-	x.cluster.close()
+func (l *logicalBackup) close() {
+	l.spool.close()
+	l.cluster.close()
 }

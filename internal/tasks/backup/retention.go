@@ -14,32 +14,32 @@ import (
 
 // applyRetention applies the retention rule in a target whose backup succeeded. Errors go into the
 // result and do not fail the backup, so it always returns nil.
-func (u *backupRun) applyRetention(ctx context.Context, up *targetUpload) error {
-	if u.c.TaskID == 0 {
+func (r *backupRun) applyRetention(ctx context.Context, up *targetUpload) error {
+	if r.c.TaskID == 0 {
 		return nil
 	}
-	if err := u.removeExpired(ctx, up); err != nil {
+	if err := r.removeExpired(ctx, up); err != nil {
 		up.result.RetentionError = err.Error()
-		u.o.Logger.Warn("cannot apply retention in a backup target", "target", up.Location(), "err", err)
+		r.o.Logger.Warn("cannot apply retention in a backup target", "target", up.Location(), "err", err)
 	}
 	if up.result.Method == MethodFull {
-		if err := up.target.Sweep(ctx, u.o.Now().Add(-sweepAfter)); err != nil {
-			u.o.Logger.Debug("cannot remove unfinished uploads from a backup target", "target", up.Location(), "err", err)
+		if err := up.target.Sweep(ctx, r.o.Now().Add(-sweepAfter)); err != nil {
+			r.o.Logger.Debug("cannot remove unfinished uploads from a backup target", "target", up.Location(), "err", err)
 		}
 	}
 	return nil
 }
 
-func (u *backupRun) removeExpired(ctx context.Context, up *targetUpload) error {
-	own := plan.TaskInfo{Owner: u.owner, Timeline: up.timeline.Name()}
-	u.mu.Lock()
+func (r *backupRun) removeExpired(ctx context.Context, up *targetUpload) error {
+	own := plan.TaskInfo{Owner: r.owner, Timeline: up.timeline.Name()}
+	r.mu.Lock()
 	m := *up.state
 	m.Damaged = slices.Clone(m.Damaged)
 	if up.base != nil {
 		own.Keep = append(own.Keep, up.base.id)
 	}
-	u.mu.Unlock()
-	if u.c.Drill && m.LastDrill != nil && m.LastDrill.Error != "" && !m.NoRoom && !mutation.Is(mutation.RetainUnproven) {
+	r.mu.Unlock()
+	if r.c.Drill && m.LastDrill != nil && m.LastDrill.Error != "" && !m.NoRoom && !mutation.Is(mutation.RetainUnproven) {
 		return errors.New("nothing is removed until a restore drill passes")
 	}
 	if m.Proven != "" {
@@ -51,40 +51,40 @@ func (u *backupRun) removeExpired(ctx context.Context, up *targetUpload) error {
 	catalog := up.catalog
 	if up.result.Method == MethodFull || up.result.Method == MethodIncremental {
 		var err error
-		if catalog, err = archive.ListOwn(ctx, up.target, u.c.Key, u.owner); err != nil {
+		if catalog, err = archive.ListOwn(ctx, up.target, r.c.Key, r.owner); err != nil {
 			return err
 		}
 	}
 	markDamage(catalog, m.Damaged)
-	expired := plan.Retain(catalog, u.c.Retention, own, u.o.Now())
+	expired := plan.Retain(catalog, r.c.Retention, own, r.o.Now())
 	if len(expired.Remove) > 0 {
 		var err error
-		if own.Pinned, err = u.pinned(ctx); err != nil {
+		if own.Pinned, err = r.pinned(ctx); err != nil {
 			return err
 		}
-		expired = plan.Retain(catalog, u.c.Retention, own, u.o.Now())
+		expired = plan.Retain(catalog, r.c.Retention, own, r.o.Now())
 	}
 	up.result.RetentionNotes = expired.Warnings
 	if len(expired.Remove) == 0 {
 		return nil
 	}
-	if u.o.ConfirmOwnership != nil {
-		if err := u.o.ConfirmOwnership(ctx); err != nil {
+	if r.o.ConfirmOwnership != nil {
+		if err := r.o.ConfirmOwnership(ctx); err != nil {
 			return fmt.Errorf("confirm that this node still runs the task: %w", err)
 		}
 	}
-	u.mu.Lock()
-	up.state.LogSince = later(up.state.LogSince, u.logSince())
-	u.mu.Unlock()
-	return u.removeAll(ctx, up, expired.Remove, own.Pinned)
+	r.mu.Lock()
+	up.state.LogSince = later(up.state.LogSince, r.logSince())
+	r.mu.Unlock()
+	return r.removeAll(ctx, up, expired.Remove, own.Pinned)
 }
 
 // removeAll carries out removals that were planned to spare the pinned backups. That can take a
 // long time, so it stops when a restore pins another backup; the next run of retention continues.
-func (u *backupRun) removeAll(ctx context.Context, up *targetUpload, removals []plan.Removal, pinned []archive.ID) error {
+func (r *backupRun) removeAll(ctx context.Context, up *targetUpload, removals []plan.Removal, pinned []archive.ID) error {
 	for i, removal := range removals {
 		if i > 0 {
-			current, err := u.pinned(ctx)
+			current, err := r.pinned(ctx)
 			if err != nil {
 				return err
 			}
@@ -92,7 +92,7 @@ func (u *backupRun) removeAll(ctx context.Context, up *targetUpload, removals []
 				return errors.New("a restore has begun to read a backup of this task")
 			}
 		}
-		if err := u.remove(ctx, up, removal); err != nil {
+		if err := r.remove(ctx, up, removal); err != nil {
 			return err
 		}
 	}
@@ -143,7 +143,7 @@ func markDamage(c *archive.Catalog, damaged []string) {
 
 // remove deletes the files of one removal in order. It stops at the first file that cannot be
 // deleted, because that file still needs the ones after it.
-func (u *backupRun) remove(ctx context.Context, up *targetUpload, removal plan.Removal) error {
+func (r *backupRun) remove(ctx context.Context, up *targetUpload, removal plan.Removal) error {
 	for i, name := range removal.Files {
 		err := up.target.Remove(ctx, name)
 		if is[*objstore.RefusedError](err) {
@@ -155,9 +155,9 @@ func (u *backupRun) remove(ctx context.Context, up *targetUpload, removal plan.R
 			return err
 		}
 		up.result.Removed++
-		u.mu.Lock()
+		r.mu.Lock()
 		up.state.Damaged = slices.DeleteFunc(up.state.Damaged, func(damaged string) bool { return damaged == name })
-		u.mu.Unlock()
+		r.mu.Unlock()
 		// Check that the first file is really gone. A target that only pretends to delete a
 		// manifest would be left with a backup that lacks its files.
 		if i == 0 && len(removal.Files) > 1 {

@@ -192,16 +192,16 @@ type ctxMutex chan struct{}
 
 func newCtxMutex() ctxMutex { return make(ctxMutex, 1) }
 
-func (t ctxMutex) lock(ctx context.Context) error {
+func (m ctxMutex) lock(ctx context.Context) error {
 	select {
-	case t <- struct{}{}:
+	case m <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
 }
 
-func (t ctxMutex) unlock() { <-t }
+func (m ctxMutex) unlock() { <-m }
 
 // updateFailure returns the Failure that follows before after an attempt with outcome err. It is
 // nil after a success, and keeps Since across consecutive failures.

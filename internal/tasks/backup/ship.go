@@ -183,37 +183,37 @@ func (r *Runner) logStatus(d *destination, last storage.LogPoint, now time.Time)
 
 // logSuffices reports whether the shipped log can serve as the incremental backup. After scattered
 // writes the log is far smaller than the changed pages, and it is already in the target.
-func (u *backupRun) logSuffices(ctx context.Context, up *targetUpload) bool {
-	u.mu.Lock()
+func (r *backupRun) logSuffices(ctx context.Context, up *targetUpload) bool {
+	r.mu.Lock()
 	s := up.shipper
 	healthy := s.isConnected() && s.failure == nil && !s.needsBackup()
-	u.mu.Unlock()
-	rule := u.c.Retention
+	r.mu.Unlock()
+	rule := r.c.Retention
 	switch {
-	case !healthy || up.log.bytes > u.tuning.replayBytesMax:
+	case !healthy || up.log.bytes > r.tuning.replayBytesMax:
 		return false
-	case rule.PointInTimeFor > 0 && u.started.Sub(up.parent.Time) >= min(rule.PointInTimeFor, 24*time.Hour)-lockSlack:
+	case rule.PointInTimeFor > 0 && r.started.Sub(up.parent.Time) >= min(rule.PointInTimeFor, 24*time.Hour)-lockSlack:
 		// Retention deletes the log earlier than the backups, and must leave a restore point for
 		// each day.
 		return false
 	}
-	return up.log.bytes < u.tuning.compareLogBytesMin || !u.pagesAreSmaller(ctx, up)
+	return up.log.bytes < r.tuning.compareLogBytesMin || !r.pagesAreSmaller(ctx, up)
 }
 
 // pagesAreSmaller reports whether the changed pages are smaller than the shipped log, assuming that
 // they compress like the pages of the full backup. After a read error it returns true, so that the
 // snapshot reports the error.
-func (u *backupRun) pagesAreSmaller(ctx context.Context, up *targetUpload) bool {
+func (r *backupRun) pagesAreSmaller(ctx context.Context, up *targetUpload) bool {
 	packed, pages := 1.0, 0.0
 	for _, p := range up.chain[0].Documents.Parts {
 		packed, pages = packed+float64(p.Size), pages+float64(p.Pages)
 	}
-	x, err := u.env.Export()
+	x, err := r.env.Export()
 	if err != nil {
 		return true
 	}
 	defer x.Close()
-	pace, buf := pacer{env: u.env}, make([]byte, archive.FrameBytes)
+	pace, buf := pacer{env: r.env}, make([]byte, archive.FrameBytes)
 	for left := float64(up.log.bytes) * pages / packed; left > 0; {
 		_, changed, err := x.Next(up.parent.Documents.Start.Tx, buf)
 		if err != nil || pace.step(ctx) != nil { // usually io.EOF
@@ -226,24 +226,24 @@ func (u *backupRun) pagesAreSmaller(ctx context.Context, up *targetUpload) bool 
 
 // flushLogs ships the log up to the last commit to the targets in which it serves as the
 // incremental backup.
-func (u *backupRun) flushLogs(ctx context.Context, uploads []*targetUpload) {
+func (r *backupRun) flushLogs(ctx context.Context, uploads []*targetUpload) {
 	uploads = slices.DeleteFunc(activeUploads(uploads), func(up *targetUpload) bool { return up.result.Method != MethodLog })
 	startFanOut(ctx, uploads, func(ctx context.Context, up *targetUpload) error {
-		last := u.env.LastCommit()
-		u.mu.Lock()
+		last := r.env.LastCommit()
+		r.mu.Lock()
 		s := up.shipper
-		u.mu.Unlock()
+		r.mu.Unlock()
 		if s == nil {
 			return errors.New("the continuous log has stopped")
 		}
 		if err := s.shipNow(ctx); err != nil {
 			return err
 		}
-		u.mu.Lock()
-		defer u.mu.Unlock()
-		if up.result.Tx = up.state.Safe.Tx; up.result.Tx < last.Tx || up.timeline != u.state.Timeline {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if up.result.Tx = up.state.Safe.Tx; up.result.Tx < last.Tx || up.timeline != r.state.Timeline {
 			return errors.New("the continuous log has a gap; the next backup closes it")
 		}
 		return nil
-	}).wait(u.waitForSlow)
+	}).wait(r.waitForSlow)
 }

@@ -23,29 +23,29 @@ import (
 const shipDeadline = 10 * time.Second
 
 // ship starts a continuous task, and waits for its first backup.
-func (w *fixture) ship() {
-	w.t.Helper()
-	w.config.Continuous = true
-	w.start()
-	w.wait(shipDeadline)
+func (f *fixture) ship() {
+	f.t.Helper()
+	f.config.Continuous = true
+	f.start()
+	f.wait(shipDeadline)
 }
 
 // wantProtected checks that each target is reported as up to date, and restores to the newest
 // commit.
-func (w *fixture) wantProtected() {
-	w.t.Helper()
-	for i := range w.targets {
-		if s := w.status(i).Log; s.UnprotectedFor != 0 || s.Error != nil || s.HeldBytes != 0 || slices.ContainsFunc(s.Gaps, func(g Gap) bool { return g.To.IsZero() }) {
-			w.t.Fatalf("target %d: %+v, error %+v", i, s, s.Error)
+func (f *fixture) wantProtected() {
+	f.t.Helper()
+	for i := range f.targets {
+		if s := f.status(i).Log; s.UnprotectedFor != 0 || s.Error != nil || s.HeldBytes != 0 || slices.ContainsFunc(s.Gaps, func(g Gap) bool { return g.To.IsZero() }) {
+			f.t.Fatalf("target %d: %+v, error %+v", i, s, s.Error)
 		}
 	}
-	w.wantNewest()
+	f.wantNewest()
 }
 
-func (w *fixture) wantBackups(i, n int) {
-	w.t.Helper()
-	if got := len(w.catalog(w.targets[i]).Backups); got != n {
-		w.t.Fatalf("target %d has %d backups, want %d", i, got, n)
+func (f *fixture) wantBackups(i, n int) {
+	f.t.Helper()
+	if got := len(f.catalog(f.targets[i]).Backups); got != n {
+		f.t.Fatalf("target %d has %d backups, want %d", i, got, n)
 	}
 }
 

@@ -39,8 +39,8 @@ type inFlightFile struct {
 	draft draft
 }
 
-func (u *backupRun) writeSnapshot(ctx context.Context, uploads []*targetUpload, timeline *archive.Timeline) {
-	s := &snapshot{backupRun: u, uploads: uploads, parent: uploads[0].parent, pacer: pacer{env: u.env}, lastSave: time.Now()}
+func (r *backupRun) writeSnapshot(ctx context.Context, uploads []*targetUpload, timeline *archive.Timeline) {
+	s := &snapshot{backupRun: r, uploads: uploads, parent: uploads[0].parent, pacer: pacer{env: r.env}, lastSave: time.Now()}
 	if d := uploads[0].draft; d != nil {
 		s.draft = *d
 		s.draft.Copy.Parts = slices.Clone(d.Copy.Parts)
@@ -48,7 +48,7 @@ func (u *backupRun) writeSnapshot(ctx context.Context, uploads []*targetUpload, 
 			up.result.Resumed = true
 		}
 	} else {
-		s.draft.Manifest = u.newManifest(uploads, timeline)
+		s.draft.Manifest = r.newManifest(uploads, timeline)
 	}
 	err := s.write(ctx)
 	s.awaitUploads(0)
@@ -56,8 +56,8 @@ func (u *backupRun) writeSnapshot(ctx context.Context, uploads []*targetUpload, 
 	if err != nil {
 		failUploads(uploads, err)
 	}
-	u.mu.Lock()
-	defer u.mu.Unlock()
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	for _, up := range uploads {
 		if isBadUpload(up.err) { // resuming would use the same file name again
 			up.state.Draft = nil

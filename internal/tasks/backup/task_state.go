@@ -152,29 +152,29 @@ func removeStateFiles(fsys vfs.FS, dir string, unwanted func(name string) bool) 
 
 // addDamaged records a damaged file. Beyond damagedMax it keeps only the newest names, since only
 // they can belong to the current chain.
-func (m *targetState) addDamaged(name string) (isNew bool) {
-	at, known := slices.BinarySearch(m.Damaged, name)
+func (s *targetState) addDamaged(name string) (isNew bool) {
+	at, known := slices.BinarySearch(s.Damaged, name)
 	if !known {
-		m.Damaged = slices.Insert(m.Damaged, at, name)
-		m.Damaged = m.Damaged[max(0, len(m.Damaged)-damagedMax):]
+		s.Damaged = slices.Insert(s.Damaged, at, name)
+		s.Damaged = s.Damaged[max(0, len(s.Damaged)-damagedMax):]
 	}
 	return !known
 }
 
 // openGap records a new gap. If a gap is already open, it only extends that gap back to the start
 // of g.
-func (m *targetState) openGap(g Gap) {
-	if n := len(m.Gaps); n > 0 && m.Gaps[n-1].To.IsZero() {
-		if g.From.Before(m.Gaps[n-1].From) {
-			m.Gaps[n-1] = g
+func (s *targetState) openGap(g Gap) {
+	if n := len(s.Gaps); n > 0 && s.Gaps[n-1].To.IsZero() {
+		if g.From.Before(s.Gaps[n-1].From) {
+			s.Gaps[n-1] = g
 		}
 		return
 	}
-	m.Gaps = append(m.Gaps[max(0, len(m.Gaps)+1-gapsMax):], g)
+	s.Gaps = append(s.Gaps[max(0, len(s.Gaps)+1-gapsMax):], g)
 }
 
-func (m *targetState) closeGap(at time.Time) {
-	if n := len(m.Gaps); n > 0 && m.Gaps[n-1].To.IsZero() {
-		m.Gaps[n-1].To = at
+func (s *targetState) closeGap(at time.Time) {
+	if n := len(s.Gaps); n > 0 && s.Gaps[n-1].To.IsZero() {
+		s.Gaps[n-1].To = at
 	}
 }

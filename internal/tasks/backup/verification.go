@@ -217,10 +217,10 @@ func (s *shipper) requestAudit(name string) {
 
 // damagedNames returns the names of files that are known to be damaged or missing: the last
 // reportedNamesMax in sort order, which are the newest.
-func (m *targetState) damagedNames() []string {
-	names := slices.Clone(m.Damaged)
-	if m.LastVerification != nil {
-		names = append(names, m.LastVerification.Damaged...)
+func (s *targetState) damagedNames() []string {
+	names := slices.Clone(s.Damaged)
+	if s.LastVerification != nil {
+		names = append(names, s.LastVerification.Damaged...)
 	}
 	slices.Sort(names)
 	names = slices.Compact(names)

@@ -18,29 +18,29 @@ type batchSizer struct {
 	isFixed bool // larger files are better, however long they take to write
 }
 
-func (p *batchSizer) initAdaptive(sizeMax int) {
-	p.sizeMax = sizeMax
-	p.set(initialBatchSize)
+func (s *batchSizer) initAdaptive(sizeMax int) {
+	s.sizeMax = sizeMax
+	s.set(initialBatchSize)
 }
 
-func (p *batchSizer) initFixed(size int) {
-	p.sizeMax, p.isFixed = size, true
-	p.set(size)
+func (s *batchSizer) initFixed(size int) {
+	s.sizeMax, s.isFixed = size, true
+	s.set(size)
 }
 
-func (p *batchSizer) get() int { return int(p.size.Load()) }
+func (s *batchSizer) get() int { return int(s.size.Load()) }
 
-func (p *batchSizer) set(size int) { p.size.Store(int64(min(max(size, 1), p.sizeMax))) }
+func (s *batchSizer) set(size int) { s.size.Store(int64(min(max(size, 1), s.sizeMax))) }
 
-func (p *batchSizer) halve() { p.set(p.get() / 2) }
+func (s *batchSizer) halve() { s.set(s.get() / 2) }
 
 // observeLoad adjusts the size according to how long a batch took to load.
-func (p *batchSizer) observeLoad(documents int, took time.Duration) {
-	switch size := p.get(); {
-	case took > slowLoad && !p.isFixed:
-		p.set(max(min(size, documents)/2, slowBatchSize))
-	case p.isFixed, documents >= size && (took < fastLoad || size < slowBatchSize):
-		p.set(2 * size)
+func (s *batchSizer) observeLoad(documents int, took time.Duration) {
+	switch size := s.get(); {
+	case took > slowLoad && !s.isFixed:
+		s.set(max(min(size, documents)/2, slowBatchSize))
+	case s.isFixed, documents >= size && (took < fastLoad || size < slowBatchSize):
+		s.set(2 * size)
 	}
 }
 

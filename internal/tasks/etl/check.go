@@ -67,10 +67,10 @@ func Validate(scripts *script.Engine, database string, task Task) error {
 	return nil
 }
 
-func (o sourceDB) newPipelines(task *Task, name string) (pipelines []*pipeline, err error) {
+func (d sourceDB) newPipelines(task *Task, name string) (pipelines []*pipeline, err error) {
 	transforms, err := task.Definition.Select(name)
 	for _, t := range transforms {
-		p, err := o.newPipeline(task, t)
+		p, err := d.newPipeline(task, t)
 		if err != nil {
 			return nil, err
 		}

@@ -212,29 +212,29 @@ type fakeOwnership struct {
 
 var errFenced = errors.New("fenced")
 
-func (h *fakeOwnership) Position() (p string)                 { h.node.locked(func() { p = h.position }); return p }
-func (h *fakeOwnership) Advance(p string)                     { h.node.locked(func() { h.position = p }) }
-func (h *fakeOwnership) Report(err error)                     { h.node.locked(func() { h.failing = err }) }
-func (h *fakeOwnership) Count(int64)                          {}
-func (h *fakeOwnership) Term(context.Context) (uint64, error) { return h.term, nil }
-func (h *fakeOwnership) pausedFor() (reason error) {
-	h.node.locked(func() { reason = h.paused })
+func (o *fakeOwnership) Position() (p string)                 { o.node.locked(func() { p = o.position }); return p }
+func (o *fakeOwnership) Advance(p string)                     { o.node.locked(func() { o.position = p }) }
+func (o *fakeOwnership) Report(err error)                     { o.node.locked(func() { o.failing = err }) }
+func (o *fakeOwnership) Count(int64)                          {}
+func (o *fakeOwnership) Term(context.Context) (uint64, error) { return o.term, nil }
+func (o *fakeOwnership) pausedFor() (reason error) {
+	o.node.locked(func() { reason = o.paused })
 	return reason
 }
 
-func (h *fakeOwnership) Confirm(ctx context.Context) (err error) {
-	h.node.locked(func() {
-		if err = ctx.Err(); h.term != h.node.term || h.failConfirm != nil && h.failConfirm() {
+func (o *fakeOwnership) Confirm(ctx context.Context) (err error) {
+	o.node.locked(func() {
+		if err = ctx.Err(); o.term != o.node.term || o.failConfirm != nil && o.failConfirm() {
 			err = errFenced
 		}
 	})
 	return err
 }
 
-func (h *fakeOwnership) Save(context.Context) (err error) {
-	h.node.locked(func() {
-		if h.saves++; h.term == h.node.term {
-			h.node.saved = h.position
+func (o *fakeOwnership) Save(context.Context) (err error) {
+	o.node.locked(func() {
+		if o.saves++; o.term == o.node.term {
+			o.node.saved = o.position
 		} else {
 			err = errFenced
 		}
@@ -242,15 +242,15 @@ func (h *fakeOwnership) Save(context.Context) (err error) {
 	return err
 }
 
-func (h *fakeOwnership) Pause(ctx context.Context, reason error) error {
-	if h.Save(ctx) == nil {
-		h.node.locked(func() { h.paused = reason })
+func (o *fakeOwnership) Pause(ctx context.Context, reason error) error {
+	if o.Save(ctx) == nil {
+		o.node.locked(func() { o.paused = reason })
 	}
 	return reason
 }
 
 // reported returns the error that the task last reported.
-func (h *fakeOwnership) reported() (err error) {
-	h.node.locked(func() { err = h.failing })
+func (o *fakeOwnership) reported() (err error) {
+	o.node.locked(func() { err = o.failing })
 	return err
 }

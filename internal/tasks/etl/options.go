@@ -100,19 +100,19 @@ func (o *Options) sourceDB() sourceDB {
 	return sourceDB{scripts: o.Scripts, name: o.DB.Name(), id: o.DatabaseID, replica: o.DB.ID()}
 }
 
-func (o sourceDB) newPipeline(task *Task, t etldef.Transform) (*pipeline, error) {
-	transformer, err := transform.Compile(o.scripts, task.Definition, t)
+func (d sourceDB) newPipeline(task *Task, t etldef.Transform) (*pipeline, error) {
+	transformer, err := transform.Compile(d.scripts, task.Definition, t)
 	if err != nil {
 		return nil, err
 	}
 	if strings.TrimSpace(t.Script) == "" {
 		t.Script = ""
 	}
-	database, name := sha256.Sum256([]byte(o.id)), sha256.Sum256(docstore.Folded(t.Name))
+	database, name := sha256.Sum256([]byte(d.id)), sha256.Sum256(docstore.Folded(t.Name))
 	target := load.Options{
 		Connection: task.Connection, Definition: task.Definition, Transform: t, Node: task.Node,
 		Task:   fmt.Sprintf("%x-%d-%x", database[:12], task.Key, name[:6]),
-		Source: "/databases/" + url.PathEscape(o.name) + "/etl/" + url.PathEscape(task.Definition.Name), SourceID: o.replica,
+		Source: "/databases/" + url.PathEscape(d.name) + "/etl/" + url.PathEscape(task.Definition.Name), SourceID: d.replica,
 	}
 	target.Targets, target.AnyTarget = transformer.Targets()
 	return &pipeline{task: task, name: t.Name, transformer: transformer, target: target}, nil

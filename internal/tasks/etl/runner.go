@@ -111,12 +111,12 @@ type taskRun struct {
 // begin compiles the scripts and returns a worker for each enabled transform. It saves an epoch for
 // each transform first, because a destination must not receive an epoch that the next owner does
 // not know.
-func (p *taskRun) begin(ctx context.Context) (workers []*worker, err error) {
-	if p.term, err = p.ownership.Term(ctx); err != nil {
+func (r *taskRun) begin(ctx context.Context) (workers []*worker, err error) {
+	if r.term, err = r.ownership.Term(ctx); err != nil {
 		return nil, err
 	}
-	saved := ReadProgress(p.ownership.Position())
-	for _, t := range p.task.Definition.Transforms {
+	saved := ReadProgress(r.ownership.Position())
+	for _, t := range r.task.Definition.Transforms {
 		s := saved.Of(t.Name)
 		if s.Name = t.Name; s.Epoch == "" {
 			s.Epoch = newEpoch()
@@ -124,62 +124,62 @@ func (p *taskRun) begin(ctx context.Context) (workers []*worker, err error) {
 		if t.Disabled {
 			s.NextTry = time.Time{}
 		} else {
-			compiled, err := p.o.sourceDB().newPipeline(p.task, t)
+			compiled, err := r.o.sourceDB().newPipeline(r.task, t)
 			if err != nil {
 				return nil, err
 			}
-			workers = append(workers, newWorker(p, compiled, s))
+			workers = append(workers, newWorker(r, compiled, s))
 		}
-		p.progress = append(p.progress, s)
+		r.progress = append(r.progress, s)
 	}
-	if err := p.clearRemoved(ctx, saved); err != nil {
+	if err := r.clearRemoved(ctx, saved); err != nil {
 		return nil, err
 	}
-	p.ownership.Advance(p.progress.String())
-	p.ownership.Report(p.failure())
-	return workers, p.ownership.Save(ctx)
+	r.ownership.Advance(r.progress.String())
+	r.ownership.Report(r.failure())
+	return workers, r.ownership.Save(ctx)
 }
 
 // clearRemoved removes the dead letters of transforms that the task no longer has, since nothing
 // could send them.
-func (p *taskRun) clearRemoved(ctx context.Context, saved Progress) error {
+func (r *taskRun) clearRemoved(ctx context.Context, saved Progress) error {
 	for _, s := range saved {
-		if s.Name == "" || p.progress.index(s.Name) >= 0 {
+		if s.Name == "" || r.progress.index(s.Name) >= 0 {
 			continue
 		}
-		if _, err := (deadletter.List{DB: p.o.DB, Task: p.task.Key, Script: s.Name}).Clear(ctx); err != nil {
+		if _, err := (deadletter.List{DB: r.o.DB, Task: r.task.Key, Script: s.Name}).Clear(ctx); err != nil {
 			return fmt.Errorf("remove the dead letters of transform %s: %w", s.Name, err)
 		}
 	}
 	return nil
 }
 
-func (p *taskRun) progressOf(name string) TransformProgress {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.progress.Of(name)
+func (r *taskRun) progressOf(name string) TransformProgress {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.progress.Of(name)
 }
 
 // updateProgress applies update to the progress of a transform. If that changes it, the new
 // progress is passed to the ownership, which saves it asynchronously.
-func (p *taskRun) updateProgress(name string, update func(*TransformProgress)) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := &p.progress[p.progress.index(name)]
+func (r *taskRun) updateProgress(name string, update func(*TransformProgress)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := &r.progress[r.progress.index(name)]
 	before := *s
 	if update(s); *s == before {
 		return
 	}
-	p.ownership.Advance(p.progress.String())
+	r.ownership.Advance(r.progress.String())
 	if s.Processed > before.Processed {
-		p.ownership.Count(s.Processed - before.Processed)
+		r.ownership.Count(s.Processed - before.Processed)
 	}
-	p.ownership.Report(p.failure())
+	r.ownership.Report(r.failure())
 }
 
 // failure returns the error of the first transform that is backing off, or nil.
-func (p *taskRun) failure() error {
-	for _, s := range p.progress {
+func (r *taskRun) failure() error {
+	for _, s := range r.progress {
 		if !s.NextTry.IsZero() {
 			return fmt.Errorf("transform %s: %s", s.Name, s.LastError.Message)
 		}

@@ -45,38 +45,38 @@ func (q *Query) openIndex(ctx context.Context) *IndexSnapshot {
 	return o
 }
 
-func (o *IndexSnapshot) close() {
-	if o.err == nil && o.emptyIndexName == "" {
-		o.reading.Close()
+func (s *IndexSnapshot) close() {
+	if s.err == nil && s.emptyIndexName == "" {
+		s.reading.Close()
 	}
 }
 
 // view calls fn with the index snapshot and with a newer snapshot of the documents, which the view
 // argument provides.
-func (o *IndexSnapshot) view(view func(func(*storage.ReadTx) error) error, db query.Database, fn func(*storage.ReadTx, query.Database) error) error {
-	if o.err != nil {
-		return o.err
+func (s *IndexSnapshot) view(view func(func(*storage.ReadTx) error) error, db query.Database, fn func(*storage.ReadTx, query.Database) error) error {
+	if s.err != nil {
+		return s.err
 	}
 	return view(func(tx *storage.ReadTx) error {
-		if o.emptyIndexName != "" {
-			written, err := db.Store.HasChangesSince(tx, o.emptyCollection, 0, math.MaxInt64)
+		if s.emptyIndexName != "" {
+			written, err := db.Store.HasChangesSince(tx, s.emptyCollection, 0, math.MaxInt64)
 			if err != nil {
 				return err
 			}
-			db.Index = &query.Index{Name: o.emptyIndexName, Reader: new(inverted.Reader), Stale: written && !o.fresh}
+			db.Index = &query.Index{Name: s.emptyIndexName, Reader: new(inverted.Reader), Stale: written && !s.fresh}
 			return fn(tx, db)
 		}
-		stale, err := o.reading.IsStale(tx)
+		stale, err := s.reading.IsStale(tx)
 		if err != nil {
 			return err
 		}
 		db.Index = &query.Index{
-			Name: o.reading.Name, Reader: o.reading.Reader, IndexedAt: o.reading.IndexedAt, Etag: o.reading.Etag,
-			Stale:  stale && !o.fresh, // A caller that waited asked only for the writes before its request.
-			Fields: o.reading.Fields(), OnExtensions: o.reading.OnExtensions(), Temporary: o.reading.IsTemporary(),
+			Name: s.reading.Name, Reader: s.reading.Reader, IndexedAt: s.reading.IndexedAt, Etag: s.reading.Etag,
+			Stale:  stale && !s.fresh, // A caller that waited asked only for the writes before its request.
+			Fields: s.reading.Fields(), OnExtensions: s.reading.OnExtensions(), Temporary: s.reading.IsTemporary(),
 		}
-		if o.reading.IsMapReduce() {
-			db.Index.Group = o.reading.ResultFinder()
+		if s.reading.IsMapReduce() {
+			db.Index.Group = s.reading.ResultFinder()
 		}
 		return fn(tx, db)
 	})
@@ -93,7 +93,7 @@ type IndexSnapshotSet struct {
 
 // Open opens the index that q needs, or returns nil if it needs none. The caller sets the result as
 // Source.Index, and must not run any of the queries until the last call of Open has returned.
-func (b *IndexSnapshotSet) Open(ctx context.Context, q *Query) *IndexSnapshot {
+func (s *IndexSnapshotSet) Open(ctx context.Context, q *Query) *IndexSnapshot {
 	if !q.Plan.NeedsIndex() {
 		return nil
 	}
@@ -102,32 +102,32 @@ func (b *IndexSnapshotSet) Open(ctx context.Context, q *Query) *IndexSnapshot {
 		return o
 	}
 	if o.omitsFields {
-		b.unshared = append(b.unshared, o)
+		s.unshared = append(s.unshared, o)
 		return o
 	}
-	if b.newest == nil {
-		b.newest = map[string]*index.Snapshot{}
+	if s.newest == nil {
+		s.newest = map[string]*index.Snapshot{}
 	}
 	name := o.reading.Name
-	if previous := b.newest[name]; previous != nil {
-		for _, other := range b.shared {
+	if previous := s.newest[name]; previous != nil {
+		for _, other := range s.shared {
 			if other.reading == previous {
 				other.reading = o.reading
 			}
 		}
 		previous.Close()
 	}
-	b.newest[name] = o.reading
-	b.shared = append(b.shared, o)
+	s.newest[name] = o.reading
+	s.shared = append(s.shared, o)
 	return o
 }
 
 // Close closes all snapshots.
-func (b *IndexSnapshotSet) Close() {
-	for _, reading := range b.newest {
+func (s *IndexSnapshotSet) Close() {
+	for _, reading := range s.newest {
 		reading.Close()
 	}
-	for _, o := range b.unshared {
+	for _, o := range s.unshared {
 		o.close()
 	}
 }

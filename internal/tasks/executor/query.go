@@ -98,7 +98,7 @@ type View struct {
 	Tx      *storage.ReadTx // snapshot of the documents
 	Running *running.Query
 
-	ctx   context.Context //nolint:containedctx // lives as long as the call that it is given to
+	ctx   context.Context //nolint:containedctx // the struct lives for one call
 	db    query.Database
 	query *Query
 }

@@ -53,8 +53,8 @@ func (v Values) LastChange() uint64 { return v.cluster.ValuesChanged(v.id) }
 type valuesSnapshot struct{ *values.View }
 
 // Get returns the object stored under key and the Raft index of its last change.
-func (x valuesSnapshot) Get(key string) (object jsondoc.Doc, index uint64, found bool, err error) {
-	value, found, err := x.View.Get(key)
+func (s valuesSnapshot) Get(key string) (object jsondoc.Doc, index uint64, found bool, err error) {
+	value, found, err := s.View.Get(key)
 	if err != nil || !found {
 		return nil, 0, false, err
 	}

@@ -204,7 +204,7 @@ func TestPut_RefusesMalformedDates(t *testing.T) {
 		data, err := jsondoc.Parse([]byte(`{"@metadata":{"@expires":` + bad + `}}`))
 		must(t, err)
 		err = n.Do(context.Background(), &database.Put{In: docstore.Put{ID: "a", Data: data}})
-		if _, ok := err.(*docstore.InvalidDocumentError); !ok { //nolint:errorlint // as it comes
+		if _, ok := err.(*docstore.InvalidDocumentError); !ok { //nolint:errorlint // the error is never wrapped
 			t.Errorf("%s: got %v", bad, err)
 		}
 	}

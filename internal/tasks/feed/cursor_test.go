@@ -274,20 +274,20 @@ type fakeReplicasState struct {
 	changed chan struct{}
 }
 
-func (g fakeReplicas) Replicated() (int64, bool, <-chan struct{}) {
-	s := <-g.state
-	g.state <- s
+func (r fakeReplicas) Replicated() (int64, bool, <-chan struct{}) {
+	s := <-r.state
+	r.state <- s
 	return s.etag, s.live, s.changed
 }
 
-func (g fakeReplicas) ReplicatedToAll() int64 {
-	etag, _, _ := g.Replicated()
+func (r fakeReplicas) ReplicatedToAll() int64 {
+	etag, _, _ := r.Replicated()
 	return etag
 }
 
-func (g fakeReplicas) set(etag int64, live bool) {
-	before := <-g.state
-	g.state <- fakeReplicasState{etag, live, make(chan struct{})}
+func (r fakeReplicas) set(etag int64, live bool) {
+	before := <-r.state
+	r.state <- fakeReplicasState{etag, live, make(chan struct{})}
 	close(before.changed)
 }
 

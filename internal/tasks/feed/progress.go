@@ -153,9 +153,9 @@ func (c *Cursor) scanInBackground() {
 	}
 }
 
-func (c *progress) notify() {
+func (p *progress) notify() {
 	select {
-	case c.wake <- struct{}{}:
+	case p.wake <- struct{}{}:
 	default:
 	}
 }
@@ -176,41 +176,41 @@ func (c *Cursor) addPendingCut(found cut, known, writers vector, snapshotEtag in
 
 // promoteCuts moves the pending cuts whose snapshots another replica has to c.cuts, and removes the
 // cuts that they supersede.
-func (c *progress) promoteCuts(replicated int64) {
-	for len(c.pendingCuts) > 0 && (c.pendingCuts[0].snapshotEtag <= replicated || mutation.Is(mutation.ClaimUncopied)) {
-		next := c.pendingCuts[0].cut
-		c.pendingCuts = c.pendingCuts[1:]
-		for i := len(c.cuts) - 1; i >= 0; i-- {
+func (p *progress) promoteCuts(replicated int64) {
+	for len(p.pendingCuts) > 0 && (p.pendingCuts[0].snapshotEtag <= replicated || mutation.Is(mutation.ClaimUncopied)) {
+		next := p.pendingCuts[0].cut
+		p.pendingCuts = p.pendingCuts[1:]
+		for i := len(p.cuts) - 1; i >= 0; i-- {
 			if mutation.Is(mutation.MergeCuts) {
-				next.done = changevector.Merge(next.done, c.cuts[i].done)
+				next.done = changevector.Merge(next.done, p.cuts[i].done)
 			}
-			if next.supersedes(&c.cuts[i]) {
-				c.removeCut(i)
+			if next.supersedes(&p.cuts[i]) {
+				p.removeCut(i)
 			}
 		}
-		if len(c.cuts) == cutsMax && c.inherited < cutsMax-1 {
-			c.removeCut(c.inherited) // this cursor's oldest cut adds the least to the others
-		} else if len(c.cuts) == cutsMax {
-			c.removeCut(0)
+		if len(p.cuts) == cutsMax && p.inherited < cutsMax-1 {
+			p.removeCut(p.inherited) // this cursor's oldest cut adds the least to the others
+		} else if len(p.cuts) == cutsMax {
+			p.removeCut(0)
 		}
-		c.cuts = append(c.cuts, next)
+		p.cuts = append(p.cuts, next)
 	}
 }
 
-func (c *progress) removeCut(i int) {
-	if c.cuts = slices.Delete(c.cuts, i, i+1); i < c.inherited {
-		c.inherited--
+func (p *progress) removeCut(i int) {
+	if p.cuts = slices.Delete(p.cuts, i, i+1); i < p.inherited {
+		p.inherited--
 	}
 }
 
 // prune removes from beyond the versions that a cut or the front already covers, and those that no
 // cut has been able to cover for a long time.
-func (c *progress) prune(front int64) {
+func (p *progress) prune(front int64) {
 	now := time.Now()
-	kept := c.beyond[:0]
-	for _, h := range c.beyond {
-		isOld := c.known != nil && h.at.Before(now.Add(-strayAfter)) && !docstore.Contains(c.known, h.vector)
-		if covered(c.cuts, h.version) || h.local && h.etag <= front || isOld && h.isStray {
+	kept := p.beyond[:0]
+	for _, h := range p.beyond {
+		isOld := p.known != nil && h.at.Before(now.Add(-strayAfter)) && !docstore.Contains(p.known, h.vector)
+		if covered(p.cuts, h.version) || h.local && h.etag <= front || isOld && h.isStray {
 			continue
 		}
 		if isOld {
@@ -218,12 +218,12 @@ func (c *progress) prune(front int64) {
 		}
 		kept = append(kept, h)
 	}
-	clear(c.beyond[len(kept):])
-	c.beyond = kept
-	if c.unlisted != nil && covered(c.cuts, version{vector: restrictTo(c.unlisted, c.writers)}) {
-		c.unlisted = nil
+	clear(p.beyond[len(kept):])
+	p.beyond = kept
+	if p.unlisted != nil && covered(p.cuts, version{vector: restrictTo(p.unlisted, p.writers)}) {
+		p.unlisted = nil
 	}
-	if len(c.beyond) == 0 && cap(c.beyond) > beyondAloneMax {
-		c.beyond = nil
+	if len(p.beyond) == 0 && cap(p.beyond) > beyondAloneMax {
+		p.beyond = nil
 	}
 }

@@ -47,48 +47,48 @@ type watermark struct {
 
 // add records the limit of a row. To save memory, later rows share a watermark, which keeps the cut
 // slightly lower than necessary: n rows need about √n watermarks.
-func (s *watermarks) add(limit, etag int64) {
-	n := len(s.marks)
-	for n > 0 && s.marks[n-1].limit >= limit {
+func (w *watermarks) add(limit, etag int64) {
+	n := len(w.marks)
+	for n > 0 && w.marks[n-1].limit >= limit {
 		n--
 	}
-	if n > 0 && n == len(s.marks) && s.marks[n-1].rows < n/4 {
-		s.marks[n-1].until = etag
-		s.marks[n-1].rows++
+	if n > 0 && n == len(w.marks) && w.marks[n-1].rows < n/4 {
+		w.marks[n-1].until = etag
+		w.marks[n-1].rows++
 		return
 	}
-	s.marks = append(s.marks[:n], watermark{limit: limit, until: etag, rows: 1})
+	w.marks = append(w.marks[:n], watermark{limit: limit, until: etag, rows: 1})
 }
 
-func (a *lookahead) add(etag int64, v version) {
+func (l *lookahead) add(etag int64, v version) {
 	if v.departure {
-		a.lastDeparture = etag
+		l.lastDeparture = etag
 	}
 	if v.local || v.departure {
 		return
 	}
-	limit, gap := a.limiter.limit(v.vector)
-	if gap > stragglerGap && len(a.stragglers) < stragglersMax {
-		a.stragglers = append(a.stragglers, trackedRow{etag: etag, version: version{vector: slices.Clone(v.vector)}})
+	limit, gap := l.limiter.limit(v.vector)
+	if gap > stragglerGap && len(l.stragglers) < stragglersMax {
+		l.stragglers = append(l.stragglers, trackedRow{etag: etag, version: version{vector: slices.Clone(v.vector)}})
 		return
 	}
-	i := slices.IndexFunc(a.watermarks, func(s watermarks) bool { return sameReplica(s.replica, limit) })
+	i := slices.IndexFunc(l.watermarks, func(s watermarks) bool { return sameReplica(s.replica, limit) })
 	if i < 0 {
-		i, a.watermarks = len(a.watermarks), append(a.watermarks, watermarks{replica: limit})
+		i, l.watermarks = len(l.watermarks), append(l.watermarks, watermarks{replica: limit})
 	}
-	a.watermarks[i].add(limit.Etag, etag)
+	l.watermarks[i].add(limit.Etag, etag)
 }
 
 // discardUpTo discards the information about rows that have been read.
-func (a *lookahead) discardUpTo(upto int64) {
-	a.scannedUpTo = max(a.scannedUpTo, upto)
-	a.stragglers = slices.DeleteFunc(a.stragglers, func(r trackedRow) bool { return r.etag <= upto })
-	for i := range a.watermarks {
-		for s := &a.watermarks[i]; len(s.marks) > 0 && s.marks[0].until <= upto; {
+func (l *lookahead) discardUpTo(upto int64) {
+	l.scannedUpTo = max(l.scannedUpTo, upto)
+	l.stragglers = slices.DeleteFunc(l.stragglers, func(r trackedRow) bool { return r.etag <= upto })
+	for i := range l.watermarks {
+		for s := &l.watermarks[i]; len(s.marks) > 0 && s.marks[0].until <= upto; {
 			s.marks = s.marks[1:]
 		}
 	}
-	a.watermarks = slices.DeleteFunc(a.watermarks, func(s watermarks) bool { return len(s.marks) == 0 })
+	l.watermarks = slices.DeleteFunc(l.watermarks, func(s watermarks) bool { return len(s.marks) == 0 })
 }
 
 // cutConstraints collects what pending rows require of a cut: upper limits for its entries,
@@ -99,11 +99,11 @@ type cutConstraints struct {
 	departures bool
 }
 
-func (w *cutConstraints) addLimit(e changevector.Entry) {
-	if slices.ContainsFunc(w.limits, func(l changevector.Entry) bool { return sameReplica(l, e) }) {
-		lower(w.limits, e)
+func (c *cutConstraints) addLimit(e changevector.Entry) {
+	if slices.ContainsFunc(c.limits, func(l changevector.Entry) bool { return sameReplica(l, e) }) {
+		lower(c.limits, e)
 	} else {
-		w.limits = append(w.limits, e)
+		c.limits = append(c.limits, e)
 	}
 }
 
@@ -230,11 +230,11 @@ func (c *Cursor) excludeConflicts(tx storage.Tx, w *cutConstraints) (bool, error
 }
 
 // cut returns the largest cut within known that satisfies the constraints.
-func (w *cutConstraints) cut(known vector) cut {
+func (c *cutConstraints) cut(known vector) cut {
 	done := slices.Clone(known)
-	for _, limit := range w.limits {
+	for _, limit := range c.limits {
 		done = done.Lower(limit)
 	}
-	owed := slices.DeleteFunc(w.owed, func(v vector) bool { return !docstore.Contains(done, v) || mutation.Is(mutation.ForgetOwed) })
-	return cut{done: withoutZeros(done), owed: newVersionSet(owed), departures: !w.departures}
+	owed := slices.DeleteFunc(c.owed, func(v vector) bool { return !docstore.Contains(done, v) || mutation.Is(mutation.ForgetOwed) })
+	return cut{done: withoutZeros(done), owed: newVersionSet(owed), departures: !c.departures}
 }

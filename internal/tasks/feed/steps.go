@@ -94,10 +94,10 @@ type bufferedStep struct {
 	ownPart bundle.Change
 }
 
-func (l *mergeInput) etag() int64 { return l.buffer[l.pos].etag }
+func (i *mergeInput) etag() int64 { return i.buffer[i.pos].etag }
 
-func (l *mergeInput) head() *step {
-	k := &l.buffer[l.pos]
+func (i *mergeInput) head() *step {
+	k := &i.buffer[i.pos]
 	if k.doc != nil {
 		k.doc = &k.ownDoc
 	}
@@ -107,13 +107,13 @@ func (l *mergeInput) head() *step {
 	return &k.step
 }
 
-func (l *mergeInput) fill() error {
-	if l.pos < len(l.buffer) || l.ended {
+func (i *mergeInput) fill() error {
+	if i.pos < len(i.buffer) || i.ended {
 		return nil
 	}
-	limit := min(max(2, 4*len(l.buffer)), mergeRowsMax)
-	l.buffer, l.pos = l.buffer[:0], 0
-	for next, err := range l.open(l.after) {
+	limit := min(max(2, 4*len(i.buffer)), mergeRowsMax)
+	i.buffer, i.pos = i.buffer[:0], 0
+	for next, err := range i.open(i.after) {
 		if err != nil {
 			return err
 		}
@@ -124,11 +124,11 @@ func (l *mergeInput) fill() error {
 		if next.part != nil {
 			k.ownPart = *next.part
 		}
-		if l.buffer, l.after = append(l.buffer, k), next.etag; len(l.buffer) == limit {
+		if i.buffer, i.after = append(i.buffer, k), next.etag; len(i.buffer) == limit {
 			return nil
 		}
 	}
-	l.ended = true
+	i.ended = true
 	return nil
 }
 

@@ -67,14 +67,14 @@ func newFakeCluster(t *testing.T, version int, tags ...string) *fakeCluster {
 	return g
 }
 
-func (g *fakeCluster) apply(cmd state.Command) state.Result {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+func (c *fakeCluster) apply(cmd state.Command) state.Result {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	var result state.Result
-	g.committed, result = state.Apply(g.committed, state.Entry{Index: g.committed.Index + 1, Command: cmd, At: time.Now()})
-	for _, m := range g.nodes {
+	c.committed, result = state.Apply(c.committed, state.Entry{Index: c.committed.Index + 1, Command: cmd, At: time.Now()})
+	for _, m := range c.nodes {
 		if !m.partitioned {
-			m.seen = g.committed
+			m.seen = c.committed
 			m.notify()
 		}
 	}
@@ -82,116 +82,116 @@ func (g *fakeCluster) apply(cmd state.Command) state.Result {
 }
 
 // commit applies a command, and waits until the nodes have reacted.
-func (g *fakeCluster) commit(cmd state.Command) {
-	g.t.Helper()
-	if err := g.apply(cmd).Err; err != nil {
-		g.t.Fatal(err)
+func (c *fakeCluster) commit(cmd state.Command) {
+	c.t.Helper()
+	if err := c.apply(cmd).Err; err != nil {
+		c.t.Fatal(err)
 	}
 	synctest.Wait()
 }
 
-func (g *fakeCluster) state() *state.State {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.committed
+func (c *fakeCluster) state() *state.State {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.committed
 }
 
 // changeTask commits a change to the single task of a kind.
-func (g *fakeCluster) changeTask(kind string, cmd state.ChangeTask) {
-	g.t.Helper()
+func (c *fakeCluster) changeTask(kind string, cmd state.ChangeTask) {
+	c.t.Helper()
 	cmd.Name, cmd.DatabaseID, cmd.Task = "db1", groupID, state.TaskName{Kind: kind, Name: kind}
-	g.commit(cmd)
+	c.commit(cmd)
 }
 
 // prefer makes a node the preferred owner of the single task of a kind.
-func (g *fakeCluster) prefer(kind, tag string) {
-	g.t.Helper()
-	g.changeTask(kind, state.ChangeTask{Assign: &state.Assignment{Mentor: tag}})
+func (c *fakeCluster) prefer(kind, tag string) {
+	c.t.Helper()
+	c.changeTask(kind, state.ChangeTask{Assign: &state.Assignment{Mentor: tag}})
 }
 
 // start starts the jobs of table on each node, configured by the given record fields. A nil table
 // means all jobs.
-func (g *fakeCluster) start(table []job.Job, fields string) {
-	g.t.Helper()
-	g.commit(state.PutRecordFields{Name: "db1", Fields: json.RawMessage(fields)})
-	d, _ := g.state().Database("db1")
-	for _, m := range g.nodes {
-		m.db = databasetest.Open(g.t, time.Now())
+func (c *fakeCluster) start(table []job.Job, fields string) {
+	c.t.Helper()
+	c.commit(state.PutRecordFields{Name: "db1", Fields: json.RawMessage(fields)})
+	d, _ := c.state().Database("db1")
+	for _, m := range c.nodes {
+		m.db = databasetest.Open(c.t, time.Now())
 		o := job.Options{
 			DB: m.db.DB, DatabaseID: groupID, Cluster: m, Now: time.Now, Logger: slog.New(slog.DiscardHandler), FirstLive: func() string { return "A" },
-			Keys: g.keys, Random: rand.Reader, ElectionTimeout: electionTimeout, TombstoneCleanupInterval: time.Minute,
+			Keys: c.keys, Random: rand.Reader, ElectionTimeout: electionTimeout, TombstoneCleanupInterval: time.Minute,
 		}
 		if table == nil {
 			m.Set = job.New(o)
 		} else {
 			m.Set = job.NewWithTable(table, o)
 		}
-		g.t.Cleanup(m.db.MustClose)
-		g.t.Cleanup(m.Close)
+		c.t.Cleanup(m.db.MustClose)
+		c.t.Cleanup(m.Close)
 		if err := m.db.Indexes().ApplyDefinitions(nil, nil); err != nil {
-			g.t.Fatal(err)
+			c.t.Fatal(err)
 		}
 		m.Reconcile(d)
 	}
 	synctest.Wait()
 }
 
-func (g *fakeCluster) sleep(d time.Duration) {
-	time.Sleep(d) //nolint:forbidigo // of the bubble: no time passes
+func (c *fakeCluster) sleep(d time.Duration) {
+	time.Sleep(d) //nolint:forbidigo // virtual time
 	synctest.Wait()
 }
 
 // status returns the status of the only task, as this node reports it.
-func (m *fakeNode) status() job.TaskStatus {
-	m.g.t.Helper()
-	now, _ := m.Changed()
+func (n *fakeNode) status() job.TaskStatus {
+	n.g.t.Helper()
+	now, _ := n.Changed()
 	d, _ := now.Database("db1")
-	list := m.Tasks(now, d)
+	list := n.Tasks(now, d)
 	if len(list) != 1 {
-		m.g.t.Fatalf("node %s has the tasks %+v, want one", m.tag, list)
+		n.g.t.Fatalf("node %s has the tasks %+v, want one", n.tag, list)
 	}
-	return m.WithLag(list[0])
+	return n.WithLag(list[0])
 }
 
 // connect partitions the node or lets it catch up. A partitioned node that still believes it has a
 // leader behaves like a frozen process.
-func (m *fakeNode) connect(connected, hasLeader bool) {
-	m.g.mu.Lock()
-	if m.partitioned, m.noLeader = !connected, !hasLeader; connected {
-		m.seen = m.g.committed
+func (n *fakeNode) connect(connected, hasLeader bool) {
+	n.g.mu.Lock()
+	if n.partitioned, n.noLeader = !connected, !hasLeader; connected {
+		n.seen = n.g.committed
 	}
-	m.notify()
-	close(m.leaderChanged)
-	m.leaderChanged = make(chan struct{})
-	m.g.mu.Unlock()
+	n.notify()
+	close(n.leaderChanged)
+	n.leaderChanged = make(chan struct{})
+	n.g.mu.Unlock()
 	synctest.Wait()
 }
 
-func (m *fakeNode) notify() {
-	close(m.changed)
-	m.changed = make(chan struct{})
+func (n *fakeNode) notify() {
+	close(n.changed)
+	n.changed = make(chan struct{})
 }
 
-func (m *fakeNode) Tag() string { return m.tag }
+func (n *fakeNode) Tag() string { return n.tag }
 
-func (m *fakeNode) Changed() (*state.State, <-chan struct{}) {
-	m.g.mu.Lock()
-	defer m.g.mu.Unlock()
-	m.stateReads.Add(1)
-	return m.seen, m.changed
+func (n *fakeNode) Changed() (*state.State, <-chan struct{}) {
+	n.g.mu.Lock()
+	defer n.g.mu.Unlock()
+	n.stateReads.Add(1)
+	return n.seen, n.changed
 }
 
-func (m *fakeNode) HasLeader() (bool, <-chan struct{}) {
-	m.g.mu.Lock()
-	defer m.g.mu.Unlock()
-	return !m.noLeader, m.leaderChanged
+func (n *fakeNode) HasLeader() (bool, <-chan struct{}) {
+	n.g.mu.Lock()
+	defer n.g.mu.Unlock()
+	return !n.noLeader, n.leaderChanged
 }
 
-func (m *fakeNode) Barrier(ctx context.Context) error {
+func (n *fakeNode) Barrier(ctx context.Context) error {
 	for ctx.Err() == nil {
-		m.g.mu.Lock()
-		cut, changed := m.partitioned, m.changed
-		m.g.mu.Unlock()
+		n.g.mu.Lock()
+		cut, changed := n.partitioned, n.changed
+		n.g.mu.Unlock()
 		if !cut {
 			return nil
 		}
@@ -203,16 +203,16 @@ func (m *fakeNode) Barrier(ctx context.Context) error {
 	return ctx.Err()
 }
 
-func (m *fakeNode) Propose(ctx context.Context, p cluster.Proposal) (cluster.Result, error) {
-	if err := m.Barrier(ctx); err != nil {
+func (n *fakeNode) Propose(ctx context.Context, p cluster.Proposal) (cluster.Result, error) {
+	if err := n.Barrier(ctx); err != nil {
 		return cluster.Result{}, err
 	}
-	m.g.mu.Lock()
-	err := m.g.proposeErr
-	m.g.mu.Unlock()
+	n.g.mu.Lock()
+	err := n.g.proposeErr
+	n.g.mu.Unlock()
 	if err != nil {
 		return cluster.Result{}, err
 	}
-	result := m.g.apply(p.Command)
+	result := n.g.apply(p.Command)
 	return cluster.Result{Index: result.Index, Outcomes: result.Outcomes}, result.Err
 }

@@ -58,8 +58,8 @@ func (s *Set) wakeChanged(previous, current []*state.Task) {
 	}
 }
 
-func (w *runner) wake() {
-	t := w.o.Task
+func (r *runner) wake() {
+	t := r.o.Task
 	if t == nil {
 		return
 	}

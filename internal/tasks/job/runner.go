@@ -47,81 +47,81 @@ type runner struct {
 	done <-chan struct{}
 }
 
-func (w *runner) hasConfig(def definition) bool {
-	old := w.def
+func (r *runner) hasConfig(def definition) bool {
+	old := r.def
 	return old != nil && old.Etag == def.Etag && bytes.Equal(old.Config, def.Config)
 }
 
 // configure switches to a new configuration, and reports whether it started a goroutine. That
 // goroutine runs its first pass once the previous one has exited and all channels in after are
 // closed.
-func (w *runner) configure(def definition, after []<-chan struct{}, wg *sync.WaitGroup) (started bool) {
-	plan, err := def.Plan(w.o)
+func (r *runner) configure(def definition, after []<-chan struct{}, wg *sync.WaitGroup) (started bool) {
+	plan, err := def.Plan(r.o)
 	if err != nil {
-		w.o.Logger.Error(w.job.InvalidConfigMessage, "db", w.o.DB.Name(), "err", err) //nolint:sloglint // a constant of the table
+		r.o.Logger.Error(r.job.InvalidConfigMessage, "db", r.o.DB.Name(), "err", err) //nolint:sloglint // a constant of the table
 		return false
 	}
-	w.stop()
+	r.stop()
 	def = def.detached()
-	w.def = &def
+	r.def = &def
 	if plan.Pass == nil {
 		return false
 	}
-	w.mu.Lock()
-	w.state.Enabled, w.plan = true, plan
-	w.mu.Unlock()
+	r.mu.Lock()
+	r.state.Enabled, r.plan = true, plan
+	r.mu.Unlock()
 	ctx, cancel := context.WithCancel(context.Background())
-	if w.done != nil {
-		after = append(after, w.done)
+	if r.done != nil {
+		after = append(after, r.done)
 	}
 	ended := make(chan struct{})
-	w.cancel, w.done = cancel, ended
+	r.cancel, r.done = cancel, ended
 	wg.Go(func() {
 		defer close(ended)
 		for _, before := range after {
 			<-before
 		}
-		if w.o.Task == nil {
-			w.run(ctx, plan)
+		if r.o.Task == nil {
+			r.run(ctx, plan)
 			return
 		}
-		w.o.Task.runWhileHeld(ctx, def.Etag, func(held context.Context) { w.run(held, plan) })
+		r.o.Task.runWhileHeld(ctx, def.Etag, func(held context.Context) { r.run(held, plan) })
 	})
 	return true
 }
 
 // stop cancels the current goroutine, if there is one. It does not wait.
-func (w *runner) stop() {
-	w.cancel()
-	w.updateState(func(s *State) { s.Enabled, s.Next = false, time.Time{} })
+func (r *runner) stop() {
+	r.cancel()
+	r.updateState(func(s *State) { s.Enabled, s.Next = false, time.Time{} })
 }
 
-func (w *runner) isDone() bool {
+func (r *runner) isDone() bool {
 	select {
-	case <-w.done:
+	case <-r.done:
 		return true
 	default:
-		return w.done == nil
+		return r.done == nil
 	}
 }
 
-func (w *runner) updateState(fn func(*State)) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	fn(&w.state)
+func (r *runner) updateState(fn func(*State)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	fn(&r.state)
 }
 
-func (w *runner) current() (State, Plan) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.state, w.plan
+func (r *runner) current() (State, Plan) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.state, r.plan
 }
 
 // run runs passes until ctx is canceled.
-func (w *runner) run(ctx context.Context, p Plan) {
+func (r *runner) run(ctx context.Context, p Plan) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	defer w.updateState(func(s *State) { s.Next = time.Time{} })
+	defer r.updateState(func(s *State) { s.Next = time.Time{} })
 	for ctx.Err() == nil { // checked first, because the timer may also be ready after a long pass
 		select {
 		case <-timer.C:
@@ -129,20 +129,20 @@ func (w *runner) run(ctx context.Context, p Plan) {
 		case <-ctx.Done():
 			return
 		}
-		if w.runsElsewhere() {
+		if r.runsElsewhere() {
 			timer.Reset(p.Interval)
-			w.updateState(func(s *State) { s.Next = w.o.Now().Add(p.Interval) })
+			r.updateState(func(s *State) { s.Next = r.o.Now().Add(p.Interval) })
 			continue
 		}
-		w.updateState(func(s *State) { s.Next = time.Time{} })
-		last := w.runPass(ctx, p)
+		r.updateState(func(s *State) { s.Next = time.Time{} })
+		last := r.runPass(ctx, p)
 		wait := max(0, p.Interval-last.Duration)
 		if p.Next != nil {
 			wait = p.Next()
 		}
 		timer.Reset(wait)
-		w.updateState(func(s *State) {
-			s.Next, s.Last = w.o.Now().Add(wait), last
+		r.updateState(func(s *State) {
+			s.Next, s.Last = r.o.Now().Add(wait), last
 			if last.Err != nil {
 				s.LastFailed = last
 			}
@@ -152,37 +152,37 @@ func (w *runner) run(ctx context.Context, p Plan) {
 
 // runsElsewhere reports whether another node runs the next pass, in a cluster whose version
 // predates claims.
-func (w *runner) runsElsewhere() bool {
-	cs, _ := w.o.Cluster.Changed()
-	return w.o.Task != nil && modeOf(cs) == modeFirstLive && w.o.FirstLive() != w.o.Cluster.Tag()
+func (r *runner) runsElsewhere() bool {
+	cs, _ := r.o.Cluster.Changed()
+	return r.o.Task != nil && modeOf(cs) == modeFirstLive && r.o.FirstLive() != r.o.Cluster.Tag()
 }
 
 // runPass runs one pass and logs its failure. An error after ctx was canceled does not count as a
 // failure.
-func (w *runner) runPass(ctx context.Context, p Plan) Run {
-	start, began := w.o.Now(), time.Now()
+func (r *runner) runPass(ctx context.Context, p Plan) Run {
+	start, began := r.o.Now(), time.Now()
 	done, err := p.Pass(ctx)
 	switch _, paused := errors.AsType[*pausedError](err); {
 	case paused:
-		w.o.Logger.Warn("task paused itself", w.logAttrs(err)...)
+		r.o.Logger.Warn("task paused itself", r.logAttrs(err)...)
 	case ctx.Err() != nil:
 		err = nil
 	case err != nil:
-		w.o.Logger.Warn(w.job.FailureMessage, w.logAttrs(err)...) //nolint:sloglint // a constant of the table
+		r.o.Logger.Warn(r.job.FailureMessage, r.logAttrs(err)...) //nolint:sloglint // a constant of the table
 	}
 	run := Run{Start: start, Duration: time.Since(began), Done: done, Err: err}
-	if w.o.Task != nil {
-		tag := w.o.Cluster.Tag()
-		w.o.Task.update(func(p Progress) Progress { return p.withRun(run, tag) })
+	if r.o.Task != nil {
+		tag := r.o.Cluster.Tag()
+		r.o.Task.update(func(p Progress) Progress { return p.withRun(run, tag) })
 	}
 	return run
 }
 
 // logAttrs returns the log attributes for an error. They include the task name if the job has many
 // tasks.
-func (w *runner) logAttrs(err error) []any {
-	if w.name.Name == w.job.Name {
-		return []any{"db", w.o.DB.Name(), "err", err}
+func (r *runner) logAttrs(err error) []any {
+	if r.name.Name == r.job.Name {
+		return []any{"db", r.o.DB.Name(), "err", err}
 	}
-	return []any{"db", w.o.DB.Name(), "task", w.name.Name, "err", err}
+	return []any{"db", r.o.DB.Name(), "task", r.name.Name, "err", err}
 }

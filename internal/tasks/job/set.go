@@ -32,8 +32,8 @@ type runnerList struct {
 	byName map[state.TaskName]*runner
 }
 
-func (ws *runnerList) add(w *runner) {
-	ws.list, ws.byName[w.name] = append(ws.list, w), w
+func (l *runnerList) add(w *runner) {
+	l.list, l.byName[w.name] = append(l.list, w), w
 }
 
 // New returns the jobs of a database: the built-in ones, followed by extra. None has started yet.

@@ -70,24 +70,24 @@ func start(t *testing.T, table []job.Job) *fixture {
 }
 
 // sleep advances the fake clock, and waits until all work that is due is done.
-func (b *fixture) sleep(d time.Duration) {
-	time.Sleep(d) //nolint:forbidigo // of the bubble: no time passes
+func (f *fixture) sleep(d time.Duration) {
+	time.Sleep(d) //nolint:forbidigo // virtual time
 	synctest.Wait()
 }
 
-func (b *fixture) wantLog(want string) {
-	b.t.Helper()
-	if diff := cmp.Diff(want, b.log.String()); diff != "" {
-		b.t.Errorf("log (-want +got):\n%s", diff)
+func (f *fixture) wantLog(want string) {
+	f.t.Helper()
+	if diff := cmp.Diff(want, f.log.String()); diff != "" {
+		f.t.Errorf("log (-want +got):\n%s", diff)
 	}
-	b.log.Reset()
+	f.log.Reset()
 }
 
 // wantState checks the state of the only job.
-func (b *fixture) wantState(want job.State) {
-	b.t.Helper()
-	if diff := cmp.Diff([]job.State{want}, b.States(), cmpopts.EquateErrors()); diff != "" {
-		b.t.Errorf("state (-want +got):\n%s", diff)
+func (f *fixture) wantState(want job.State) {
+	f.t.Helper()
+	if diff := cmp.Diff([]job.State{want}, f.States(), cmpopts.EquateErrors()); diff != "" {
+		f.t.Errorf("state (-want +got):\n%s", diff)
 	}
 }
 
@@ -167,7 +167,7 @@ func TestSet_CancelsRunningPass(t *testing.T) {
 				ended := false
 				b := start(t, []job.Job{counting(func(ctx context.Context) (int64, error) {
 					<-ctx.Done()
-					time.Sleep(time.Second) //nolint:forbidigo // of the bubble
+					time.Sleep(time.Second) //nolint:forbidigo // virtual time
 					ended = true
 					return 3, ctx.Err()
 				})})
@@ -191,7 +191,7 @@ func TestSet_ContinuesAfterFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		full, passes := errors.New("disk full"), int64(0)
 		b := start(t, []job.Job{counting(func(context.Context) (int64, error) {
-			time.Sleep(2 * time.Second) //nolint:forbidigo // of the bubble
+			time.Sleep(2 * time.Second) //nolint:forbidigo // virtual time
 			if passes++; passes == 1 {
 				return 0, full
 			}

@@ -17,12 +17,12 @@ import (
 )
 
 // done returns the number of items that each enabled job processed in its last pass, by job name.
-func (b *fixture) done() map[string]int64 {
-	b.t.Helper()
+func (f *fixture) done() map[string]int64 {
+	f.t.Helper()
 	all := map[string]int64{}
-	for _, s := range b.States() {
+	for _, s := range f.States() {
 		if s.LastFailed.Err != nil {
-			b.t.Errorf("%s: %v", s.Name, s.LastFailed.Err)
+			f.t.Errorf("%s: %v", s.Name, s.LastFailed.Err)
 		}
 		if s.Enabled {
 			all[s.Name] = s.Last.Done

@@ -47,7 +47,7 @@ func (p Part) MD5() ([]byte, error) {
 // ContentError returns the error for content that cannot be read for an upload. Retry does not
 // retry it.
 func ContentError(err error) error {
-	return &UnavailableError{Location: "the file to upload", Err: fmt.Errorf("%v", err)} //nolint:errorlint // it must not pass for io.EOF
+	return &UnavailableError{Location: "the file to upload", Err: fmt.Errorf("%v", err)} //nolint:errorlint // the result must not match io.EOF
 }
 
 // SendParts calls send for each part, several at a time, and retries parts that fail. It stops at

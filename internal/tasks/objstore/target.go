@@ -75,7 +75,7 @@ func ReadAll(ctx context.Context, t Target, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer r.Close() //nolint:errcheck // only read
+	defer r.Close() //nolint:errcheck // opened for reading only
 	return io.ReadAll(r)
 }
 
@@ -88,7 +88,7 @@ func CompareExisting(ctx context.Context, t Target, name string, c Content) erro
 	} else if err != nil {
 		return err
 	}
-	defer r.Close() //nolint:errcheck // only read
+	defer r.Close() //nolint:errcheck // opened for reading only
 	hash := sha256.New()
 	if _, err := io.Copy(hash, r); err != nil {
 		return err

@@ -32,15 +32,15 @@ type rateLimiter struct {
 	busyUntil time.Time // when all bytes so far would have been transferred at the configured rate
 }
 
-func (p *rateLimiter) wait(ctx context.Context, n int) error {
-	p.mu.Lock()
+func (l *rateLimiter) wait(ctx context.Context, n int) error {
+	l.mu.Lock()
 	now := time.Now()
-	if p.busyUntil.Before(now) {
-		p.busyUntil = now
+	if l.busyUntil.Before(now) {
+		l.busyUntil = now
 	}
-	p.busyUntil = p.busyUntil.Add(time.Duration(float64(n) / float64(p.bytesPerSecond) * float64(time.Second)))
-	ahead := p.busyUntil.Sub(now)
-	p.mu.Unlock()
+	l.busyUntil = l.busyUntil.Add(time.Duration(float64(n) / float64(l.bytesPerSecond) * float64(time.Second)))
+	ahead := l.busyUntil.Sub(now)
+	l.mu.Unlock()
 	return retry.Sleep(ctx, ahead-burst)
 }
 

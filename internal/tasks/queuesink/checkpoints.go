@@ -37,14 +37,14 @@ func hash(texts ...string) string {
 }
 
 // receiptID returns the ID of the document that records that a message with m's ID was stored.
-func (b checkpointStore) receiptID(m *consume.Message) string {
-	return string(b) + hash(m.Queue, m.Source, m.ID)
+func (s checkpointStore) receiptID(m *consume.Message) string {
+	return string(s) + hash(m.Queue, m.Source, m.ID)
 }
 
 // receiptBody is the content of every receipt. A receipt's age is given by its modification time.
 var receiptBody, _ = jsondoc.Parse([]byte(`{"@metadata":{"@collection":"` + Collection + `"}}`))
 
-func (b checkpointStore) offsetsPrefix() string { return string(b) + "0/" }
+func (s checkpointStore) offsetsPrefix() string { return string(s) + "0/" }
 
 // topicOffsets is the document that records how far a topic has been stored.
 type topicOffsets struct {
@@ -58,8 +58,8 @@ type topicOffsets struct {
 }
 
 // offsets returns the stored offsets of a topic. Log is empty if there are none.
-func (b checkpointStore) offsets(tx storage.Tx, store *bundle.Store, topic string) (o topicOffsets, err error) {
-	d, ok, err := store.Get(tx, b.offsetsPrefix()+hash(topic))
+func (s checkpointStore) offsets(tx storage.Tx, store *bundle.Store, topic string) (o topicOffsets, err error) {
+	d, ok, err := store.Get(tx, s.offsetsPrefix()+hash(topic))
 	if err != nil || !ok {
 		return topicOffsets{}, err
 	}
@@ -69,7 +69,7 @@ func (b checkpointStore) offsets(tx storage.Tx, store *bundle.Store, topic strin
 	return o, nil
 }
 
-func (b checkpointStore) putOffsets(tx *storage.WriteTx, store *bundle.Store, o *topicOffsets) error {
+func (s checkpointStore) putOffsets(tx *storage.WriteTx, store *bundle.Store, o *topicOffsets) error {
 	o.Metadata.Collection = Collection
 	text, err := json.Marshal(o)
 	if err != nil {
@@ -79,7 +79,7 @@ func (b checkpointStore) putOffsets(tx *storage.WriteTx, store *bundle.Store, o 
 	if err != nil {
 		return err
 	}
-	return putCheckpoint(tx, store, b.offsetsPrefix()+hash(o.Topic), data)
+	return putCheckpoint(tx, store, s.offsetsPrefix()+hash(o.Topic), data)
 }
 
 func putCheckpoint(tx *storage.WriteTx, store *bundle.Store, id string, data jsondoc.Doc) error {

@@ -74,76 +74,76 @@ func run(t *testing.T, source string, test func(w *fixture)) {
 }
 
 // start stops the running pass, starts a new one, and waits until that is idle.
-func (w *fixture) start() {
-	w.stop()
-	ctx, cancel := context.WithCancel(w.t.Context())
+func (f *fixture) start() {
+	f.stop()
+	ctx, cancel := context.WithCancel(f.t.Context())
 	var pass sync.WaitGroup
-	pass.Go(func() { _ = queuesink.Run(ctx, w.options) })
-	w.stop = func() { cancel(); pass.Wait() }
+	pass.Go(func() { _ = queuesink.Run(ctx, f.options) })
+	f.stop = func() { cancel(); pass.Wait() }
 	synctest.Wait()
 }
 
 // set changes the fixture, and waits until the sink has reacted.
-func (w *fixture) set(change func()) {
-	w.locked(func() {
+func (f *fixture) set(change func()) {
+	f.locked(func() {
 		change()
-		close(w.changed)
-		w.changed = make(chan struct{})
+		close(f.changed)
+		f.changed = make(chan struct{})
 	})
 	synctest.Wait()
 }
 
-func (w *fixture) locked(do func()) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (f *fixture) locked(do func()) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	do()
 }
 
-func (w *fixture) sleep(d time.Duration) {
-	w.db.SetNow(time.Now().Add(d))
+func (f *fixture) sleep(d time.Duration) {
+	f.db.SetNow(time.Now().Add(d))
 	<-time.After(d)
 	synctest.Wait()
 }
 
 // send enqueues messages, each given as "body" or "id=body".
-func (w *fixture) send(texts ...string) {
-	w.set(func() {
+func (f *fixture) send(texts ...string) {
+	f.set(func() {
 		for _, text := range texts {
 			m := consume.Message{Queue: "q", Body: []byte(text)}
 			if id, body, ok := strings.Cut(text, "="); ok {
 				m.ID, m.Body = id, []byte(body)
 			}
-			w.messages = append(w.messages, m)
+			f.messages = append(f.messages, m)
 		}
 	})
 }
 
-func (w *fixture) want(id, want string) {
-	w.t.Helper()
+func (f *fixture) want(id, want string) {
+	f.t.Helper()
 	got := ""
-	w.db.MustView(func(tx *storage.ReadTx) error {
-		d, ok, err := w.db.Store().Get(tx, id)
+	f.db.MustView(func(tx *storage.ReadTx) error {
+		d, ok, err := f.db.Store().Get(tx, id)
 		if ok {
 			got = string(d.Data.Text())
 		}
 		return err
 	})
 	if got != want {
-		w.t.Fatalf("%s is %s, want %s", id, got, want)
+		f.t.Fatalf("%s is %s, want %s", id, got, want)
 	}
 }
 
-func (w *fixture) wantAcked(want int) {
-	w.t.Helper()
+func (f *fixture) wantAcked(want int) {
+	f.t.Helper()
 	var got int
-	if w.locked(func() { got = w.acked }); got != want {
-		w.t.Fatalf("%d messages are acknowledged, want %d", got, want)
+	if f.locked(func() { got = f.acked }); got != want {
+		f.t.Fatalf("%d messages are acknowledged, want %d", got, want)
 	}
 }
 
-func (w *fixture) count(prefix string) (n int) {
-	w.db.MustView(func(tx *storage.ReadTx) error {
-		for range w.db.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: prefix}) {
+func (f *fixture) count(prefix string) (n int) {
+	f.db.MustView(func(tx *storage.ReadTx) error {
+		for range f.db.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: prefix}) {
 			n++
 		}
 		return nil
@@ -151,13 +151,13 @@ func (w *fixture) count(prefix string) (n int) {
 	return n
 }
 
-func (w *fixture) list() deadletter.List { return deadletter.List{DB: w.db.DB, Task: taskKey} }
+func (f *fixture) list() deadletter.List { return deadletter.List{DB: f.db.DB, Task: taskKey} }
 
 // letters returns the dead letters by their input.
-func (w *fixture) letters() map[string]deadletter.Entry {
+func (f *fixture) letters() map[string]deadletter.Entry {
 	all := map[string]deadletter.Entry{}
-	w.db.MustView(func(tx *storage.ReadTx) error {
-		for e, err := range w.list().All(tx, deadletter.AnyState) {
+	f.db.MustView(func(tx *storage.ReadTx) error {
+		for e, err := range f.list().All(tx, deadletter.AnyState) {
 			if err != nil {
 				return err
 			}
@@ -168,7 +168,7 @@ func (w *fixture) letters() map[string]deadletter.Entry {
 	return all
 }
 
-func (w *fixture) status() queuesink.Status { return queuesink.StatusOf(w.Position()) }
+func (f *fixture) status() queuesink.Status { return queuesink.StatusOf(f.Position()) }
 
 func repeat(n int, format string) (texts []string) {
 	for i := range n {
@@ -179,32 +179,32 @@ func repeat(n int, format string) (texts []string) {
 
 // The methods below implement consume.Consumer.
 
-func (w *fixture) Open(_ context.Context, stored map[string]consume.Offsets) (err error) {
-	w.locked(func() {
-		w.opens, w.next, err = w.opens+1, w.acked, w.down
-		if o := stored["q"]; w.log != "" {
-			if w.next = 0; o.Log == w.log {
-				w.next = int(o.Next[0])
+func (f *fixture) Open(_ context.Context, stored map[string]consume.Offsets) (err error) {
+	f.locked(func() {
+		f.opens, f.next, err = f.opens+1, f.acked, f.down
+		if o := stored["q"]; f.log != "" {
+			if f.next = 0; o.Log == f.log {
+				f.next = int(o.Next[0])
 			} else if o.Start == consume.Latest {
-				w.next = len(w.messages)
+				f.next = len(f.messages)
 			}
 		}
 	})
 	return err
 }
 
-func (w *fixture) Receive(ctx context.Context) (b consume.Batch, err error) {
+func (f *fixture) Receive(ctx context.Context) (b consume.Batch, err error) {
 	for {
 		var changed chan struct{}
-		w.locked(func() {
-			for changed, err = w.changed, w.down; w.next < len(w.messages) && len(b.Messages) < consume.BatchMax; w.next++ {
-				m := w.messages[w.next]
-				if w.log != "" {
-					m.Place = &consume.Position{Log: w.log, Offset: int64(w.next)}
+		f.locked(func() {
+			for changed, err = f.changed, f.down; f.next < len(f.messages) && len(b.Messages) < consume.BatchMax; f.next++ {
+				m := f.messages[f.next]
+				if f.log != "" {
+					m.Place = &consume.Position{Log: f.log, Offset: int64(f.next)}
 				}
 				b.Messages = append(b.Messages, m)
-				b.Redelivered = b.Redelivered || w.next < w.delivered
-				w.delivered = max(w.delivered, w.next+1)
+				b.Redelivered = b.Redelivered || f.next < f.delivered
+				f.delivered = max(f.delivered, f.next+1)
 			}
 		})
 		if len(b.Messages) > 0 || err != nil {
@@ -218,16 +218,16 @@ func (w *fixture) Receive(ctx context.Context) (b consume.Batch, err error) {
 	}
 }
 
-func (w *fixture) Acknowledge(context.Context) (err error) {
-	w.locked(func() {
-		if err = w.ackFailure; err == nil && !w.losesAcks {
-			w.acked = w.next
+func (f *fixture) Acknowledge(context.Context) (err error) {
+	f.locked(func() {
+		if err = f.ackFailure; err == nil && !f.losesAcks {
+			f.acked = f.next
 		}
 	})
 	return err
 }
 
-func (w *fixture) Close() {}
+func (f *fixture) Close() {}
 
 // countingBroker is the fake broker as a consume.Redeliverer.
 type countingBroker struct{ *fixture }
@@ -237,24 +237,24 @@ func (b countingBroker) HadBacklog() (had bool) {
 	return had
 }
 
-func (w *fixture) countDeliveries() {
-	w.options.Consumer = func([]string) (consume.Consumer, error) { return countingBroker{w}, nil }
+func (f *fixture) countDeliveries() {
+	f.options.Consumer = func([]string) (consume.Consumer, error) { return countingBroker{f}, nil }
 }
 
 // The methods below implement queuesink.Replicas.
 
-func (w *fixture) Replicated() (etag int64, live bool, changed <-chan struct{}) {
-	w.locked(func() { etag, changed = w.replicated, w.changed })
+func (f *fixture) Replicated() (etag int64, live bool, changed <-chan struct{}) {
+	f.locked(func() { etag, changed = f.replicated, f.changed })
 	return etag, etag >= 0, changed
 }
 
-func (w *fixture) ReplicatedToAll() int64 {
-	etag, _, _ := w.Replicated()
+func (f *fixture) ReplicatedToAll() int64 {
+	etag, _, _ := f.Replicated()
 	return etag
 }
 
-func (w *fixture) WrittenElsewhere() (written changevector.Vector, complete bool, changed <-chan struct{}) {
-	w.locked(func() { complete, changed = !w.connecting, w.changed })
+func (f *fixture) WrittenElsewhere() (written changevector.Vector, complete bool, changed <-chan struct{}) {
+	f.locked(func() { complete, changed = !f.connecting, f.changed })
 	return nil, complete, changed
 }
 
@@ -277,29 +277,29 @@ func (r replicatedReceipt) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // The methods below implement queuesink.Task.
 
-func (w *fixture) Confirm(context.Context) error {
+func (f *fixture) Confirm(context.Context) error {
 	var do func() error
-	if w.locked(func() { do = w.onConfirm }); do != nil {
+	if f.locked(func() { do = f.onConfirm }); do != nil {
 		return do()
 	}
 	return nil
 }
 
-func (w *fixture) Position() (position string) {
-	w.locked(func() { position = w.position })
+func (f *fixture) Position() (position string) {
+	f.locked(func() { position = f.position })
 	return position
 }
 
-func (w *fixture) Advance(position string) { w.locked(func() { w.position = position }) }
-func (w *fixture) Count(int64)             {}
-func (w *fixture) Report(err error)        { w.locked(func() { w.failure = err }) }
+func (f *fixture) Advance(position string) { f.locked(func() { f.position = position }) }
+func (f *fixture) Count(int64)             {}
+func (f *fixture) Report(err error)        { f.locked(func() { f.failure = err }) }
 
-func (w *fixture) Save(context.Context) error {
-	w.locked(func() { w.saved = w.position })
+func (f *fixture) Save(context.Context) error {
+	f.locked(func() { f.saved = f.position })
 	return nil
 }
 
-func (w *fixture) Pause(_ context.Context, why error) error {
-	w.locked(func() { w.paused = why })
+func (f *fixture) Pause(_ context.Context, why error) error {
+	f.locked(func() { f.paused = why })
 	return why
 }

@@ -13,10 +13,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-func (c *testReplica) attachmentNames(t *testing.T, id string) (names []string) {
+func (r *testReplica) attachmentNames(t *testing.T, id string) (names []string) {
 	t.Helper()
-	err := c.db.View(func(tx *storage.ReadTx) error {
-		d, _, err := c.db.Store().Get(tx, id)
+	err := r.db.View(func(tx *storage.ReadTx) error {
+		d, _, err := r.db.Store().Get(tx, id)
 		for rest, found := string(d.Extensions.Attachments), true; found; {
 			var name string
 			if _, rest, found = strings.Cut(rest, `"Name":"`); found {
@@ -44,7 +44,7 @@ func TestSet_MergesAttachmentsOfConcurrentVersions(t *testing.T) {
 		must(t, a.attach(t, "docs/1", "photo.png", "of A"))
 		must(t, b.attach(t, "docs/1", "Photo.png", "of B"))
 		must(t, b.db.Do(t.Context(), &database.DeleteAttachment{DocumentID: "docs/1", Name: "old.txt"}))
-		time.Sleep(time.Second) //nolint:forbidigo // of the bubble
+		time.Sleep(time.Second) //nolint:forbidigo // virtual time
 		c.put(t, "docs/1", `{"changed":true}`)
 		g.network.Heal("B")
 		g.network.Heal("C")
@@ -65,7 +65,7 @@ func TestSet_AttachmentsOfDeletedDocuments(t *testing.T) {
 		g.wantSame()
 		g.network.Cut("B")
 		must(t, a.attach(t, "docs/1", "a", "unknown to B"))
-		time.Sleep(time.Second) //nolint:forbidigo // of the bubble
+		time.Sleep(time.Second) //nolint:forbidigo // virtual time
 		must(t, b.db.Do(t.Context(), &database.Delete{ID: "docs/1"}))
 		g.network.Heal("B")
 		g.wantSame()

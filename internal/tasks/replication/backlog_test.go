@@ -22,7 +22,7 @@ func TestStates_ReportsLag(t *testing.T) {
 				if err := a.set.Measure(); err != nil {
 					t.Fatal(err)
 				}
-				time.Sleep(time.Second) //nolint:forbidigo // in the bubble it is the time of the copies
+				time.Sleep(time.Second) //nolint:forbidigo // virtual time
 			}
 			return a.set.States()[0]
 		}
@@ -35,7 +35,7 @@ func TestStates_ReportsLag(t *testing.T) {
 		if got := measure(20); !got.Connected || got.Behind != (replication.Lag{}) {
 			t.Errorf("with a connection: %+v", got)
 		}
-		time.Sleep(time.Hour) //nolint:forbidigo // likewise: a quiet time is no lag
+		time.Sleep(time.Hour) //nolint:forbidigo // virtual time; an idle period is not lag
 		g.network.Cut("B")
 		write(10)
 		measure(30)
@@ -62,7 +62,7 @@ func TestStates_ReportsLongLag(t *testing.T) {
 			if err := a.set.Measure(); err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(10 * time.Second) //nolint:forbidigo // in the bubble it is the time of the copies
+			time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
 		}
 		if got := a.set.States()[0].Behind; got.Items != 2000 || got.Duration < 19_000*time.Second {
 			t.Errorf("after 20,000 s: %+v", got)

@@ -15,14 +15,14 @@ type backlogDetector struct {
 }
 
 // observe records a batch, and reports whether its source should postpone relaying.
-func (c *backlogDetector) observe(source string, moreToCome bool, now time.Time) (hold bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (d *backlogDetector) observe(source string, moreToCome bool, now time.Time) (hold bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	switch {
 	case moreToCome:
-		c.source, c.at = source, now
-	case c.source == source:
-		c.at = time.Time{}
+		d.source, d.at = source, now
+	case d.source == source:
+		d.at = time.Time{}
 	}
-	return c.source != source && now.Sub(c.at) < relayDelay
+	return d.source != source && now.Sub(d.at) < relayDelay
 }

@@ -35,8 +35,8 @@ func vectorsOf(tx *storage.ReadTx, store *bundle.Store) (s replicaVectors, err e
 
 // needsCensus reports whether other replicas may have purged tombstones that this replica has not
 // seen. theirs is their settled vector. An empty replica never needs a census.
-func (s *replicaVectors) needsCensus(theirs changevector.Vector) bool {
-	return len(s.known) > 0 && !docstore.Contains(changevector.Merge(s.known, s.settled), theirs)
+func (v *replicaVectors) needsCensus(theirs changevector.Vector) bool {
+	return len(v.known) > 0 && !docstore.Contains(changevector.Merge(v.known, v.settled), theirs)
 }
 
 // errNeedsCensus ends a session in which this replica would send or accept changes before it has

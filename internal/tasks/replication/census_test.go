@@ -43,7 +43,7 @@ func TestSet_CensusAfterLongOutage(t *testing.T) {
 		a.put(t, "docs/0", `{"again":true}`)
 		c.put(t, "docs/2", `{"changed":"away"}`)
 		c.put(t, "docs/new", `{}`)
-		time.Sleep(time.Minute) //nolint:forbidigo // of the bubble
+		time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 		if n := g.purgeTombstones(); n < 18 {
 			t.Errorf("purged %d tombstones, want those of two replicas", n)
 		}
@@ -87,7 +87,7 @@ func TestSet_RandomOutages(t *testing.T) {
 				for _, c := range g.replicas {
 					g.network.Heal(c.tag)
 				}
-				time.Sleep(time.Minute) //nolint:forbidigo // of the bubble
+				time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 				g.wantSame()
 			})
 		})
@@ -106,7 +106,7 @@ func (h *history) offlineStep() {
 	case 2:
 		pause := time.Duration(h.rng.IntN(20)) * time.Second
 		h.logf("", "pause %s", pause)
-		time.Sleep(pause) //nolint:forbidigo // of the bubble
+		time.Sleep(pause) //nolint:forbidigo // virtual time
 	case 3:
 		h.logf("", "purges %d tombstones", h.purgeTombstones())
 	case 4, 5:

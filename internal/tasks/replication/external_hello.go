@@ -100,7 +100,7 @@ func negotiate(local *hello, o *Session, text []byte) (t agreement, err error) {
 
 func intersectFlows(local *Flow, theirs *wireFlow) (*Flow, error) {
 	if local == nil || theirs == nil {
-		return nil, nil //nolint:nilnil // no flow is no failure
+		return nil, nil //nolint:nilnil // a missing flow is not an error
 	}
 	if len(theirs.Paths) > 2*PathsMax { // the list may be the intersection of two lists
 		return nil, refused("one side has more than %d paths", 2*PathsMax)

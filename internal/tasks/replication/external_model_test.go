@@ -78,96 +78,96 @@ func playWorld(w *world, seed uint64) {
 
 // connectAs sets up one of four topologies: two opposite external replications, a sink, a ring, or
 // a hub with two sinks whose paths are narrow at first.
-func (s *worldHistory) connectAs(shape uint64) {
-	g := s.groups
+func (h *worldHistory) connectAs(shape uint64) {
+	g := h.groups
 	switch shape {
 	case 0:
-		s.replicate(g[0], g[1])
-		s.replicate(g[1], g[0])
+		h.replicate(g[0], g[1])
+		h.replicate(g[1], g[0])
 	case 1:
-		s.sink(g[1], g[0])
+		h.sink(g[1], g[0])
 	case 2:
-		s.replicate(g[0], g[1])
-		s.replicate(g[1], g[2])
-		s.replicate(g[2], g[0])
+		h.replicate(g[0], g[1])
+		h.replicate(g[1], g[2])
+		h.replicate(g[2], g[0])
 	default:
-		s.sink(g[1], g[0], "docs/1", "DOCS/2*")
-		s.sink(g[2], g[0], "docs/2", "docs/3")
+		h.sink(g[1], g[0], "docs/1", "DOCS/2*")
+		h.sink(g[2], g[0], "docs/2", "docs/3")
 	}
-	for _, l := range s.tasks {
-		s.reconnect(l)
+	for _, l := range h.tasks {
+		h.reconnect(l)
 	}
 }
 
-func (s *worldHistory) reconnect(l *externalTask) {
-	s.wantNoRefusal(l)
-	from, to := s.rng.IntN(len(l.from.replicas)), s.rng.IntN(len(l.to.replicas))
-	s.log.logf("", "line %s from %d/%c to %d/%c", l.clientSession.Link, l.from.base, 'A'+from, l.to.base, 'A'+to)
+func (h *worldHistory) reconnect(l *externalTask) {
+	h.wantNoRefusal(l)
+	from, to := h.rng.IntN(len(l.from.replicas)), h.rng.IntN(len(l.to.replicas))
+	h.log.logf("", "line %s from %d/%c to %d/%c", l.clientSession.Link, l.from.base, 'A'+from, l.to.base, 'A'+to)
 	l.connect(from, to)
 }
 
 // wantNoRefusal disconnects a task, and checks that its session was not refused. The only
 // acceptable refusal is for a write that arrived through another group before it arrived directly.
-func (s *worldHistory) wantNoRefusal(l *externalTask) {
+func (h *worldHistory) wantNoRefusal(l *externalTask) {
 	l.disconnect()
 	for _, err := range l.errs {
 		if r, ok := errors.AsType[*replication.RefusedError](err); ok && !strings.Contains(r.Reason, "claims to contain") {
-			s.t.Fatal(err)
+			h.t.Fatal(err)
 		}
 	}
 }
 
-func (s *worldHistory) step() {
-	l, g := s.tasks[s.rng.IntN(len(s.tasks))], s.groups[s.rng.IntN(len(s.groups))]
-	switch n := s.rng.IntN(30); {
+func (h *worldHistory) step() {
+	l, g := h.tasks[h.rng.IntN(len(h.tasks))], h.groups[h.rng.IntN(len(h.groups))]
+	switch n := h.rng.IntN(30); {
 	case n < 2:
-		s.log.logf("", "cut line %s", l.clientSession.Link)
+		h.log.logf("", "cut line %s", l.clientSession.Link)
 		l.disconnect()
 	case n < 6:
-		l.clientSession.Delay = time.Duration(max(0, s.rng.IntN(8)-5)) * time.Second
-		s.reconnect(l)
-	case n == 6 && s.rng.IntN(2) == 0:
-		s.log.logf("", "clean %d", g.base)
+		l.clientSession.Delay = time.Duration(max(0, h.rng.IntN(8)-5)) * time.Second
+		h.reconnect(l)
+	case n == 6 && h.rng.IntN(2) == 0:
+		h.log.logf("", "clean %d", g.base)
 		g.purgeAndCount()
 	case n == 7:
-		c, id := g.replicas[s.rng.IntN(len(g.replicas))], s.log.id()
-		s.log.logf(c.tag, "remove the revisions of %s in %d", id, g.base)
-		s.log.group = g
-		s.log.check(c.db.Do(s.t.Context(), &database.RemoveRevisions{IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Now().Add(time.Hour)}, Limit: 1 + s.rng.IntN(3)}))
+		c, id := g.replicas[h.rng.IntN(len(g.replicas))], h.log.id()
+		h.log.logf(c.tag, "remove the revisions of %s in %d", id, g.base)
+		h.log.group = g
+		h.log.check(c.db.Do(h.t.Context(), &database.RemoveRevisions{IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Now().Add(time.Hour)}, Limit: 1 + h.rng.IntN(3)}))
 	default:
-		s.log.group = g
-		s.log.step()
-		s.log.trace[len(s.log.trace)-1] += fmt.Sprint(" in ", g.base)
+		h.log.group = g
+		h.log.step()
+		h.log.trace[len(h.log.trace)-1] += fmt.Sprint(" in ", g.base)
 	}
 }
 
-func (s *worldHistory) hasCleaned() bool {
-	return strings.Contains(strings.Join(s.log.trace, "\n"), "clean")
+func (h *worldHistory) hasCleaned() bool {
+	return strings.Contains(strings.Join(h.log.trace, "\n"), "clean")
 }
 
 // heal ends all partitions, and widens all paths.
-func (s *worldHistory) heal() {
-	for _, g := range s.groups {
+func (h *worldHistory) heal() {
+	for _, g := range h.groups {
 		for _, c := range g.replicas {
 			g.network.Heal(c.tag)
 		}
 	}
 	settle()
-	for _, l := range s.tasks {
+	for _, l := range h.tasks {
 		if l.serverSession.Send != nil {
-			l.serverSession.Send, l.serverSession.Receive = flow(s.t, "docs/*"), flow(s.t, "docs/*")
+			l.serverSession.Send, l.serverSession.Receive = flow(h.t, "docs/*"), flow(h.t, "docs/*")
 		}
-		s.reconnect(l)
+		h.reconnect(l)
 	}
 	settle()
 	settle()
 }
 
 // wantNoTraffic checks that no more rows are sent after reconnecting between random nodes.
-func (s *worldHistory) wantNoTraffic() {
-	for _, l := range s.tasks {
+func (h *worldHistory) wantNoTraffic() {
+	for _, l := range h.tasks {
 		out, back := l.rows()
-		s.reconnect(l)
+		h.reconnect(l)
 		settle()
 		l.wantRows(out, back)
 	}

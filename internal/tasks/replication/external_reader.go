@@ -261,37 +261,37 @@ type writeTimes struct {
 // of returns the modification time of c, or the time when this replica first saw it if that is
 // earlier, so that a clock which runs ahead cannot hold up all later changes. Counters and time
 // series have no modification time, but are older than the next document.
-func (a *writeTimes) of(c *bundle.Change) (time.Time, error) {
-	written := a.now
-	waiting := a.reader.ahead
+func (t *writeTimes) of(c *bundle.Change) (time.Time, error) {
+	written := t.now
+	waiting := t.reader.ahead
 	if i, _ := slices.BinarySearchFunc(waiting, c.Etag, func(m feedCheckpoint, etag int64) int { return cmp.Compare(m.etag, etag) }); i < len(waiting) {
 		written = waiting[i].at
 	}
 	if ticks, ok := c.Ticks(); ok {
 		return minTime(written, docrow.TimeOf(ticks)), nil
 	}
-	if c.Etag > a.nextEtag {
-		if err := a.lookAhead(c.Etag); err != nil {
+	if c.Etag > t.nextEtag {
+		if err := t.lookAhead(c.Etag); err != nil {
 			return written, err
 		}
 	}
-	return minTime(written, a.nextTime), nil
+	return minTime(written, t.nextTime), nil
 }
 
-func (a *writeTimes) lookAhead(after int64) error {
-	a.nextEtag, a.nextTime = math.MaxInt64, a.now
+func (t *writeTimes) lookAhead(after int64) error {
+	t.nextEtag, t.nextTime = math.MaxInt64, t.now
 	rows := 0
-	for c, err := range a.reader.set.o.DB.Store().Feed(a.tx, after, bundle.KindsOf(bundle.Documents, bundle.Tombstones)) {
+	for c, err := range t.reader.set.o.DB.Store().Feed(t.tx, after, bundle.KindsOf(bundle.Documents, bundle.Tombstones)) {
 		if err != nil {
 			return err
 		}
 		v, err := changevector.Parse(string(c.VectorText()))
-		if ticks, _ := c.Ticks(); err == nil && v.Latest(a.reader.set.o.DB.Store().LastWriter()).Etag == c.Etag {
-			a.nextEtag, a.nextTime = c.Etag, docrow.TimeOf(ticks)
+		if ticks, _ := c.Ticks(); err == nil && v.Latest(t.reader.set.o.DB.Store().LastWriter()).Etag == c.Etag {
+			t.nextEtag, t.nextTime = c.Etag, docrow.TimeOf(ticks)
 			return nil
 		}
 		if rows++; rows == lookAheadRows || err != nil {
-			a.nextEtag = c.Etag
+			t.nextEtag = c.Etag
 			return err
 		}
 	}

@@ -47,7 +47,7 @@ func (x *exchange) lostWrites() func(changevector.Vector) bool {
 }
 
 // detectRollbackLocked restarts the progress of p if the hello of x shows that p has lost changes.
-func (o *externalState) detectRollbackLocked(x *exchange, p *peer) {
+func (e *externalState) detectRollbackLocked(x *exchange, p *peer) {
 	if x.theirs.Mark == nil || len(p.Streams) == 0 {
 		return
 	}
@@ -56,8 +56,8 @@ func (o *externalState) detectRollbackLocked(x *exchange, p *peer) {
 	if (order == changevector.Before || order == changevector.Equal) && !x.lostWrites()(x.theirMark(p.Received)) {
 		return
 	}
-	o.set.o.Logger.Warn("external destination was rolled back: resending changes",
-		"db", o.set.o.DB.Name(), "destination", p.Database, "node", x.theirs.Tag)
+	e.set.o.Logger.Warn("external destination was rolled back: resending changes",
+		"db", e.set.o.DB.Name(), "destination", p.Database, "node", x.theirs.Tag)
 	p.Rollbacks++
 	p.Streams = []stream{{Paths: p.Streams[0].Paths, Began: p.Streams[0].Began}}
 	p.Marks, p.Received = current.String(), ""
@@ -132,14 +132,14 @@ func (e *exporter) endResend(safe int64) {
 
 // needsEpoch reports whether a database outside the group may have changes of this replica that
 // neither its files nor another replica can account for.
-func (o *externalState) needsEpoch(hasReplicas bool) bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	for _, l := range o.links {
+func (e *externalState) needsEpoch(hasReplicas bool) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, l := range e.links {
 		if l.Sends {
 			return true
 		}
 	}
 	// A source detects the rollback of a single replica by its mark, which must not be reused.
-	return !hasReplicas && (o.hasReceived || len(o.peers) > 0)
+	return !hasReplicas && (e.hasReceived || len(e.peers) > 0)
 }

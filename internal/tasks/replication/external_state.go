@@ -55,12 +55,12 @@ type peer struct {
 }
 
 // loadLocked reads the stored records on first use. The caller must hold o.mu.
-func (o *externalState) loadLocked() error {
-	if o.peers != nil {
+func (e *externalState) loadLocked() error {
+	if e.peers != nil {
 		return nil
 	}
-	peers, store := map[string]*peer{}, o.set.o.DB.Store()
-	err := o.set.o.DB.View(func(tx *storage.ReadTx) error {
+	peers, store := map[string]*peer{}, e.set.o.DB.Store()
+	err := e.set.o.DB.View(func(tx *storage.ReadTx) error {
 		for record, err := range store.Destinations(tx) {
 			if err != nil {
 				return err
@@ -68,50 +68,50 @@ func (o *externalState) loadLocked() error {
 			p := &peer{record: slices.Clone(record), isStored: true}
 			// the destination of an unreadable record receives everything again
 			if json.Unmarshal(record, &p.destination) == nil {
-				o.published++
-				peers[p.Key], p.publishSeq = p, o.published
+				e.published++
+				peers[p.Key], p.publishSeq = p, e.published
 			}
 		}
 		return nil
 	})
 	if err == nil {
-		o.peers = peers
+		e.peers = peers
 	}
 	return err
 }
 
 // addGoroutine registers a session that Close must wait for. It returns false after Close.
-func (o *externalState) addGoroutine() bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.set.ctx.Err() != nil {
+func (e *externalState) addGoroutine() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.set.ctx.Err() != nil {
 		return false
 	}
-	o.running.Add(1)
+	e.running.Add(1)
 	return true
 }
 
 // startSession records the start of a session, and returns its peer.
-func (o *externalState) startSession(x *exchange) (*peer, error) {
-	o.set.o.DB.Store().SetExternal(true)
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if err := o.loadLocked(); err != nil {
+func (e *externalState) startSession(x *exchange) (*peer, error) {
+	e.set.o.DB.Store().SetExternal(true)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if err := e.loadLocked(); err != nil {
 		return nil, err
 	}
 	key := digest(x.o.Link, x.o.Peer, x.theirs.GroupID, x.theirs.Link)
-	p := o.peers[key]
+	p := e.peers[key]
 	if p == nil {
-		if !o.evictIfFullLocked(x.o.Link) {
+		if !e.evictIfFullLocked(x.o.Link) {
 			return nil, refused("%d databases are connected to this task already", peersMax)
 		}
 		p = &peer{destination: destination{Key: key, Link: x.o.Link, Peer: x.o.Peer, Database: x.theirs.Database, DatabaseID: x.theirs.GroupID}}
-		o.peers[key] = p
+		e.peers[key] = p
 	}
-	o.detectRollbackLocked(x, p)
+	e.detectRollbackLocked(x, p)
 	x.rollbacks = p.Rollbacks
 	p.sessions++
-	p.address, p.node, p.since, p.sends, p.receives, p.err = x.o.Address, x.theirs.Tag, o.set.o.Now(), x.out != nil, x.in != nil, nil
+	p.address, p.node, p.since, p.sends, p.receives, p.err = x.o.Address, x.theirs.Tag, e.set.o.Now(), x.out != nil, x.in != nil, nil
 	p.Seen = p.since
 	return p, nil
 }
@@ -119,23 +119,23 @@ func (o *externalState) startSession(x *exchange) (*peer, error) {
 // evictIfFullLocked makes space for a new peer of link by evicting the least recently seen one if
 // necessary. It returns false if the link is full and all of its peers are connected. The caller
 // must hold o.mu.
-func (o *externalState) evictIfFullLocked(link string) bool {
-	if len(o.peers) < peersMax {
+func (e *externalState) evictIfFullLocked(link string) bool {
+	if len(e.peers) < peersMax {
 		return true
 	}
-	list := o.peersOfLocked(link)
+	list := e.peersOfLocked(link)
 	if len(list) < peersMax {
 		return true
 	}
 	if list = slices.DeleteFunc(list, func(p *peer) bool { return p.sessions > 0 }); len(list) > 0 {
-		o.removeLocked(slices.MinFunc(list, func(a, b *peer) int { return a.Seen.Compare(b.Seen) }))
+		e.removeLocked(slices.MinFunc(list, func(a, b *peer) int { return a.Seen.Compare(b.Seen) }))
 	}
 	return len(list) > 0
 }
 
 // peersOfLocked returns the peers of a link in a stable order. The caller must hold o.mu.
-func (o *externalState) peersOfLocked(link string) (list []*peer) {
-	for _, p := range o.peers {
+func (e *externalState) peersOfLocked(link string) (list []*peer) {
+	for _, p := range e.peers {
 		if p.Link == link {
 			list = append(list, p)
 		}
@@ -147,17 +147,17 @@ func (o *externalState) peersOfLocked(link string) (list []*peer) {
 }
 
 // removeLocked removes a peer. The caller must hold o.mu.
-func (o *externalState) removeLocked(p *peer) {
-	if delete(o.peers, p.Key); p.record != nil {
-		o.removed = append(o.removed, p.Key)
+func (e *externalState) removeLocked(p *peer) {
+	if delete(e.peers, p.Key); p.record != nil {
+		e.removed = append(e.removed, p.Key)
 	}
 }
 
 // endSession undoes startSession. canceled indicates that this side ended the session deliberately,
 // so cause is not recorded.
-func (o *externalState) endSession(x *exchange, cause error, canceled bool) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
+func (e *externalState) endSession(x *exchange, cause error, canceled bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	if errors.Is(cause, io.EOF) {
 		cause = errClosedByPeer
 	}
@@ -168,32 +168,32 @@ func (o *externalState) endSession(x *exchange, cause error, canceled bool) {
 
 // resume makes the stream for paths the current one. It returns that stream's position in this
 // replica's feed, and the ranges that earlier streams have covered.
-func (o *externalState) resume(p *peer, paths Paths) (at int64, earlier []sentRange) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
+func (e *externalState) resume(p *peer, paths Paths) (at int64, earlier []sentRange) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	if list := paths.List(); len(p.Streams) == 0 || !slices.Equal(p.Streams[0].Paths, list) {
-		began := o.set.o.Now()
+		began := e.set.o.Now()
 		if len(p.Streams) > 0 && !began.After(p.Streams[0].Began) {
 			began = p.Streams[0].Began.Add(time.Microsecond)
 		}
 		p.merge(&destination{Streams: []stream{{Paths: list, Began: began}}})
 		p.stored = 0
 	}
-	own := o.set.o.DB.ID()
+	own := e.set.o.DB.ID()
 	for _, s := range p.Streams[1:] {
 		if paths, err := parsePaths(s.Paths); err == nil {
 			earlier = append(earlier, sentRange{paths, s.Upto[own]})
 		}
 	}
 	p.isChanged = true
-	o.wakeTrackerLocked()
+	e.wakeTrackerLocked()
 	return p.position(own), earlier
 }
 
 // advance records the progress of a destination.
-func (o *externalState) advance(x *exchange, stored int64, upto map[string]int64) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
+func (e *externalState) advance(x *exchange, stored int64, upto map[string]int64) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	p := x.peer
 	if p.Rollbacks != x.rollbacks { // the session predates a rollback of the destination
 		return
@@ -201,28 +201,28 @@ func (o *externalState) advance(x *exchange, stored int64, upto map[string]int64
 	if s := p.streamOf(x.out.Paths.List()); s != nil && s.advance(upto) {
 		p.isChanged = true
 	}
-	if now := o.set.o.Now(); now.Sub(p.Seen) >= seenInterval {
+	if now := e.set.o.Now(); now.Sub(p.Seen) >= seenInterval {
 		p.Seen, p.isChanged = now, true
 	}
 	p.stored = stored
 }
 
-func (o *externalState) recordAck(p *peer) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	p.Acknowledged, p.isChanged = o.set.o.Now(), true
+func (e *externalState) recordAck(p *peer) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	p.Acknowledged, p.isChanged = e.set.o.Now(), true
 }
 
 // recordsSince returns the records published after the sequence number after, up to about
 // recordsBytesMax, and the sequence number for the next call.
-func (o *externalState) recordsSince(after int64) (records []json.RawMessage, next int64) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if after == o.published {
+func (e *externalState) recordsSince(after int64) (records []json.RawMessage, next int64) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if after == e.published {
 		return nil, after
 	}
 	var list []*peer
-	for _, p := range o.peers {
+	for _, p := range e.peers {
 		if p.publishSeq > after {
 			list = append(list, p)
 		}
@@ -235,27 +235,27 @@ func (o *externalState) recordsSince(after int64) (records []json.RawMessage, ne
 			return records, p.publishSeq
 		}
 	}
-	return records, o.published
+	return records, e.published
 }
 
 // nextPublish returns a channel that is closed when more records are published.
-func (o *externalState) nextPublish() <-chan struct{} {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.publishedChanged == nil {
-		o.publishedChanged = make(chan struct{})
+func (e *externalState) nextPublish() <-chan struct{} {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.publishedChanged == nil {
+		e.publishedChanged = make(chan struct{})
 	}
-	return o.publishedChanged
+	return e.publishedChanged
 }
 
 // mergeRecords merges the destination records received from another replica.
-func (o *externalState) mergeRecords(records []json.RawMessage) error {
+func (e *externalState) mergeRecords(records []json.RawMessage) error {
 	if len(records) == 0 {
 		return nil
 	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if err := o.loadLocked(); err != nil {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if err := e.loadLocked(); err != nil {
 		return err
 	}
 	for _, record := range records {
@@ -263,14 +263,14 @@ func (o *externalState) mergeRecords(records []json.RawMessage) error {
 		if err := json.Unmarshal(record, &d); err != nil {
 			return err
 		}
-		p := o.peers[d.Key]
+		p := e.peers[d.Key]
 		if p == nil {
-			if !o.evictIfFullLocked(d.Link) {
+			if !e.evictIfFullLocked(d.Link) {
 				continue
 			}
 			p = &peer{destination: destination{Key: d.Key, Link: d.Link, Peer: d.Peer, Database: d.Database, DatabaseID: d.DatabaseID}}
-			o.peers[d.Key] = p
-			o.wakeTrackerLocked()
+			e.peers[d.Key] = p
+			e.wakeTrackerLocked()
 		}
 		p.isChanged = p.merge(&d) || p.isChanged
 	}
@@ -278,20 +278,20 @@ func (o *externalState) mergeRecords(records []json.RawMessage) error {
 }
 
 // sendsAny reports whether any link sends changes out of the group.
-func (o *externalState) sendsAny() bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.trackerRunning
+func (e *externalState) sendsAny() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.trackerRunning
 }
 
 // delivered returns the local etag up to which another group has received changes, through any
 // link.
-func (o *externalState) delivered(groupID string) (etag int64) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	for _, p := range o.peers {
+func (e *externalState) delivered(groupID string) (etag int64) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, p := range e.peers {
 		if p.DatabaseID == groupID {
-			etag = max(etag, p.position(o.set.o.DB.ID()))
+			etag = max(etag, p.position(e.set.o.DB.ID()))
 		}
 	}
 	return etag
@@ -299,12 +299,12 @@ func (o *externalState) delivered(groupID string) (etag int64) {
 
 // minPosition returns the lowest position of any destination in this replica's feed, but at most
 // last.
-func (o *externalState) minPosition(last int64) int64 {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	for _, p := range o.peers {
+func (e *externalState) minPosition(last int64) int64 {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, p := range e.peers {
 		if len(p.Streams) > 0 {
-			last = min(last, p.position(o.set.o.DB.ID()))
+			last = min(last, p.position(e.set.o.DB.ID()))
 		}
 	}
 	return last

@@ -37,12 +37,12 @@ func appendEntry(id string, at int) database.Command {
 }
 
 // putWithExtensions writes a document with an attachment, a counter and a time series.
-func (c *testReplica) putWithExtensions(t *testing.T, id string) {
+func (r *testReplica) putWithExtensions(t *testing.T, id string) {
 	t.Helper()
-	c.put(t, id, `{"n":1,"@metadata":{"@collection":"Docs"}}`)
-	must(t, c.attach(t, id, "photo", strings.Repeat("x", 300_000)))
-	c.do(t, increment(id))
-	c.do(t, appendEntry(id, 1))
+	r.put(t, id, `{"n":1,"@metadata":{"@collection":"Docs"}}`)
+	must(t, r.attach(t, id, "photo", strings.Repeat("x", 300_000)))
+	r.do(t, increment(id))
+	r.do(t, appendEntry(id, 1))
 }
 
 func wantLine(t *testing.T, lines []string, parts ...string) {

@@ -19,9 +19,9 @@ func TestSet_StartsOnFullDisk(t *testing.T) {
 		g.stop(c)
 		c.fs.SetSizeBytesMax(1)
 		g.start(c)
-		time.Sleep(30 * time.Second) //nolint:forbidigo // in the bubble it is the time of the copies
+		time.Sleep(30 * time.Second) //nolint:forbidigo // virtual time
 		c.fs.SetSizeBytesMax(0)
-		time.Sleep(10 * time.Second) //nolint:forbidigo // likewise
+		time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
 		c.put(g.t, "docs/2", `{}`)
 		if got := g.wantSame(); strings.Count(got, "docs/") != 2 {
 			t.Errorf("they have\n%s", got)

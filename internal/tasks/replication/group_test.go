@@ -193,36 +193,36 @@ func (g *group) close() {
 	}
 }
 
-func (c *testReplica) put(t *testing.T, id, text string) {
+func (r *testReplica) put(t *testing.T, id, text string) {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := c.db.Do(t.Context(), &database.Put{In: docstore.Put{ID: id, Data: doc}}); err != nil {
+	if err := r.db.Do(t.Context(), &database.Put{In: docstore.Put{ID: id, Data: doc}}); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (c *testReplica) attach(t *testing.T, id, name, text string) error {
+func (r *testReplica) attach(t *testing.T, id, name, text string) error {
 	t.Helper()
-	uploads := c.db.NewUploads()
+	uploads := r.db.NewUploads()
 	defer uploads.Close()
 	content, err := uploads.Read(t.Context(), strings.NewReader(text))
 	if err != nil {
 		return err
 	}
-	return c.db.Do(t.Context(), &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: name, ContentType: "text/plain", Content: content}})
+	return r.db.Do(t.Context(), &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: name, ContentType: "text/plain", Content: content}})
 }
 
 // dump checks the replica's consistency, and returns its content as a string.
-func (c *testReplica) dump(t *testing.T) string {
+func (r *testReplica) dump(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
-	err := c.db.View(func(tx *storage.ReadTx) error {
-		store := c.db.Store()
+	err := r.db.View(func(tx *storage.ReadTx) error {
+		store := r.db.Store()
 		for err := range store.Check(tx) {
-			t.Errorf("node %s: %v", c.tag, err)
+			t.Errorf("node %s: %v", r.tag, err)
 		}
 		return errors.Join(writeDocuments(&b, tx, store), writeRevisions(&b, tx, store))
 	})
@@ -305,7 +305,7 @@ func writeSorted(b *strings.Builder, lines []string) {
 
 func (g *group) wantSame() string {
 	g.t.Helper()
-	time.Sleep(20 * time.Second) //nolint:forbidigo // in the bubble it is the time of the copies
+	time.Sleep(20 * time.Second) //nolint:forbidigo // virtual time
 	want := g.replicas[0].dump(g.t)
 	for _, c := range g.replicas[1:] {
 		if got := c.dump(g.t); got != want {

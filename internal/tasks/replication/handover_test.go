@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-func (c *testReplica) member() replication.Member {
-	return replication.Member{Tag: c.tag, Replica: replicaID(c.number)}
+func (r *testReplica) member() replication.Member {
+	return replication.Member{Tag: r.tag, Replica: replicaID(r.number)}
 }
 
 // handOverAfterOutage makes C write while it is partitioned, get removed from the group, miss ten

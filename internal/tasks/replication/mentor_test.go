@@ -59,7 +59,7 @@ func (g *group) serveUntil(done func() bool) time.Duration {
 	return time.Since(began)
 }
 
-func (c *testReplica) isCaughtUp() bool { return c.caughtUpFrom.Load() != nil }
+func (r *testReplica) isCaughtUp() bool { return r.caughtUpFrom.Load() != nil }
 
 func (g *group) wantFedOnceBy(tag string, changes int) {
 	g.t.Helper()

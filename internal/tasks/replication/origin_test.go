@@ -29,12 +29,12 @@ func runSchedule(schedule docstore.Schedule) database.Command {
 }
 
 // putStale writes docs/1 with an attachment, a counter and a time series. It is due to expire.
-func (c *testReplica) putStale(t *testing.T) {
+func (r *testReplica) putStale(t *testing.T) {
 	t.Helper()
-	c.put(t, "docs/1", staleBody)
-	must(t, c.attach(t, "docs/1", "photo", "x"))
-	c.do(t, increment("docs/1"))
-	c.do(t, appendEntry("docs/1", 1))
+	r.put(t, "docs/1", staleBody)
+	must(t, r.attach(t, "docs/1", "photo", "x"))
+	r.do(t, increment("docs/1"))
+	r.do(t, appendEntry("docs/1", 1))
 }
 
 // wantFresh checks that text shows the user's update, with the extensions that putStale wrote.

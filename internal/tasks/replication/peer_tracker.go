@@ -25,31 +25,31 @@ type peerTracker struct {
 
 // wakeTrackerLocked starts the peerTracker, or wakes it if it is running. The caller must hold
 // o.mu.
-func (o *externalState) wakeTrackerLocked() {
-	if !o.trackerRunning && o.links != nil && o.set.ctx.Err() == nil {
-		o.trackerRunning = true
-		o.running.Go(func() { (&peerTracker{externalState: o, consumers: map[string]*database.Consumer{}}).run(o.set.ctx) })
+func (e *externalState) wakeTrackerLocked() {
+	if !e.trackerRunning && e.links != nil && e.set.ctx.Err() == nil {
+		e.trackerRunning = true
+		e.running.Go(func() { (&peerTracker{externalState: e, consumers: map[string]*database.Consumer{}}).run(e.set.ctx) })
 		return
 	}
 	select {
-	case o.wake <- struct{}{}:
+	case e.wake <- struct{}{}:
 	default:
 	}
 }
 
-func (k *peerTracker) run(ctx context.Context) {
+func (t *peerTracker) run(ctx context.Context) {
 	defer func() {
-		for _, feed := range k.consumers {
+		for _, feed := range t.consumers {
 			feed.Close()
 		}
 	}()
 	for lastError := ""; ; {
-		err := k.update(ctx)
+		err := t.update(ctx)
 		if err != nil && err.Error() != lastError && ctx.Err() == nil {
 			lastError = err.Error()
-			k.set.o.Logger.Warn("failed to store external replication progress", "db", k.set.o.DB.Name(), "err", err)
+			t.set.o.Logger.Warn("failed to store external replication progress", "db", t.set.o.DB.Name(), "err", err)
 		}
-		if err == nil && k.tryStop() || !sleepOrWake(ctx, progressInterval, k.wake) {
+		if err == nil && t.tryStop() || !sleepOrWake(ctx, progressInterval, t.wake) {
 			return
 		}
 	}
@@ -57,29 +57,29 @@ func (k *peerTracker) run(ctx context.Context) {
 
 // tryStop reports whether there is nothing left to track. If so, it marks the tracker as stopped,
 // and the goroutine must exit.
-func (k *peerTracker) tryStop() bool {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.trackerRunning = len(k.wake) > 0 || len(k.consumers) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(k.links)), func(l Link) bool { return l.Sends })
-	return !k.trackerRunning
+func (t *peerTracker) tryStop() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.trackerRunning = len(t.wake) > 0 || len(t.consumers) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(t.links)), func(l Link) bool { return l.Sends })
+	return !t.trackerRunning
 }
 
-func (k *peerTracker) update(ctx context.Context) error {
+func (t *peerTracker) update(ctx context.Context) error {
 	var holds map[string]int64
 	var stale []string
 	save := saveDestinations{}
-	err := k.set.o.DB.View(func(tx *storage.ReadTx) (err error) {
-		k.mu.Lock()
-		defer k.mu.Unlock()
-		if err := k.loadLocked(); err != nil {
+	err := t.set.o.DB.View(func(tx *storage.ReadTx) (err error) {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if err := t.loadLocked(); err != nil {
 			return err
 		}
-		k.sweepLocked()
-		if holds, err = k.measureLocked(tx); err != nil {
+		t.sweepLocked()
+		if holds, err = t.measureLocked(tx); err != nil {
 			return err
 		}
-		k.publishLocked(save)
-		for c, err := range k.set.o.DB.Store().Consumers(tx) {
+		t.publishLocked(save)
+		for c, err := range t.set.o.DB.Store().Consumers(tx) {
 			if err != nil {
 				return err
 			}
@@ -91,45 +91,45 @@ func (k *peerTracker) update(ctx context.Context) error {
 		return nil
 	})
 	if err == nil {
-		err = k.store(ctx, save)
+		err = t.store(ctx, save)
 	}
 	if err != nil {
 		return err
 	}
-	return k.updateConsumers(ctx, holds, stale)
+	return t.updateConsumers(ctx, holds, stale)
 }
 
 // sweepLocked removes the peers of deleted links, and all but the most recent peer of a link that
 // is not a hub. The caller must hold k.mu.
-func (k *peerTracker) sweepLocked() {
+func (t *peerTracker) sweepLocked() {
 	last := map[string]*peer{}
-	for _, p := range k.peers {
+	for _, p := range t.peers {
 		if before := last[p.Link]; before == nil || p.Seen.After(before.Seen) || p.Seen.Equal(before.Seen) && p.Key > before.Key {
 			last[p.Link] = p
 		}
 	}
-	for _, p := range k.peers {
-		if l, ok := k.links[p.Link]; p.sessions == 0 && p.Link != "" && (!ok || !l.IsHub && last[p.Link] != p) {
-			k.removeLocked(p)
+	for _, p := range t.peers {
+		if l, ok := t.links[p.Link]; p.sessions == 0 && p.Link != "" && (!ok || !l.IsHub && last[p.Link] != p) {
+			t.removeLocked(p)
 		}
 	}
 }
 
 // measureLocked counts the tombstones retained for each destination. It returns, by link name, the
 // etag after which tombstones must be retained. The caller must hold k.mu.
-func (k *peerTracker) measureLocked(tx *storage.ReadTx) (holds map[string]int64, err error) {
-	store, limit := k.set.o.DB.Store(), k.set.o.HeldTombstonesMax
+func (t *peerTracker) measureLocked(tx *storage.ReadTx) (holds map[string]int64, err error) {
+	store, limit := t.set.o.DB.Store(), t.set.o.HeldTombstonesMax
 	purged, err := store.Store.PurgedEtag(tx)
 	if err != nil {
 		return nil, err
 	}
 	holds, hasPeer := map[string]int64{}, map[string]bool{}
-	for _, p := range k.peers {
-		if len(p.Streams) == 0 || !k.links[p.Link].Sends {
+	for _, p := range t.peers {
+		if len(p.Streams) == 0 || !t.links[p.Link].Sends {
 			p.held, p.isOverdue = 0, false
 			continue
 		}
-		at := p.position(k.set.o.DB.ID())
+		at := p.position(t.set.o.DB.ID())
 		if p.isOverdue && purged > p.safeToPurge && !p.MissedDeletes {
 			p.MissedDeletes, p.isChanged = true, true
 		}
@@ -137,14 +137,14 @@ func (k *peerTracker) measureLocked(tx *storage.ReadTx) (holds map[string]int64,
 			return nil, err
 		}
 		if !p.isOverdue && p.held > limit {
-			k.set.o.Logger.Warn("external destination is too far behind: no longer retaining tombstones for it", "db", k.set.o.DB.Name(), "destination", p.Database, "tombstones", p.held)
+			t.set.o.Logger.Warn("external destination is too far behind: no longer retaining tombstones for it", "db", t.set.o.DB.Name(), "destination", p.Database, "tombstones", p.held)
 		}
 		p.isOverdue, p.safeToPurge, hasPeer[p.Link] = p.held > limit, max(at, purged), true
 		if before, ok := holds[p.Link]; !p.isOverdue && (!ok || at < before) {
 			holds[p.Link] = at
 		}
 	}
-	for _, l := range k.links {
+	for _, l := range t.links {
 		// a destination that has never connected may have been seeded from a backup
 		if l.Sends && !l.IsHub && !hasPeer[l.Name] {
 			held, err := store.CountDeletionMarkers(tx, 0)
@@ -161,43 +161,43 @@ func (k *peerTracker) measureLocked(tx *storage.ReadTx) (holds map[string]int64,
 
 // publishLocked makes changed records available to the other replicas, and adds unstored records to
 // save. The caller must hold k.mu.
-func (k *peerTracker) publishLocked(save saveDestinations) {
-	before := k.published
-	for _, key := range k.removed {
+func (t *peerTracker) publishLocked(save saveDestinations) {
+	before := t.published
+	for _, key := range t.removed {
 		save[key] = nil
 	}
-	for _, key := range slices.Sorted(maps.Keys(k.peers)) {
-		p := k.peers[key]
+	for _, key := range slices.Sorted(maps.Keys(t.peers)) {
+		p := t.peers[key]
 		if p.isChanged && len(p.Streams) > 0 {
-			k.published++
+			t.published++
 			p.record, _ = json.Marshal(&p.destination) // cannot fail for these field types
-			p.publishSeq, p.isChanged, p.isStored = k.published, false, false
+			p.publishSeq, p.isChanged, p.isStored = t.published, false, false
 		}
 		if p.record != nil && !p.isStored {
 			save[key] = p.record
 		}
 	}
-	if k.published > before && k.publishedChanged != nil {
-		close(k.publishedChanged)
-		k.publishedChanged = nil
+	if t.published > before && t.publishedChanged != nil {
+		close(t.publishedChanged)
+		t.publishedChanged = nil
 	}
 }
 
-func (k *peerTracker) store(ctx context.Context, save saveDestinations) error {
+func (t *peerTracker) store(ctx context.Context, save saveDestinations) error {
 	if len(save) == 0 {
 		return nil
 	}
-	if err := k.set.o.DB.Do(ctx, save); err != nil {
+	if err := t.set.o.DB.Do(ctx, save); err != nil {
 		return err
 	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.removed = slices.DeleteFunc(k.removed, func(key string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.removed = slices.DeleteFunc(t.removed, func(key string) bool {
 		record, ok := save[key]
-		return ok && (record == nil || k.peers[key] != nil)
+		return ok && (record == nil || t.peers[key] != nil)
 	})
 	for key := range save {
-		if p := k.peers[key]; p != nil {
+		if p := t.peers[key]; p != nil {
 			p.isStored = true
 		}
 	}
@@ -206,24 +206,24 @@ func (k *peerTracker) store(ctx context.Context, save saveDestinations) error {
 
 // updateConsumers advances the change feed consumers of the links in holds, and removes those of
 // the links in stale.
-func (k *peerTracker) updateConsumers(ctx context.Context, holds map[string]int64, stale []string) (err error) {
-	db := k.set.o.DB
+func (t *peerTracker) updateConsumers(ctx context.Context, holds map[string]int64, stale []string) (err error) {
+	db := t.set.o.DB
 	for _, link := range stale {
-		if feed := k.consumers[link]; feed != nil {
+		if feed := t.consumers[link]; feed != nil {
 			feed.Close()
-			delete(k.consumers, link)
+			delete(t.consumers, link)
 		}
 		err = errors.Join(err, db.RemoveConsumer(ctx, externalPrefix+link))
 	}
 	for _, link := range slices.Sorted(maps.Keys(holds)) {
-		if k.consumers[link] == nil {
+		if t.consumers[link] == nil {
 			feed, failed := db.OpenConsumer(ctx, externalPrefix+link)
 			if err = errors.Join(err, failed); failed != nil {
 				continue
 			}
-			k.consumers[link] = feed
+			t.consumers[link] = feed
 		}
-		if feed := k.consumers[link]; holds[link] > feed.Position() {
+		if feed := t.consumers[link]; holds[link] > feed.Position() {
 			err = errors.Join(err, feed.Acknowledge(ctx, holds[link]))
 		}
 	}

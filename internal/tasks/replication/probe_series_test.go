@@ -13,18 +13,18 @@ import (
 const sensor = "sensors/1"
 
 // deleteEntries deletes the entries in the range [first, end), given in seconds.
-func (c *testReplica) deleteEntries(t *testing.T, name string, first, end int) {
+func (r *testReplica) deleteEntries(t *testing.T, name string, first, end int) {
 	t.Helper()
 	within := bundle.SeriesRange{From: timeseries.Instant(first * 1000), To: timeseries.Instant(end*1000 - 1)}
-	c.do(t, &database.ChangeSeries{In: bundle.SeriesChange{ID: sensor, Name: name, Deletes: []bundle.SeriesRange{within}}})
+	r.do(t, &database.ChangeSeries{In: bundle.SeriesChange{ID: sensor, Name: name, Deletes: []bundle.SeriesRange{within}}})
 }
 
-func (c *testReplica) wantEntries(t *testing.T, name string, want int) {
+func (r *testReplica) wantEntries(t *testing.T, name string, want int) {
 	t.Helper()
-	must(t, c.db.View(func(tx *storage.ReadTx) error {
-		_, record, _, err := c.db.Store().Series(tx, sensor, name)
+	must(t, r.db.View(func(tx *storage.ReadTx) error {
+		_, record, _, err := r.db.Store().Series(tx, sensor, name)
 		if record.Entries != want {
-			t.Errorf("node %s has %d entries in %s, want %d", c.tag, record.Entries, name, want)
+			t.Errorf("node %s has %d entries in %s, want %d", r.tag, record.Entries, name, want)
 		}
 		return err
 	}))

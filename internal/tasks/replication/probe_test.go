@@ -12,14 +12,14 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-func (c *testReplica) increment(t *testing.T, id, name string, by int64) {
+func (r *testReplica) increment(t *testing.T, id, name string, by int64) {
 	t.Helper()
 	ops := []counter.Op{{Kind: counter.Increment, Name: name, Value: by}}
-	must(t, c.db.Do(t.Context(), &database.ChangeCounters{ID: id, Ops: ops}))
+	must(t, r.db.Do(t.Context(), &database.ChangeCounters{ID: id, Ops: ops}))
 }
 
 // appendEntries appends one entry per second in the range [first, end), given in seconds.
-func (c *testReplica) appendEntries(t *testing.T, id, name string, first, end int) {
+func (r *testReplica) appendEntries(t *testing.T, id, name string, first, end int) {
 	t.Helper()
 	var entries []timeseries.Entry
 	for i := first; i < end; i++ {
@@ -29,7 +29,7 @@ func (c *testReplica) appendEntries(t *testing.T, id, name string, first, end in
 	if timeseries.KindOf(name) == timeseries.Incremental {
 		change.Appends, change.Increments = nil, entries
 	}
-	must(t, c.db.Do(t.Context(), &database.ChangeSeries{In: change}))
+	must(t, r.db.Do(t.Context(), &database.ChangeSeries{In: change}))
 }
 
 // whileOffline partitions node C, calls change, makes the others purge their tombstones, calls
@@ -42,12 +42,12 @@ func (g *group) whileOffline(change, recreate func()) string {
 	g.network.Cut("C")
 	must(g.t, a.db.Do(g.t.Context(), &database.Delete{ID: "other"}))
 	change()
-	time.Sleep(time.Minute) //nolint:forbidigo // of the bubble
+	time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 	if g.purgeTombstones() == 0 {
 		g.t.Fatal("no tombstones were removed")
 	}
 	recreate()
-	time.Sleep(time.Minute) //nolint:forbidigo // of the bubble
+	time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 	g.network.Heal("C")
 	return g.wantSame()
 }

@@ -116,7 +116,7 @@ func (h *history) step() {
 	case n < 4:
 		pause := time.Duration(h.rng.IntN(4000)) * time.Millisecond
 		h.logf("", "pause %s", pause)
-		time.Sleep(pause) //nolint:forbidigo // of the bubble
+		time.Sleep(pause) //nolint:forbidigo // virtual time
 	case n == 4:
 		h.logf(c.tag, "cut")
 		h.network.Cut(c.tag)

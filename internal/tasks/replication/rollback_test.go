@@ -18,9 +18,9 @@ import (
 )
 
 // snapshot returns a copy of the files of a running replica.
-func (c *testReplica) snapshot() *memfs.FS {
+func (r *testReplica) snapshot() *memfs.FS {
 	synctest.Wait()
-	return c.fs.AfterCrash(memfs.CrashModes()[0], 1)
+	return r.fs.AfterCrash(memfs.CrashModes()[0], 1)
 }
 
 // rollBack restarts a replica on a copy of a snapshot.
@@ -32,22 +32,22 @@ func (g *group) rollBack(c *testReplica, snapshot *memfs.FS) {
 }
 
 // putOrder writes a document and increments the counter of docs/total, in one transaction.
-func (c *testReplica) putOrder(t *testing.T, id string) {
+func (r *testReplica) putOrder(t *testing.T, id string) {
 	t.Helper()
 	put := &database.Put{In: docstore.Put{ID: id, Data: parsed(t, `{}`)}}
-	c.do(t, &database.Batch{Commands: []database.Command{put, increment("docs/total")}})
+	r.do(t, &database.Batch{Commands: []database.Command{put, increment("docs/total")}})
 }
 
 // wantOrders checks the number of orders, and that the counter agrees with it.
-func (c *testReplica) wantOrders(t *testing.T, want int) {
+func (r *testReplica) wantOrders(t *testing.T, want int) {
 	t.Helper()
-	if got := c.count(t, "orders"); got != want {
-		t.Errorf("node %s has %d orders, want %d", c.tag, got, want)
+	if got := r.count(t, "orders"); got != want {
+		t.Errorf("node %s has %d orders, want %d", r.tag, got, want)
 	}
-	must(t, c.db.View(func(tx *storage.ReadTx) error {
-		counter, _, err := c.db.Store().Counter(tx, "docs/total", "likes")
+	must(t, r.db.View(func(tx *storage.ReadTx) error {
+		counter, _, err := r.db.Store().Counter(tx, "docs/total", "likes")
 		if counter.Total != int64(want) {
-			t.Errorf("node %s has counted %d orders, want %d", c.tag, counter.Total, want)
+			t.Errorf("node %s has counted %d orders, want %d", r.tag, counter.Total, want)
 		}
 		return err
 	}))

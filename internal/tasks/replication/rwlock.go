@@ -20,32 +20,32 @@ func newRWLock() *rwLock {
 }
 
 // rlock acquires the lock for reading, and returns a function that releases it.
-func (t *rwLock) rlock() (unlock func()) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for t.hasWriter || t.waitingWriters > 0 {
-		t.changed.Wait()
+func (l *rwLock) rlock() (unlock func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for l.hasWriter || l.waitingWriters > 0 {
+		l.changed.Wait()
 	}
-	t.readers++
-	return func() { t.update(func() { t.readers-- }) }
+	l.readers++
+	return func() { l.update(func() { l.readers-- }) }
 }
 
 // lock acquires the lock exclusively, and returns a function that releases it.
-func (t *rwLock) lock() (unlock func()) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.waitingWriters++
-	for t.hasWriter || t.readers > 0 {
-		t.changed.Wait()
+func (l *rwLock) lock() (unlock func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.waitingWriters++
+	for l.hasWriter || l.readers > 0 {
+		l.changed.Wait()
 	}
-	t.waitingWriters--
-	t.hasWriter = true
-	return func() { t.update(func() { t.hasWriter = false }) }
+	l.waitingWriters--
+	l.hasWriter = true
+	return func() { l.update(func() { l.hasWriter = false }) }
 }
 
-func (t *rwLock) update(fn func()) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+func (l *rwLock) update(fn func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	fn()
-	t.changed.Broadcast()
+	l.changed.Broadcast()
 }

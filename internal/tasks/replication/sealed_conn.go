@@ -49,10 +49,10 @@ func (s *Set) wrap(conn *transport.Conn, own, theirs byte, session string) *seal
 }
 
 // wipe erases the keys. Call it after the last message.
-func (w *sealedConn) wipe() {
-	if w.sendKeys != nil {
-		w.sendKeys.Wipe()
-		w.receiveKeys.Wipe()
+func (c *sealedConn) wipe() {
+	if c.sendKeys != nil {
+		c.sendKeys.Wipe()
+		c.receiveKeys.Wipe()
 	}
 }
 
@@ -67,33 +67,33 @@ func (s *Set) newNonce() string {
 
 // associatedData returns the AEAD associated data of a message. It binds the message to its
 // session, direction, kind and sequence number, so it cannot be replayed elsewhere.
-func (w *sealedConn) associatedData(side, kind byte, number uint64) []byte {
-	return append(binary.BigEndian.AppendUint64([]byte{side, kind}, number), w.session...)
+func (c *sealedConn) associatedData(side, kind byte, number uint64) []byte {
+	return append(binary.BigEndian.AppendUint64([]byte{side, kind}, number), c.session...)
 }
 
 // Send seals and sends a message.
-func (w *sealedConn) Send(kind byte, body []byte) error {
-	if w.sendKeys == nil {
-		return w.Conn.Send(kind, body)
+func (c *sealedConn) Send(kind byte, body []byte) error {
+	if c.sendKeys == nil {
+		return c.Conn.Send(kind, body)
 	}
 	var nonce [crypt.ExternalNonceBytes]byte
 	if _, err := rand.Read(nonce[:]); err != nil {
 		return err
 	}
-	sealed := w.sendKeys.AppendValue(nil, body, &nonce, w.associatedData(w.localSide, kind, w.sent))
-	w.sent++
-	return w.Conn.Send(kind, sealed)
+	sealed := c.sendKeys.AppendValue(nil, body, &nonce, c.associatedData(c.localSide, kind, c.sent))
+	c.sent++
+	return c.Conn.Send(kind, sealed)
 }
 
 // Receive waits for a message and opens it. Refusals are in plaintext, because the refusing node
 // may not have the key.
-func (w *sealedConn) Receive() (kind byte, body []byte, err error) {
-	kind, body, err = w.Conn.Receive()
-	if err != nil || w.receiveKeys == nil || kind == refuseKind {
+func (c *sealedConn) Receive() (kind byte, body []byte, err error) {
+	kind, body, err = c.Conn.Receive()
+	if err != nil || c.receiveKeys == nil || kind == refuseKind {
 		return kind, body, err
 	}
-	plain, ok := w.receiveKeys.OpenValue(nil, body, w.associatedData(w.remoteSide, kind, w.received))
-	if w.received++; !ok {
+	plain, ok := c.receiveKeys.OpenValue(nil, body, c.associatedData(c.remoteSide, kind, c.received))
+	if c.received++; !ok {
 		return 0, nil, errKeyMismatch
 	}
 	return kind, plain, nil

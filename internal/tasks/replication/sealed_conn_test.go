@@ -75,7 +75,7 @@ func TestSet_EncryptedDatabases(t *testing.T) {
 		a.put(t, "docs/1", `{"name":"clark-kent"}`)
 		must(t, a.attach(t, "docs/1", "a", strings.Repeat("superman", 1000)))
 		c.put(t, "docs/2", `{"name":"clark-kent"}`)
-		time.Sleep(time.Minute) //nolint:forbidigo // of the bubble
+		time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 		if got, want := g.replicas[1].dump(t), a.dump(t); got != want || !strings.Contains(got, "clark-kent") || strings.Contains(got, "docs/2") {
 			t.Errorf("the nodes with one key have\n%s\nand\n%s", want, got)
 		}

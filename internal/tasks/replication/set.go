@@ -69,7 +69,7 @@ type Set struct {
 	staging  staging
 	quorum   atomic.Pointer[Quorum] // never nil
 	o        Options
-	ctx      context.Context //nolint:containedctx // of the links, which Close ends
+	ctx      context.Context //nolint:containedctx // Close cancels it to stop the links
 	cancel   context.CancelFunc
 
 	censusLock  *rwLock // held exclusively during a census, and shared while storing a received batch

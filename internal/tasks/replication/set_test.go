@@ -53,7 +53,7 @@ func TestSet_ConvergesAfterPartition(t *testing.T) {
 		for _, c := range g.replicas {
 			c.put(t, "docs/1", fmt.Sprintf(`{"by":%q}`, c.tag))
 			c.put(t, "docs/of-"+c.tag, `{}`)
-			time.Sleep(time.Minute) //nolint:forbidigo // in the bubble it is the time of the copies
+			time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 		}
 		g.network.Heal("C")
 		got := g.wantSame()
@@ -77,7 +77,7 @@ func TestSet_SettlesTombstonesAndGoesIdle(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		time.Sleep(time.Minute) //nolint:forbidigo // in the bubble it is the time of the copies
+		time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 		clean := func(want int) {
 			t.Helper()
 			for _, c := range g.replicas {
@@ -90,7 +90,7 @@ func TestSet_SettlesTombstonesAndGoesIdle(t *testing.T) {
 		clean(0)
 		g.network.Heal("C")
 		g.wantSame()
-		time.Sleep(time.Minute) //nolint:forbidigo // in the bubble it is the time of the copies
+		time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 		clean(10)
 		commits := func() (n uint64) {
 			for _, c := range g.replicas {
@@ -99,7 +99,7 @@ func TestSet_SettlesTombstonesAndGoesIdle(t *testing.T) {
 			return n
 		}
 		before := commits()
-		time.Sleep(time.Hour) //nolint:forbidigo // in the bubble it is the time of the copies
+		time.Sleep(time.Hour) //nolint:forbidigo // virtual time
 		if after := commits(); after > before+10 {
 			t.Errorf("%d transactions in a quiet hour", after-before)
 		}
@@ -139,7 +139,7 @@ func TestSet_RetriesUnreadableContent(t *testing.T) {
 		g.replicas[0].contents.Store(closed)
 		g.replicas[0].put(t, "docs/1", `{}`)
 		must(t, g.replicas[0].attach(t, "docs/1", "a", "content"))
-		time.Sleep(5 * time.Second) //nolint:forbidigo // of the bubble
+		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 		g.replicas[0].contents.Store(g.replicas[0].db)
 		g.wantSame()
 		g.wantContents(1)

@@ -9,10 +9,10 @@ import (
 )
 
 // looseContents returns how many contents of a replica are uploads or garbage.
-func (c *testReplica) looseContents(t *testing.T) (n int64) {
+func (r *testReplica) looseContents(t *testing.T) (n int64) {
 	t.Helper()
-	must(t, c.db.View(func(tx *storage.ReadTx) error {
-		n = c.db.Store().Blobs().Stats(tx).Loose
+	must(t, r.db.View(func(tx *storage.ReadTx) error {
+		n = r.db.Store().Blobs().Stats(tx).Loose
 		return nil
 	}))
 	return n

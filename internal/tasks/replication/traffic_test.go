@@ -27,7 +27,7 @@ func TestSet_RarelySendsDuplicates(t *testing.T) {
 			default:
 				c.put(t, id, fmt.Sprintf(`{"n":%d,"text":"some text that makes it longer"}`, i))
 			}
-			time.Sleep(7 * time.Millisecond) //nolint:forbidigo // of the bubble
+			time.Sleep(7 * time.Millisecond) //nolint:forbidigo // virtual time
 		}
 		g.wantSame()
 		for _, c := range g.replicas {

@@ -14,7 +14,7 @@ import (
 )
 
 // putBatch writes n documents with an ID prefix in one transaction.
-func (c *testReplica) putBatch(t *testing.T, prefix string, n, bytes int) {
+func (r *testReplica) putBatch(t *testing.T, prefix string, n, bytes int) {
 	t.Helper()
 	batch := &database.Batch{Failed: -1}
 	for i := range n {
@@ -22,13 +22,13 @@ func (c *testReplica) putBatch(t *testing.T, prefix string, n, bytes int) {
 		must(t, err)
 		batch.Commands = append(batch.Commands, &database.Put{In: docstore.Put{ID: fmt.Sprint(prefix, "/", i), Data: doc}})
 	}
-	must(t, c.db.Do(t.Context(), batch))
+	must(t, r.db.Do(t.Context(), batch))
 }
 
-func (c *testReplica) count(t *testing.T, prefix string) (n int) {
+func (r *testReplica) count(t *testing.T, prefix string) (n int) {
 	t.Helper()
-	must(t, c.db.View(func(tx *storage.ReadTx) error {
-		for _, err := range c.db.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: prefix + "/"}) {
+	must(t, r.db.View(func(tx *storage.ReadTx) error {
+		for _, err := range r.db.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: prefix + "/"}) {
 			if n++; err != nil {
 				return err
 			}

@@ -105,52 +105,52 @@ func (g *group) link(l replication.Link) {
 }
 
 // connect starts a session between two replicas, replacing the previous session.
-func (l *externalTask) connect(from, to int) *externalTask {
-	l.disconnect()
+func (e *externalTask) connect(from, to int) *externalTask {
+	e.disconnect()
 	var ctx context.Context
-	ctx, l.stop = context.WithCancel(l.from.t.Context())
+	ctx, e.stop = context.WithCancel(e.from.t.Context())
 	a, b := net.Pipe()
-	dialer, server := l.from.replicas[from].set, l.to.replicas[to].set
-	dials, serves := l.clientSession, l.serverSession
-	l.running.Go(func() { l.errs[0] = dialer.Exchange(ctx, a, dials) })
-	l.running.Go(func() { l.errs[1] = server.Exchange(ctx, b, serves) })
-	return l
+	dialer, server := e.from.replicas[from].set, e.to.replicas[to].set
+	dials, serves := e.clientSession, e.serverSession
+	e.running.Go(func() { e.errs[0] = dialer.Exchange(ctx, a, dials) })
+	e.running.Go(func() { e.errs[1] = server.Exchange(ctx, b, serves) })
+	return e
 }
 
-func (l *externalTask) disconnect() {
-	if l.stop != nil {
-		l.stop()
+func (e *externalTask) disconnect() {
+	if e.stop != nil {
+		e.stop()
 	}
-	l.running.Wait()
+	e.running.Wait()
 }
 
 // status returns the peer status on a replica of the dialing group.
-func (l *externalTask) status(number int) replication.PeerStatus {
-	l.from.t.Helper()
-	peers := l.from.replicas[number].set.Peers(l.clientSession.Link)
+func (e *externalTask) status(number int) replication.PeerStatus {
+	e.from.t.Helper()
+	peers := e.from.replicas[number].set.Peers(e.clientSession.Link)
 	if len(peers) != 1 {
-		l.from.t.Fatalf("the link has %d peers", len(peers))
+		e.from.t.Fatalf("the link has %d peers", len(peers))
 	}
 	return peers[0]
 }
 
 // rows returns the number of rows transferred in each direction.
-func (l *externalTask) rows() (out, back int64) {
-	for i := range l.from.replicas {
-		out, back = out+l.status(i).Sent.Rows, back+l.status(i).Received.Rows
+func (e *externalTask) rows() (out, back int64) {
+	for i := range e.from.replicas {
+		out, back = out+e.status(i).Sent.Rows, back+e.status(i).Received.Rows
 	}
 	return out, back
 }
 
-func (l *externalTask) wantRows(out, back int64) {
-	l.from.t.Helper()
-	if gotOut, gotBack := l.rows(); gotOut != out || gotBack != back {
-		l.from.t.Errorf("task %s has transferred %d rows out and %d back, want %d and %d", l.clientSession.Link, gotOut, gotBack, out, back)
+func (e *externalTask) wantRows(out, back int64) {
+	e.from.t.Helper()
+	if gotOut, gotBack := e.rows(); gotOut != out || gotBack != back {
+		e.from.t.Errorf("task %s has transferred %d rows out and %d back, want %d and %d", e.clientSession.Link, gotOut, gotBack, out, back)
 	}
 }
 
 func advanceTime(d time.Duration) {
-	time.Sleep(d) //nolint:forbidigo // of the bubble
+	time.Sleep(d) //nolint:forbidigo // virtual time
 	synctest.Wait()
 }
 
@@ -160,10 +160,10 @@ var vectorPattern = regexp.MustCompile(`[A-Z]+:\d+-[\w+/]{22}(, [A-Z]+:\d+-[\w+/
 
 // dumpLines returns the replica's content in a form that is comparable across groups. It includes
 // only documents with the given ID prefix, and their revisions if requested.
-func (c *testReplica) dumpLines(t *testing.T, prefix string, revisions bool) (lines []string) {
+func (r *testReplica) dumpLines(t *testing.T, prefix string, revisions bool) (lines []string) {
 	t.Helper()
 	owner := ""
-	for line := range strings.Lines(c.dump(t)) {
+	for line := range strings.Lines(r.dump(t)) {
 		if strings.HasPrefix(line, " ") {
 			line = owner + line
 		}
@@ -211,11 +211,11 @@ func (g *group) wantIDs(want ...string) {
 	}
 }
 
-func (c *testReplica) document(t *testing.T, id string) (d docstore.Document, body string) {
+func (r *testReplica) document(t *testing.T, id string) (d docstore.Document, body string) {
 	t.Helper()
-	must(t, c.db.View(func(tx *storage.ReadTx) (err error) {
+	must(t, r.db.View(func(tx *storage.ReadTx) (err error) {
 		var ok bool
-		if d, ok, err = c.db.Store().Get(tx, id); ok {
+		if d, ok, err = r.db.Store().Get(tx, id); ok {
 			body, d.Data = string(d.Data.Text()), nil
 		}
 		return err
@@ -223,9 +223,9 @@ func (c *testReplica) document(t *testing.T, id string) (d docstore.Document, bo
 	return d, body
 }
 
-func (c *testReplica) do(t *testing.T, cmd database.Command) {
+func (r *testReplica) do(t *testing.T, cmd database.Command) {
 	t.Helper()
-	must(t, c.db.Do(t.Context(), cmd))
+	must(t, r.db.Do(t.Context(), cmd))
 }
 
 // purgeAndCount purges all tombstones that may be purged, and returns the number left on each

@@ -18,29 +18,29 @@ type pendingConnect struct {
 	done   chan struct{}
 }
 
-func (k *fakeTask) connectAsync(ctx context.Context, s subscription.Strategy) *pendingConnect {
+func (ft *fakeTask) connectAsync(ctx context.Context, s subscription.Strategy) *pendingConnect {
 	a := &pendingConnect{done: make(chan struct{})}
 	go func() {
 		defer close(a.done)
-		w, err := k.hub.Connect(ctx, k.def.Name, workerOptions{Strategy: s})
-		a.worker, a.err = &worker{Worker: w, t: k.t}, err
+		w, err := ft.hub.Connect(ctx, ft.def.Name, workerOptions{Strategy: s})
+		a.worker, a.err = &worker{Worker: w, t: ft.t}, err
 	}()
 	synctest.Wait()
 	return a
 }
 
-func (a *pendingConnect) String() string {
+func (c *pendingConnect) String() string {
 	synctest.Wait()
 	select {
-	case <-a.done:
+	case <-c.done:
 	default:
 		return "waits"
 	}
-	if _, ok := errors.AsType[*subscription.InUseError](a.err); ok {
+	if _, ok := errors.AsType[*subscription.InUseError](c.err); ok {
 		return "in use"
 	}
-	if a.err != nil {
-		return a.err.Error()
+	if c.err != nil {
+		return c.err.Error()
 	}
 	return "accepted"
 }

@@ -54,67 +54,67 @@ func (d *dispatcher) fill(ctx context.Context, req batchRequest) (f *delivery, p
 }
 
 // build selects the documents of the batch, and returns its includes.
-func (v *batchBuilder) build(ctx context.Context, req batchRequest) (in query.BatchIncludes, err error) {
-	if err := v.sync(v.tx); err != nil {
+func (b *batchBuilder) build(ctx context.Context, req batchRequest) (in query.BatchIncludes, err error) {
+	if err := b.sync(b.tx); err != nil {
 		return in, err
 	}
-	if v.progressed, err = v.clearDeleted(v.tx); err != nil {
+	if b.progressed, err = b.clearDeleted(b.tx); err != nil {
 		return in, err
 	}
-	v.queue.compact()
+	b.queue.compact()
 	size := req.size
 	if req.workers > 1 { // read ahead first, because only queued documents can be shared among the workers
-		v.matches = v.matcher.Begin(ctx, v.tx, v.hub.queryDatabase())
-		enough := func() bool { return v.queue.waitingCount() >= size*req.workers }
-		if err := v.read(enough); err != nil {
+		b.matches = b.matcher.Begin(ctx, b.tx, b.hub.queryDatabase())
+		enough := func() bool { return b.queue.waitingCount() >= size*req.workers }
+		if err := b.read(enough); err != nil {
 			return in, err
 		}
-		if req.worker.isPaced() && !enough() && v.cursor.CaughtUp() {
-			size = min(size, v.queue.share(req.workers))
+		if req.worker.isPaced() && !enough() && b.cursor.CaughtUp() {
+			size = min(size, b.queue.share(req.workers))
 		}
-		v.began, v.rows = time.Now(), 0
+		b.began, b.rows = time.Now(), 0
 	}
-	v.matches, v.selection = v.matcher.Begin(ctx, v.tx, v.hub.queryDatabase()), v.queue.newSelection(v.snapshotAt, size, req.workers)
-	if err := v.takeWaiting(); err != nil {
+	b.matches, b.selection = b.matcher.Begin(ctx, b.tx, b.hub.queryDatabase()), b.queue.newSelection(b.snapshotAt, size, req.workers)
+	if err := b.takeWaiting(); err != nil {
 		return in, err
 	}
-	if err := v.read(v.selection.isFull); err != nil || len(v.list) == 0 {
+	if err := b.read(b.selection.isFull); err != nil || len(b.list) == 0 {
 		return in, err
 	}
-	if in, err = v.matches.Includes(); fault.Of(err) == fault.TooLarge {
-		v.queue.settle(v.selection.entries, result{outcome: rejected, reason: err.Error()}, v.snapshotAt)
-		v.list, err = nil, nil
+	if in, err = b.matches.Includes(); fault.Of(err) == fault.TooLarge {
+		b.queue.settle(b.selection.entries, result{outcome: rejected, reason: err.Error()}, b.snapshotAt)
+		b.list, err = nil, nil
 	}
 	return in, err
 }
 
 // isExhausted reports whether the builder has reached its limit of bytes, rows or time. It is never
 // true before the first row.
-func (v *batchBuilder) isExhausted() bool {
-	return len(v.buffer) >= v.bytesMax || v.rows >= fillRowsMax || v.progressed && time.Since(v.began) >= fillTimeMax
+func (b *batchBuilder) isExhausted() bool {
+	return len(b.buffer) >= b.bytesMax || b.rows >= fillRowsMax || b.progressed && time.Since(b.began) >= fillTimeMax
 }
 
 // takeWaiting adds entries that are already queued to the batch, if their documents are unchanged.
 // The feed delivers changed documents again.
-func (v *batchBuilder) takeWaiting() error {
-	for e := range v.selection.waiting() {
-		v.progressed = true
-		r, ok, err := v.load(v.tx, e)
+func (b *batchBuilder) takeWaiting() error {
+	for e := range b.selection.waiting() {
+		b.progressed = true
+		r, ok, err := b.load(b.tx, e)
 		if err != nil {
 			return err
 		}
 		if ok {
-			buffer, m, err := v.appendItem(v.buffer, v.matches, &r)
+			buffer, m, err := b.appendItem(b.buffer, b.matches, &r)
 			switch {
 			case err != nil:
 				return err
 			case m.OK:
-				v.take(e, buffer, &r, m)
+				b.take(e, buffer, &r, m)
 			default:
-				v.queue.complete(e)
+				b.queue.complete(e)
 			}
 		}
-		if v.isExhausted() {
+		if b.isExhausted() {
 			break
 		}
 	}
@@ -123,59 +123,59 @@ func (v *batchBuilder) takeWaiting() error {
 
 // read continues in the feed until enough reports true. Before the selection has begun, it only
 // adds rows to the queue.
-func (v *batchBuilder) read(enough func() bool) error {
-	q := v.queue
-	isDone := func() bool { return enough() || v.isExhausted() || !q.mayRead() }
+func (b *batchBuilder) read(enough func() bool) error {
+	q := b.queue
+	isDone := func() bool { return enough() || b.isExhausted() || !q.mayRead() }
 	if isDone() {
 		return nil
 	}
-	for r, err := range v.cursor.Read(v.tx) {
+	for r, err := range b.cursor.Read(b.tx) {
 		if err == nil {
-			v.rows, v.progressed = v.rows+1, true
-			err = v.addRow(r)
+			b.rows, b.progressed = b.rows+1, true
+			err = b.addRow(r)
 		}
 		if err != nil || isDone() {
 			return err
 		}
 	}
-	if !v.cursor.CaughtUp() {
-		v.progressed = true
+	if !b.cursor.CaughtUp() {
+		b.progressed = true
 		return nil
 	}
-	if q.markCaughtUp(v.syncedTo) {
-		v.progressed = true
+	if q.markCaughtUp(b.syncedTo) {
+		b.progressed = true
 	}
 	return nil
 }
 
 // addRow processes a row from the feed.
-func (v *batchBuilder) addRow(r *feed.Row) error {
-	if isStored, err := v.clearOutdated(v.tx, r); err != nil || isStored {
+func (b *batchBuilder) addRow(r *feed.Row) error {
+	if isStored, err := b.clearOutdated(b.tx, r); err != nil || isStored {
 		return err
 	}
-	buffer, m, err := v.appendItem(v.buffer, v.matches, r)
+	buffer, m, err := b.appendItem(b.buffer, b.matches, r)
 	if err != nil {
 		return err
 	}
 	if !m.OK {
-		v.queue.addUnmatched(r.Etag, r.ID)
+		b.queue.addUnmatched(r.Etag, r.ID)
 		return nil
 	}
-	if e := v.queue.add(v.rowOf(r)); v.selection != nil && v.selection.admits(e) {
-		v.take(e, buffer, r, m)
+	if e := b.queue.add(b.rowOf(r)); b.selection != nil && b.selection.admits(e) {
+		b.take(e, buffer, r, m)
 	} else {
-		v.undo(buffer)
+		b.undo(buffer)
 	}
 	return nil
 }
 
 // take adds an admitted entry to the batch. Its item is at the end of buffer.
-func (v *batchBuilder) take(e *entry, buffer []byte, r *feed.Row, m query.Match) {
-	if m.Exception != "" && v.options.Retries > 0 {
-		v.undo(buffer)
-		v.selection.fail(e, m.Exception)
+func (b *batchBuilder) take(e *entry, buffer []byte, r *feed.Row, m query.Match) {
+	if m.Exception != "" && b.options.Retries > 0 {
+		b.undo(buffer)
+		b.selection.fail(e, m.Exception)
 		return
 	}
-	v.selection.take(e)
-	v.add(buffer, r, m, e.sends+1)
+	b.selection.take(e)
+	b.add(buffer, r, m, e.sends+1)
 }

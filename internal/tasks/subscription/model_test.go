@@ -81,174 +81,174 @@ func TestQueue_MatchesModel(t *testing.T) {
 	}
 }
 
-func (w *queueModel) failf(format string, args ...any) {
-	w.t.Helper()
-	w.t.Fatalf("-seed=%d: %s", w.seed, fmt.Sprintf(format, args...))
+func (m *queueModel) failf(format string, args ...any) {
+	m.t.Helper()
+	m.t.Fatalf("-seed=%d: %s", m.seed, fmt.Sprintf(format, args...))
 }
 
-func (w *queueModel) step() {
-	switch x := w.rand.IntN(100); {
+func (m *queueModel) step() {
+	switch x := m.rand.IntN(100); {
 	case x < 35:
-		w.write()
-	case x < 62 && len(w.batches) < 4:
-		w.fill([]int{1, 3, 10}[w.rand.IntN(3)], 1+w.rand.IntN(4))
-	case x < 82 && len(w.batches) > 0:
-		w.settle(w.rand.IntN(len(w.batches)), acknowledged, 5)
-	case x < 89 && len(w.batches) > 0:
-		w.settle(w.rand.IntN(len(w.batches)), []outcome{released, lost, timedOut, rejected}[w.rand.IntN(4)], 0)
+		m.write()
+	case x < 62 && len(m.batches) < 4:
+		m.fill([]int{1, 3, 10}[m.rand.IntN(3)], 1+m.rand.IntN(4))
+	case x < 82 && len(m.batches) > 0:
+		m.settle(m.rand.IntN(len(m.batches)), acknowledged, 5)
+	case x < 89 && len(m.batches) > 0:
+		m.settle(m.rand.IntN(len(m.batches)), []outcome{released, lost, timedOut, rejected}[m.rand.IntN(4)], 0)
 	case x < 92:
-		w.now = w.now.Add(time.Second)
+		m.now = m.now.Add(time.Second)
 	case x < 97:
-		w.save()
+		m.save()
 	case x < 98:
-		w.requeue()
+		m.requeue()
 	default:
-		w.failOver()
+		m.failOver()
 	}
 }
 
-func (w *queueModel) write() {
-	v := &version{matches: w.rand.IntN(8) > 0, throws: w.rules.retries > 0 && w.rand.IntN(25) == 0}
-	v.etag, v.id = int64(len(w.versions)+1), fmt.Sprint("d", w.rand.IntN(25))
+func (m *queueModel) write() {
+	v := &version{matches: m.rand.IntN(8) > 0, throws: m.rules.retries > 0 && m.rand.IntN(25) == 0}
+	v.etag, v.id = int64(len(m.versions)+1), fmt.Sprint("d", m.rand.IntN(25))
 	v.vector = fmt.Sprint(v.etag)
-	if w.keys > 0 {
-		v.key = fmt.Sprint("k", w.rand.IntN(w.keys))
+	if m.keys > 0 {
+		v.key = fmt.Sprint("k", m.rand.IntN(m.keys))
 	}
-	w.versions, w.current[v.id] = append(w.versions, v), v
+	m.versions, m.current[v.id] = append(m.versions, v), v
 }
 
-func (w *queueModel) exists(v *version) bool { return w.rules.revisions || w.current[v.id] == v }
+func (m *queueModel) exists(v *version) bool { return m.rules.revisions || m.current[v.id] == v }
 
-func (w *queueModel) recordOf(v *version) (deadletter.Entry, bool) {
-	record, ok := w.records[w.q.keyOf(v.id, v.vector)]
+func (m *queueModel) recordOf(v *version) (deadletter.Entry, bool) {
+	record, ok := m.records[m.q.keyOf(v.id, v.vector)]
 	return record, ok && record.ChangeVector == v.vector
 }
 
-func (w *queueModel) failOver() {
-	w.q, w.at, w.closed, w.batches = newQueue(w.rules), 0, maps.Clone(w.saved), nil
-	for _, v := range w.versions {
-		w.adopt(v)
+func (m *queueModel) failOver() {
+	m.q, m.at, m.closed, m.batches = newQueue(m.rules), 0, maps.Clone(m.saved), nil
+	for _, v := range m.versions {
+		m.adopt(v)
 	}
 }
 
-func (w *queueModel) adopt(v *version) {
-	if record, ok := w.recordOf(v); ok && !record.Dead && w.exists(v) {
-		w.q.loadRetry(v.row, record.Tries, record.NextTry)
+func (m *queueModel) adopt(v *version) {
+	if record, ok := m.recordOf(v); ok && !record.Dead && m.exists(v) {
+		m.q.loadRetry(v.row, record.Tries, record.NextTry)
 	}
 }
 
 // requeue marks the dead letters for retry.
-func (w *queueModel) requeue() {
-	for _, v := range w.versions {
-		if record, ok := w.recordOf(v); ok && record.Dead {
-			record.Dead, record.Tries, record.NextTry = false, 0, w.now
-			w.records[record.Key()] = record
-			w.adopt(v)
+func (m *queueModel) requeue() {
+	for _, v := range m.versions {
+		if record, ok := m.recordOf(v); ok && record.Dead {
+			record.Dead, record.Tries, record.NextTry = false, 0, m.now
+			m.records[record.Key()] = record
+			m.adopt(v)
 		}
 	}
 }
 
 // fill mirrors dispatcher.fill.
-func (w *queueModel) fill(size, workers int) {
-	q := w.q
+func (m *queueModel) fill(size, workers int) {
+	q := m.q
 	if q.compact(); workers > 1 {
-		w.read(nil, func() bool { return q.waitingCount() >= size*workers })
+		m.read(nil, func() bool { return q.waitingCount() >= size*workers })
 	}
-	p := q.newSelection(w.now, size, workers)
+	p := q.newSelection(m.now, size, workers)
 	for e := range p.waiting() {
-		if v := w.versions[e.etag-1]; w.exists(v) {
-			w.take(p, e)
+		if v := m.versions[e.etag-1]; m.exists(v) {
+			m.take(p, e)
 		} else {
 			q.outdate(e)
 		}
 	}
-	w.read(p, p.isFull)
-	w.flush()
+	m.read(p, p.isFull)
+	m.flush()
 	if len(p.entries) > 0 {
-		w.checkBatch(p.entries, size)
-		w.batches = append(w.batches, p.entries)
+		m.checkBatch(p.entries, size)
+		m.batches = append(m.batches, p.entries)
 	}
 }
 
-func (w *queueModel) read(p *selection, enough func() bool) {
-	q := w.q
+func (m *queueModel) read(p *selection, enough func() bool) {
+	q := m.q
 	for !enough() && q.mayRead() {
-		if w.at == int64(len(w.versions)) {
-			q.markCaughtUp(w.at)
+		if m.at == int64(len(m.versions)) {
+			q.markCaughtUp(m.at)
 			return
 		}
-		v := w.versions[w.at]
-		if w.at++; !w.exists(v) || w.closed[v.etag] {
+		v := m.versions[m.at]
+		if m.at++; !m.exists(v) || m.closed[v.etag] {
 			continue
 		}
-		if _, ok := w.recordOf(v); ok {
+		if _, ok := m.recordOf(v); ok {
 			q.skip(v.etag)
 			continue
 		}
-		if key := q.keyOf(v.id, v.vector); w.records[key].ID != "" {
+		if key := q.keyOf(v.id, v.vector); m.records[key].ID != "" {
 			q.write(key, nil)
 		}
 		if !v.matches {
 			q.addUnmatched(v.etag, v.id)
 		} else if e := q.add(v.row); p != nil && p.admits(e) {
-			w.take(p, e)
+			m.take(p, e)
 		}
 	}
-	w.countCase("paused", q.isPaused())
-	w.countCase("far ahead", q.isFarAhead())
+	m.countCase("paused", q.isPaused())
+	m.countCase("far ahead", q.isFarAhead())
 }
 
-func (w *queueModel) take(p *selection, e *entry) {
-	if w.versions[e.etag-1].throws {
+func (m *queueModel) take(p *selection, e *entry) {
+	if m.versions[e.etag-1].throws {
 		p.fail(e, "boom")
 	} else {
 		p.take(e)
 	}
 }
 
-func (w *queueModel) countCase(what string, happened bool) {
+func (m *queueModel) countCase(what string, happened bool) {
 	if happened {
-		w.seen[what]++
+		m.seen[what]++
 	}
 }
 
 func shareGroup(a, b row) bool { return a.id == b.id || a.key != "" && a.key == b.key }
 
-func (w *queueModel) checkBatch(batch []*entry, size int) {
+func (m *queueModel) checkBatch(batch []*entry, size int) {
 	// stale entries in flight may have been retries
-	if len(batch) > size || w.q.count-len(w.q.stored) > w.rules.readAheadMax+4*10 {
-		w.failf("%d documents for a batch of %d, and %d in the queue", len(batch), size, w.q.count)
+	if len(batch) > size || m.q.count-len(m.q.stored) > m.rules.readAheadMax+4*10 {
+		m.failf("%d documents for a batch of %d, and %d in the queue", len(batch), size, m.q.count)
 	}
 	for i, e := range batch {
-		v := w.versions[e.etag-1]
-		for _, other := range slices.Concat(w.batches...) {
+		v := m.versions[e.etag-1]
+		for _, other := range slices.Concat(m.batches...) {
 			if shareGroup(e.row, other.row) {
-				w.failf("%v and %v are with two workers", e.row, other.row)
+				m.failf("%v and %v are with two workers", e.row, other.row)
 			}
 		}
-		record, isStored := w.recordOf(v)
-		if v.confirmed || !v.matches || !w.exists(v) || isStored && (record.Dead || record.NextTry.After(w.now)) {
-			w.failf("%+v is delivered at %v, with the record %+v", v, w.now, record)
+		record, isStored := m.recordOf(v)
+		if v.confirmed || !v.matches || !m.exists(v) || isStored && (record.Dead || record.NextTry.After(m.now)) {
+			m.failf("%+v is delivered at %v, with the record %+v", v, m.now, record)
 		}
-		for _, older := range w.versions[:e.etag-1] {
+		for _, older := range m.versions[:e.etag-1] {
 			isBefore := func(b *entry) bool { return b.etag == older.etag }
-			if shareGroup(older.row, v.row) && w.exists(older) && older.matches && !older.handled && !older.wasDead && !slices.ContainsFunc(batch[:i], isBefore) {
-				w.failf("%v overtakes %v", v.row, older.row)
+			if shareGroup(older.row, v.row) && m.exists(older) && older.matches && !older.handled && !older.wasDead && !slices.ContainsFunc(batch[:i], isBefore) {
+				m.failf("%v overtakes %v", v.row, older.row)
 			}
 		}
-		w.countCase("retry", isStored)
-		w.countCase("split", e.batchSizeMax > 0)
+		m.countCase("retry", isStored)
+		m.countCase("split", e.batchSizeMax > 0)
 	}
 }
 
 // settle ends batch i with the given outcome. Each document of an acknowledged batch fails with
 // probability 1/oneIn; 0 means never.
-func (w *queueModel) settle(i int, how outcome, oneIn int) {
-	batch := w.batches[i]
-	w.batches = slices.Delete(w.batches, i, i+1)
+func (m *queueModel) settle(i int, how outcome, oneIn int) {
+	batch := m.batches[i]
+	m.batches = slices.Delete(m.batches, i, i+1)
 	r := result{outcome: how, failed: map[string]Failure{}, reason: "no answer"}
 	for _, e := range batch {
-		if w.countCase("stale", e.stale); oneIn > 0 && w.rand.IntN(oneIn) == 0 {
+		if m.countCase("stale", e.stale); oneIn > 0 && m.rand.IntN(oneIn) == 0 {
 			r.failed[e.id] = Failure{ID: e.id, Error: "no stock"}
 		}
 	}
@@ -257,71 +257,71 @@ func (w *queueModel) settle(i int, how outcome, oneIn int) {
 		if _, failed := r.failed[e.id]; how != acknowledged || failed || slices.ContainsFunc(held, func(h row) bool { return shareGroup(h, e.row) }) {
 			held = append(held, e.row)
 		} else {
-			w.versions[e.etag-1].handled = true
+			m.versions[e.etag-1].handled = true
 		}
 	}
-	if got := w.q.settle(batch, r, w.now); got != int64(len(batch)-len(held)) {
-		w.failf("%d of %d documents count as handled, and %d are not", got, len(batch), len(held))
+	if got := m.q.settle(batch, r, m.now); got != int64(len(batch)-len(held)) {
+		m.failf("%d of %d documents count as handled, and %d are not", got, len(batch), len(held))
 	}
-	w.q.spillBlocked(w.now)
-	w.flush()
+	m.q.spillBlocked(m.now)
+	m.flush()
 }
 
-func (w *queueModel) flush() {
-	e := w.q.takeEffects()
+func (m *queueModel) flush() {
+	e := m.q.takeEffects()
 	for key, record := range e.writes {
-		if delete(w.records, key); record == nil {
+		if delete(m.records, key); record == nil {
 			continue
 		}
-		w.records[key] = *record
-		if record.Dead != (w.rules.retries > 0 && record.Tries >= w.rules.retries) {
-			w.failf("got %+v with %d retries", record, w.rules.retries)
+		m.records[key] = *record
+		if record.Dead != (m.rules.retries > 0 && record.Tries >= m.rules.retries) {
+			m.failf("got %+v with %d retries", record, m.rules.retries)
 		}
-		w.countCase("dead letter", record.Dead)
-		w.countCase("stored follower", record.Tries == 0)
+		m.countCase("dead letter", record.Dead)
+		m.countCase("stored follower", record.Tries == 0)
 	}
-	for _, v := range w.versions {
-		record, ok := w.recordOf(v)
+	for _, v := range m.versions {
+		record, ok := m.recordOf(v)
 		v.wasDead = v.wasDead || ok && record.Dead
 	}
 	for _, etag := range e.done {
-		if v := w.versions[etag-1]; v.matches && !v.handled {
-			w.failf("%v is done, but no worker has handled it", v.row)
+		if v := m.versions[etag-1]; v.matches && !v.handled {
+			m.failf("%v is done, but no worker has handled it", v.row)
 		}
 	}
 	for _, etag := range slices.Concat(e.done, e.dropped) {
-		w.closed[etag] = true
+		m.closed[etag] = true
 	}
 }
 
-func (w *queueModel) save() {
-	w.saved = maps.Clone(w.closed)
-	for _, v := range w.versions {
-		_, isStored := w.recordOf(v)
-		if w.saved[v.etag] && w.exists(v) && v.matches && !v.handled && !isStored {
-			w.failf("the position has passed %v", v.row)
+func (m *queueModel) save() {
+	m.saved = maps.Clone(m.closed)
+	for _, v := range m.versions {
+		_, isStored := m.recordOf(v)
+		if m.saved[v.etag] && m.exists(v) && v.matches && !v.handled && !isStored {
+			m.failf("the position has passed %v", v.row)
 		}
-		v.confirmed = v.handled && w.saved[v.etag] && !isStored
+		v.confirmed = v.handled && m.saved[v.etag] && !isStored
 	}
 }
 
 // drain makes one reliable worker handle everything that is left.
-func (w *queueModel) drain() {
-	for round := 0; w.q.count > 0 || w.at < int64(len(w.versions)); round++ {
+func (m *queueModel) drain() {
+	for round := 0; m.q.count > 0 || m.at < int64(len(m.versions)); round++ {
 		if round > 1000 {
-			w.failf("%d documents are never delivered", w.q.count)
+			m.failf("%d documents are never delivered", m.q.count)
 		}
-		w.now = w.now.Add(time.Second)
-		for w.fill(10, 1); len(w.batches) > 0; {
-			w.settle(0, acknowledged, 0)
-		}
-	}
-	for _, v := range w.versions {
-		if record, ok := w.recordOf(v); w.exists(v) && v.matches && !v.handled && !(ok && record.Dead) {
-			w.failf("%v was missed", v.row)
+		m.now = m.now.Add(time.Second)
+		for m.fill(10, 1); len(m.batches) > 0; {
+			m.settle(0, acknowledged, 0)
 		}
 	}
-	if n := cmp.Or(len(w.q.docs), len(w.q.keys), len(w.q.stored), w.q.inFlight); n != 0 {
-		w.failf("an empty queue has %d leftovers", n)
+	for _, v := range m.versions {
+		if record, ok := m.recordOf(v); m.exists(v) && v.matches && !v.handled && !(ok && record.Dead) {
+			m.failf("%v was missed", v.row)
+		}
+	}
+	if n := cmp.Or(len(m.q.docs), len(m.q.keys), len(m.q.stored), m.q.inFlight); n != 0 {
+		m.failf("an empty queue has %d leftovers", n)
 	}
 }

@@ -129,28 +129,28 @@ type fakeTask struct {
 	saveErr, fenced error
 }
 
-func (k *fakeTask) locked(f func()) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (ft *fakeTask) locked(f func()) {
+	ft.mu.Lock()
+	defer ft.mu.Unlock()
 	f()
 }
 
-func (k *fakeTask) Position() (p string)                 { k.locked(func() { p = k.position }); return p }
-func (k *fakeTask) Advance(p string)                     { k.locked(func() { k.position = p }) }
-func (k *fakeTask) Count(n int64)                        { k.locked(func() { k.count += n }) }
-func (k *fakeTask) Report(error)                         {}
-func (k *fakeTask) Connected()                           {}
-func (k *fakeTask) Term(context.Context) (uint64, error) { return 7, nil }
+func (ft *fakeTask) Position() (p string)                 { ft.locked(func() { p = ft.position }); return p }
+func (ft *fakeTask) Advance(p string)                     { ft.locked(func() { ft.position = p }) }
+func (ft *fakeTask) Count(n int64)                        { ft.locked(func() { ft.count += n }) }
+func (ft *fakeTask) Report(error)                         {}
+func (ft *fakeTask) Connected()                           {}
+func (ft *fakeTask) Term(context.Context) (uint64, error) { return 7, nil }
 
-func (k *fakeTask) Confirm(context.Context) (err error) {
-	k.locked(func() { err = k.fenced })
+func (ft *fakeTask) Confirm(context.Context) (err error) {
+	ft.locked(func() { err = ft.fenced })
 	return err
 }
 
-func (k *fakeTask) Save(context.Context) (err error) {
-	k.locked(func() {
-		if err = k.saveErr; err == nil {
-			k.saved = k.position
+func (ft *fakeTask) Save(context.Context) (err error) {
+	ft.locked(func() {
+		if err = ft.saveErr; err == nil {
+			ft.saved = ft.position
 		}
 	})
 	return err
@@ -170,36 +170,36 @@ func (n *node) create(name, query string, o options) *fakeTask {
 // orders creates and runs a subscription to all orders.
 func (n *node) orders(o options) *fakeTask { return n.create("orders", "from Orders", o).start() }
 
-func (k *fakeTask) start() *fakeTask {
+func (ft *fakeTask) start() *fakeTask {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() {
-		_, err := k.hub.Run(ctx, k.def, k)
+		_, err := ft.hub.Run(ctx, ft.def, ft)
 		ended <- err
 	}()
 	stop := sync.OnceValue(func() error { cancel(); return <-ended })
-	k.stop = stop
-	k.t.Cleanup(func() { _ = stop() })
-	return k
+	ft.stop = stop
+	ft.t.Cleanup(func() { _ = stop() })
+	return ft
 }
 
 // failOver restarts the run from the saved position, as a new owner would.
-func (k *fakeTask) failOver() {
-	k.t.Helper()
-	if err := k.stop(); err != nil {
-		k.t.Fatal(err)
+func (ft *fakeTask) failOver() {
+	ft.t.Helper()
+	if err := ft.stop(); err != nil {
+		ft.t.Fatal(err)
 	}
-	k.locked(func() { k.position = k.saved })
-	k.start()
+	ft.locked(func() { ft.position = ft.saved })
+	ft.start()
 }
 
 // wantRecords checks the retries and dead letters, each given as "id state tries".
-func (k *fakeTask) wantRecords(want ...string) {
-	k.t.Helper()
+func (ft *fakeTask) wantRecords(want ...string) {
+	ft.t.Helper()
 	synctest.Wait()
 	var got []string
-	k.db.MustView(func(tx *storage.ReadTx) error {
-		for e, err := range k.list().All(tx, deadletter.AnyState) {
+	ft.db.MustView(func(tx *storage.ReadTx) error {
+		for e, err := range ft.list().All(tx, deadletter.AnyState) {
 			if err != nil {
 				return err
 			}
@@ -208,11 +208,11 @@ func (k *fakeTask) wantRecords(want ...string) {
 		return nil
 	})
 	if slices.Sort(got); !slices.Equal(got, want) {
-		k.t.Fatalf("got the records %q, want %q", got, want)
+		ft.t.Fatalf("got the records %q, want %q", got, want)
 	}
 }
 
-func (k *fakeTask) list() deadletter.List { return deadletter.List{DB: k.db.DB, Task: k.def.ID} }
+func (ft *fakeTask) list() deadletter.List { return deadletter.List{DB: ft.db.DB, Task: ft.def.ID} }
 
 // worker wraps a subscription.Worker, and fails the test on errors.
 type worker struct {
@@ -221,18 +221,18 @@ type worker struct {
 	batch *subscription.Batch
 }
 
-func (k *fakeTask) connect(o workerOptions) *worker {
-	k.t.Helper()
-	w, err := k.hub.Connect(k.t.Context(), k.def.Name, o)
+func (ft *fakeTask) connect(o workerOptions) *worker {
+	ft.t.Helper()
+	w, err := ft.hub.Connect(ft.t.Context(), ft.def.Name, o)
 	if err != nil {
-		k.t.Fatal(err)
+		ft.t.Fatal(err)
 	}
-	return &worker{Worker: w, t: k.t}
+	return &worker{Worker: w, t: ft.t}
 }
 
-func (k *fakeTask) concurrent(maxDocs int) *worker {
-	k.t.Helper()
-	return k.connect(workerOptions{Strategy: subscription.Concurrent, MaxDocs: maxDocs})
+func (ft *fakeTask) concurrent(maxDocs int) *worker {
+	ft.t.Helper()
+	return ft.connect(workerOptions{Strategy: subscription.Concurrent, MaxDocs: maxDocs})
 }
 
 // nextWithin returns the IDs of the next batch, or "" if none arrives within d.

@@ -19,10 +19,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-func (k *fakeTask) requeue() {
-	k.t.Helper()
-	if _, err := k.list().Retry(k.t.Context(), deadletter.Selection{All: true}, time.Now()); err != nil {
-		k.t.Fatal(err)
+func (ft *fakeTask) requeue() {
+	ft.t.Helper()
+	if _, err := ft.list().Retry(ft.t.Context(), deadletter.Selection{All: true}, time.Now()); err != nil {
+		ft.t.Fatal(err)
 	}
 }
 

@@ -43,15 +43,15 @@ func (q *queue) share(workers int) int {
 
 func divideUp(n, by int) int { return (n + by - 1) / by }
 
-func (p *selection) isFull() bool { return len(p.entries) >= p.size }
+func (s *selection) isFull() bool { return len(s.entries) >= s.size }
 
 // waiting yields the entries that may be sent, until the batch is full. The caller must take,
 // complete, outdate or fail each one. If the caller stops early, it must add nothing else to the
 // batch.
-func (p *selection) waiting() iter.Seq[*entry] {
+func (s *selection) waiting() iter.Seq[*entry] {
 	return func(yield func(*entry) bool) {
-		for _, e := range p.q.entries {
-			if p.isFull() || !e.inFlight && !e.removed && p.admits(e) && !yield(e) {
+		for _, e := range s.q.entries {
+			if s.isFull() || !e.inFlight && !e.removed && s.admits(e) && !yield(e) {
 				return
 			}
 		}
@@ -60,40 +60,40 @@ func (p *selection) waiting() iter.Seq[*entry] {
 
 // admits reports whether e may join the batch. If it may not, later entries of its groups are
 // blocked too.
-func (p *selection) admits(e *entry) bool {
-	ok := !e.isBlocked(p.round) && (e.batchSizeMax == 0 || len(p.entries) < e.batchSizeMax)
+func (s *selection) admits(e *entry) bool {
+	ok := !e.isBlocked(s.round) && (e.batchSizeMax == 0 || len(s.entries) < e.batchSizeMax)
 	// A retry waits until the feed has reached its etag, because an older row with the same key may
 	// have to be redelivered first.
-	ok = ok && (!e.stored || !e.due.After(p.now) && e.etag <= p.q.readTo)
+	ok = ok && (!e.stored || !e.due.After(s.now) && e.etag <= s.q.readTo)
 	for i, l := range e.orderGroups() {
-		inThisBatch := l.sentRound == p.round
-		ok = ok && (inThisBatch || l.inFlight == 0 && (i == 0 || p.keysLeft > 0))
+		inThisBatch := l.sentRound == s.round
+		ok = ok && (inThisBatch || l.inFlight == 0 && (i == 0 || s.keysLeft > 0))
 	}
 	if !ok && !mutation.Is(mutation.ForgetWaiting) {
-		e.block(p.round)
+		e.block(s.round)
 	}
 	return ok
 }
 
 // take adds an admitted entry to the batch.
-func (p *selection) take(e *entry) {
+func (s *selection) take(e *entry) {
 	for i, l := range e.orderGroups() {
-		if i == 1 && l.sentRound != p.round {
-			p.keysLeft--
+		if i == 1 && l.sentRound != s.round {
+			s.keysLeft--
 		}
-		l.inFlight, l.sentRound = l.inFlight+1, p.round
+		l.inFlight, l.sentRound = l.inFlight+1, s.round
 	}
 	if e.batchSizeMax > 0 {
-		p.size = min(p.size, e.batchSizeMax)
+		s.size = min(s.size, e.batchSizeMax)
 	}
 	e.inFlight = true
-	p.q.inFlight++
-	p.entries = append(p.entries, e)
+	s.q.inFlight++
+	s.entries = append(s.entries, e)
 }
 
 // fail records a failed delivery for an admitted entry that cannot be sent.
-func (p *selection) fail(e *entry, message string) {
-	if p.q.fail(e, p.now, Failure{Error: message}); !e.removed {
-		e.block(p.round)
+func (s *selection) fail(e *entry, message string) {
+	if s.q.fail(e, s.now, Failure{Error: message}); !e.removed {
+		e.block(s.round)
 	}
 }

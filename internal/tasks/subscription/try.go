@@ -74,49 +74,49 @@ func (h *Hub) Try(ctx context.Context, text string, o state.SubscriptionOptions,
 	return &DryRun{Batch: *t.batch(in), Scanned: t.scanned, Complete: t.complete}, nil
 }
 
-func (t *dryRunner) isFull() bool { return len(t.list) >= t.limit || len(t.buffer) >= batchBytesMax }
+func (d *dryRunner) isFull() bool { return len(d.list) >= d.limit || len(d.buffer) >= batchBytesMax }
 
 // scan continues in the feed for at most fillTimeMax.
-func (t *dryRunner) scan(tx storage.Tx) error {
+func (d *dryRunner) scan(tx storage.Tx) error {
 	began := time.Now()
-	for r, err := range t.cursor.Read(tx) {
-		if err != nil || t.isFull() {
+	for r, err := range d.cursor.Read(tx) {
+		if err != nil || d.isFull() {
 			return err
 		}
-		t.cursor.Drop(r.Etag) // so that the cursor does not accumulate rows
-		if err := t.addRow(r); err != nil || time.Since(began) >= fillTimeMax {
+		d.cursor.Drop(r.Etag) // so that the cursor does not accumulate rows
+		if err := d.addRow(r); err != nil || time.Since(began) >= fillTimeMax {
 			return err
 		}
 	}
-	t.complete = t.cursor.CaughtUp()
+	d.complete = d.cursor.CaughtUp()
 	return nil
 }
 
 // fetchByID examines the documents in ids for at most fillTimeMax, and returns the remaining IDs.
 // For a revisions subscription, it uses each document's latest revision.
-func (t *dryRunner) fetchByID(tx storage.Tx, db query.Database, ids []string) (rest []string, err error) {
-	for began := time.Now(); len(ids) > 0 && !t.isFull() && time.Since(began) < fillTimeMax; ids = ids[1:] {
+func (d *dryRunner) fetchByID(tx storage.Tx, db query.Database, ids []string) (rest []string, err error) {
+	for began := time.Now(); len(ids) > 0 && !d.isFull() && time.Since(began) < fillTimeMax; ids = ids[1:] {
 		doc, _, err := db.Store.Get(tx, ids[0])
 		if err != nil {
 			return nil, err
 		}
-		r, ok, err := t.cursor.GetVersion(tx, ids[0], doc.ChangeVector)
+		r, ok, err := d.cursor.GetVersion(tx, ids[0], doc.ChangeVector)
 		if err == nil && ok {
-			err = t.addRow(&r)
+			err = d.addRow(&r)
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
-	t.complete = len(ids) == 0
+	d.complete = len(ids) == 0
 	return ids, nil
 }
 
-func (t *dryRunner) addRow(r *feed.Row) error {
-	t.scanned++
-	buffer, m, err := t.appendItem(t.buffer, t.matches, r)
+func (d *dryRunner) addRow(r *feed.Row) error {
+	d.scanned++
+	buffer, m, err := d.appendItem(d.buffer, d.matches, r)
 	if err == nil && m.OK {
-		t.add(buffer, r, m, 1)
+		d.add(buffer, r, m, 1)
 	}
 	return err
 }

@@ -25,22 +25,22 @@ func PropertiesOf(text []byte) Properties {
 
 // Take removes a property and decodes it into value. The name is case-insensitive, as in
 // encoding/json.
-func (m Properties) Take(name string, value any) error {
-	for _, key := range slices.Sorted(maps.Keys(m)) {
+func (p Properties) Take(name string, value any) error {
+	for _, key := range slices.Sorted(maps.Keys(p)) {
 		if !strings.EqualFold(key, name) {
 			continue
 		}
-		if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](json.Unmarshal(m[key], value)); ok {
+		if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](json.Unmarshal(p[key], value)); ok {
 			got, _, _ := strings.Cut(typeErr.Value, " ") // keep only the JSON type; the rest would reveal the value
 			return &state.InvalidCommandError{Field: name, Why: "cannot be this " + got}
 		}
-		delete(m, key)
+		delete(p, key)
 	}
 	return nil
 }
 
 // Set adds or replaces a property.
-func (m Properties) Set(name string, value any) { m[name] = state.MustMarshal(value) }
+func (p Properties) Set(name string, value any) { p[name] = state.MustMarshal(value) }
 
 // ParseProperties parses a JSON object. Any error is a *state.InvalidCommandError, which does not
 // quote the input.

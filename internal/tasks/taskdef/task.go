@@ -84,12 +84,12 @@ func PastJSON(p state.PastDefinition) json.RawMessage {
 }
 
 // SetCommon sets the properties that identify the task and control whether and where it runs.
-func (m Properties) SetCommon(t state.OngoingTask, paused bool, to state.Assignment) {
-	m.Set("TaskId", t.ID)
-	m.Set("Name", t.Name)
-	m.Set("Disabled", paused)
-	m.Set("PinToMentorNode", to.Pinned)
-	if m.Set("MentorNode", nil); to.Mentor != "" {
-		m.Set("MentorNode", to.Mentor)
+func (p Properties) SetCommon(t state.OngoingTask, paused bool, to state.Assignment) {
+	p.Set("TaskId", t.ID)
+	p.Set("Name", t.Name)
+	p.Set("Disabled", paused)
+	p.Set("PinToMentorNode", to.Pinned)
+	if p.Set("MentorNode", nil); to.Mentor != "" {
+		p.Set("MentorNode", to.Mentor)
 	}
 }

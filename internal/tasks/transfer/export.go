@@ -115,7 +115,7 @@ func (e *exporter) sources() []source {
 
 // exporter holds the state of a running export.
 type exporter struct {
-	ctx              context.Context //nolint:containedctx // it lives as long as the call that it was given to
+	ctx              context.Context //nolint:containedctx // the struct lives for one call
 	db               *database.DB
 	emptyColumns     *dump.EmptyColumns // set if the columns were chosen explicitly
 	cluster          Cluster
@@ -145,21 +145,21 @@ type exportBatch struct {
 }
 
 // add adds an item, which appendJSON encodes by appending to dst.
-func (v *exportBatch) add(appendJSON func(dst []byte) []byte) {
-	v.text = appendJSON(v.text)
-	v.ends = append(v.ends, len(v.text))
+func (b *exportBatch) add(appendJSON func(dst []byte) []byte) {
+	b.text = appendJSON(b.text)
+	b.ends = append(b.ends, len(b.text))
 }
 
 // full reports whether the batch should end.
-func (v *exportBatch) full() bool {
-	return len(v.text) >= exportBatchBytes || v.scanned >= exportBatchItemsMax
+func (b *exportBatch) full() bool {
+	return len(b.text) >= exportBatchBytes || b.scanned >= exportBatchItemsMax
 }
 
-func (v *exportBatch) reset() {
-	if cap(v.text) > 4*exportBatchBytes {
-		v.text = nil // do not keep the buffer of one huge item forever
+func (b *exportBatch) reset() {
+	if cap(b.text) > 4*exportBatchBytes {
+		b.text = nil // do not keep the buffer of one huge item forever
 	}
-	v.text, v.ends, v.scanned = v.text[:0], v.ends[:0], 0
+	b.text, b.ends, b.scanned = b.text[:0], b.ends[:0], 0
 }
 
 // walk calls next until it reports no more items, and writes the batch after each call. Under

@@ -69,31 +69,31 @@ type fakeCluster struct {
 	record     map[string]string
 }
 
-func (d *fakeCluster) Record() (*state.Database, error) { return &state.Database{Name: "db1"}, nil }
+func (c *fakeCluster) Record() (*state.Database, error) { return &state.Database{Name: "db1"}, nil }
 
-func (d *fakeCluster) ViewValues(read func(*values.View) error) error {
-	return d.values.ViewValues("db1", read)
+func (c *fakeCluster) ViewValues(read func(*values.View) error) error {
+	return c.values.ViewValues("db1", read)
 }
 
-func (d *fakeCluster) Propose(_ context.Context, cmd state.Command) error {
+func (c *fakeCluster) Propose(_ context.Context, cmd state.Command) error {
 	switch cmd := cmd.(type) {
 	case values.Transaction:
 		for _, w := range cmd.Exchanges {
-			d.exchanges[w.Key] = string(w.Value)
+			c.exchanges[w.Key] = string(w.Value)
 		}
 	case values.SeedIdentity:
-		d.identities[cmd.Identity] = max(d.identities[cmd.Identity], cmd.Value)
+		c.identities[cmd.Identity] = max(c.identities[cmd.Identity], cmd.Value)
 	case state.PutRecordFields:
 		name, _, _ := strings.Cut(string(cmd.Fields), ":")
-		d.record[name] = string(cmd.Fields)
+		c.record[name] = string(cmd.Fields)
 	case state.PutCode:
-		d.record[string(cmd.Kind)] = string(cmd.Put)
+		c.record[string(cmd.Kind)] = string(cmd.Put)
 	case state.PutBackup:
-		d.record["backup "+cmd.Backup.Name] = string(cmd.Backup.Definition)
+		c.record["backup "+cmd.Backup.Name] = string(cmd.Backup.Definition)
 	case state.PutOngoingTask:
-		d.record["task "+cmd.Task.Name] = string(cmd.Task.Definition)
+		c.record["task "+cmd.Task.Name] = string(cmd.Task.Definition)
 	case state.PutClientConfiguration:
-		d.record["Client"] = string(cmd.Configuration)
+		c.record["Client"] = string(cmd.Configuration)
 	default:
 		return fmt.Errorf("unexpected command %T", cmd)
 	}

@@ -133,14 +133,14 @@ func uncompressedName(name string) string {
 
 // isDuplicate reports whether the file has had this ID before, and whether it was in a different
 // case.
-func (d *idAssigner) isDuplicate(id string) (seen, otherCase bool) {
+func (a *idAssigner) isDuplicate(id string) (seen, otherCase bool) {
 	hash, exact := xxh3.HashString(strings.ToLower(id)), uint32(xxh3.HashString(id)&math.MaxUint32)
-	first, seen := d.seen[hash]
-	if !seen && len(d.seen) < idsSeenMax {
-		if d.seen == nil {
-			d.seen = map[uint64]uint32{}
+	first, seen := a.seen[hash]
+	if !seen && len(a.seen) < idsSeenMax {
+		if a.seen == nil {
+			a.seen = map[uint64]uint32{}
 		}
-		d.seen[hash] = exact
+		a.seen[hash] = exact
 	}
 	return seen, seen && first != exact
 }

@@ -206,14 +206,14 @@ func (e *exporter) changedTombstones() error {
 type recentIDs map[string]struct{}
 
 // add adds id to the set, and reports whether it was new.
-func (s recentIDs) add(id string) bool {
-	if _, ok := s[id]; ok {
+func (i recentIDs) add(id string) bool {
+	if _, ok := i[id]; ok {
 		return false
 	}
-	if len(s) == recentIDsMax {
-		clear(s)
+	if len(i) == recentIDsMax {
+		clear(i)
 	}
-	s[id] = struct{}{}
+	i[id] = struct{}{}
 	return true
 }
 

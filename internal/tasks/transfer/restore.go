@@ -183,11 +183,11 @@ type putVerbatim struct {
 	isNew    bool
 }
 
-func (c *putVerbatim) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	return store.PutVerbatim(tx, c.Document, c.contents.find, c.isNew)
+func (v *putVerbatim) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	return store.PutVerbatim(tx, v.Document, v.contents.find, v.isNew)
 }
 
-func (c *putVerbatim) SizeBytes() int { return len(c.Data) }
+func (v *putVerbatim) SizeBytes() int { return len(v.Data) }
 
 func (m *importer) restoreDocument(doc jsondoc.Doc, e *entry) {
 	meta, _ := doc.Root().Field("@metadata")

@@ -77,53 +77,53 @@ func newFixture(batches ...[]string) *fixture {
 }
 
 // run runs the webhook for at most an hour, and returns the recorded events.
-func (b *fixture) run(t *testing.T) string {
+func (fi *fixture) run(t *testing.T) string {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		b.conns, b.start = make(chan net.Conn), time.Now()
+		fi.conns, fi.start = make(chan net.Conn), time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
-		receiver := &http.Server{Handler: b}
-		go func() { _ = receiver.Serve(b) }()
-		if gone, ok := errors.AsType[*webhook.GoneError](webhook.Run(ctx, b.def, b, b.options)); ok {
-			b.record("disabled: " + gone.Reason)
+		receiver := &http.Server{Handler: fi}
+		go func() { _ = receiver.Serve(fi) }()
+		if gone, ok := errors.AsType[*webhook.GoneError](webhook.Run(ctx, fi.def, fi, fi.options)); ok {
+			fi.record("disabled: " + gone.Reason)
 		}
 		receiver.Close()
 	})
-	all := strings.Join(append(b.reported, b.events...), " ")
+	all := strings.Join(append(fi.reported, fi.events...), " ")
 	if strings.Contains(all, "-token") || strings.Contains(all, secret[len("whsec_"):]) || strings.Contains(all, "private") {
 		t.Errorf("a secret was leaked: %s", all)
 	}
-	return strings.Join(b.events, ", ")
+	return strings.Join(fi.events, ", ")
 }
 
-func (b *fixture) want(t *testing.T, events, reported string) {
+func (fi *fixture) want(t *testing.T, events, reported string) {
 	t.Helper()
-	if got := b.run(t); got != events {
+	if got := fi.run(t); got != events {
 		t.Errorf("got  %s\nwant %s", got, events)
 	}
-	if got := strings.Join(b.reported, "\n"); !strings.Contains(got, reported) || reported == "" && got != "" {
+	if got := strings.Join(fi.reported, "\n"); !strings.Contains(got, reported) || reported == "" && got != "" {
 		t.Errorf("reported %.300q, want %q", got, reported)
 	}
 }
 
-func (b *fixture) record(event string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.events = append(b.events, event)
+func (fi *fixture) record(event string) {
+	fi.mu.Lock()
+	defer fi.mu.Unlock()
+	fi.events = append(fi.events, event)
 }
 
-func (b *fixture) Accept() (net.Conn, error) {
-	if conn, ok := <-b.conns; ok {
+func (fi *fixture) Accept() (net.Conn, error) {
+	if conn, ok := <-fi.conns; ok {
 		return conn, nil
 	}
 	return nil, net.ErrClosed
 }
 
-func (b *fixture) Close() error   { close(b.conns); return nil }
-func (b *fixture) Addr() net.Addr { return &net.TCPAddr{} }
+func (fi *fixture) Close() error   { close(fi.conns); return nil }
+func (fi *fixture) Addr() net.Addr { return &net.TCPAddr{} }
 
-func (b *fixture) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (fi *fixture) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	var message struct {
 		Data struct {
@@ -135,56 +135,56 @@ func (b *fixture) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for _, entry := range message.Data.Items {
 		ids += entry.Item.Name
 	}
-	b.record(fmt.Sprintf("%s@%v", ids, time.Since(b.start).Seconds()))
-	b.mu.Lock()
-	b.requests, b.bodies = append(b.requests, r), append(b.bodies, string(body))
-	b.mu.Unlock()
-	if b.respond != nil {
-		b.respond(w, r, ids)
+	fi.record(fmt.Sprintf("%s@%v", ids, time.Since(fi.start).Seconds()))
+	fi.mu.Lock()
+	fi.requests, fi.bodies = append(fi.requests, r), append(fi.bodies, string(body))
+	fi.mu.Unlock()
+	if fi.respond != nil {
+		fi.respond(w, r, ids)
 	}
 }
 
-func (b *fixture) Next(context.Context) (*subscription.Batch, error) {
-	if len(b.batches) == 0 {
+func (fi *fixture) Next(context.Context) (*subscription.Batch, error) {
+	if len(fi.batches) == 0 {
 		return nil, io.EOF
 	}
-	batch := &subscription.Batch{ID: strconv.Itoa(len(b.batches)), Includes: []byte(`{"c/1":{}}`)}
-	for _, id := range b.batches[0] {
+	batch := &subscription.Batch{ID: strconv.Itoa(len(fi.batches)), Includes: []byte(`{"c/1":{}}`)}
+	for _, id := range fi.batches[0] {
 		item := subscription.Item{ID: id[:1], ChangeVector: "A:1", Data: fmt.Appendf(nil, `{"Name":%q}`, id[:1]), Try: len(id)}
 		batch.Items = append(batch.Items, item)
 	}
-	b.batches = b.batches[1:]
+	fi.batches = fi.batches[1:]
 	return batch, nil
 }
 
-func (b *fixture) Ack(_ context.Context, _ string, failed []subscription.Failure) error {
+func (fi *fixture) Ack(_ context.Context, _ string, failed []subscription.Failure) error {
 	event := "ack"
 	for _, f := range failed {
 		event += " -" + f.ID
-		b.reported = append(b.reported, fmt.Sprint(f.Error, " ", f.RetryAfter))
+		fi.reported = append(fi.reported, fmt.Sprint(f.Error, " ", f.RetryAfter))
 	}
-	b.record(event)
+	fi.record(event)
 	return nil
 }
 
-func (b *fixture) Confirm(context.Context) error {
-	if b.fencedAfter > 0 && time.Since(b.start) >= b.fencedAfter {
+func (fi *fixture) Confirm(context.Context) error {
+	if fi.fencedAfter > 0 && time.Since(fi.start) >= fi.fencedAfter {
 		return errors.New("fenced")
 	}
 	return nil
 }
 
-func (b *fixture) Report(err error) {
+func (fi *fixture) Report(err error) {
 	if err != nil {
-		b.reported = append(b.reported, err.Error())
+		fi.reported = append(fi.reported, err.Error())
 	}
 }
 
 // respondWith makes the receiver send the given responses, each as "status body", and status 200
 // afterwards.
-func (b *fixture) respondWith(list ...string) *fixture {
+func (fi *fixture) respondWith(list ...string) *fixture {
 	var mu sync.Mutex
-	b.respond = func(w http.ResponseWriter, r *http.Request, _ string) {
+	fi.respond = func(w http.ResponseWriter, r *http.Request, _ string) {
 		mu.Lock()
 		answer := "200"
 		if len(list) > 0 {
@@ -208,7 +208,7 @@ func (b *fixture) respondWith(list ...string) *fixture {
 			_, _ = io.WriteString(w, body)
 		}
 	}
-	return b
+	return fi
 }
 
 func ids(list ...string) []string { return list }

@@ -143,10 +143,10 @@ func entryKey(id, series string, e *timeseries.Entry) string {
 }
 
 // locate records the pages that each current fact needs.
-func (e *Fixture) locate(t testing.TB) {
+func (f *Fixture) locate(t testing.TB) {
 	t.Helper()
 	pagesByKey := map[string][]page.No{}
-	must(t, e.db.View(func(tx *storage.ReadTx) error {
+	must(t, f.db.View(func(tx *storage.ReadTx) error {
 		numbers := map[string]string{} // content hashes, by content number
 		for _, table := range []string{"documents", "conflicts", "revisions", "counters", "timeseries", "blobs", "blob-chunks"} {
 			rows, ok := tx.Sections(table)
@@ -165,8 +165,8 @@ func (e *Fixture) locate(t testing.TB) {
 		}
 		return nil
 	}))
-	e.Current = map[string][]page.No{}
-	for fact, k := range FactsOf(t, e.db) {
+	f.Current = map[string][]page.No{}
+	for fact, k := range FactsOf(t, f.db) {
 		needs := pagesByKey[k]
 		if needs == nil && !strings.Contains(fact, ", 0 bytes, ") {
 			t.Fatalf("no row was found of: %.200s", fact)
@@ -174,7 +174,7 @@ func (e *Fixture) locate(t testing.TB) {
 		if of, ok := ownerOf(fact); ok {
 			needs = append(slices.Clip(needs), pagesByKey["document\x00"+key(of)]...)
 		}
-		e.Current[fact] = needs
+		f.Current[fact] = needs
 	}
 }
 

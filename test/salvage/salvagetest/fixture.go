@@ -91,11 +91,11 @@ func BuildFixture(t testing.TB, shape FixtureShape) *Fixture {
 
 // tick advances the clock and returns the time. The storage engine also calls it from background
 // goroutines.
-func (e *Fixture) tick() time.Time {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.now = e.now.Add(time.Millisecond)
-	return e.now
+func (f *Fixture) tick() time.Time {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.now = f.now.Add(time.Millisecond)
+	return f.now
 }
 
 func fixtureOptions(fsys vfs.FS, dir string) database.Options {
@@ -107,78 +107,78 @@ func fixtureOptions(fsys vfs.FS, dir string) database.Options {
 }
 
 // randomWrite applies one random write to a document or its extensions.
-func (e *Fixture) randomWrite(t testing.TB, id string) {
+func (f *Fixture) randomWrite(t testing.TB, id string) {
 	t.Helper()
-	err := e.db.Do(context.Background(), e.command(t, id))
+	err := f.db.Do(context.Background(), f.command(t, id))
 	if err != nil && !strings.Contains(err.Error(), "does not exist") && !strings.Contains(err.Error(), "Conflict detected") {
 		t.Fatal(err)
 	}
 }
 
-func (e *Fixture) command(t testing.TB, id string) database.Command {
+func (f *Fixture) command(t testing.TB, id string) database.Command {
 	t.Helper()
-	roll := e.random.IntN(100)
+	roll := f.random.IntN(100)
 	switch {
 	case roll < 3:
 		return &database.Delete{ID: id}
 	case roll < 35:
-		text := fmt.Sprintf(`{"n":%d,"text":%q,"@metadata":{"@collection":"Docs"}}`, e.random.Int64(), e.noise(20+e.random.IntN(2000)))
+		text := fmt.Sprintf(`{"n":%d,"text":%q,"@metadata":{"@collection":"Docs"}}`, f.random.Int64(), f.noise(20+f.random.IntN(2000)))
 		doc, err := jsondoc.Parse([]byte(text))
 		must(t, err)
 		return &database.Put{In: docstore.Put{ID: id, Data: doc}}
 	case roll < 55:
-		return e.countersCommand(id)
+		return f.countersCommand(id)
 	case roll < 85:
-		return e.seriesCommand(id)
+		return f.seriesCommand(id)
 	case roll < 87:
-		return e.conflictCommand(t, id)
+		return f.conflictCommand(t, id)
 	case roll < 90:
-		return &database.DeleteAttachment{DocumentID: id, Name: e.name()}
+		return &database.DeleteAttachment{DocumentID: id, Name: f.name()}
 	}
-	length := e.random.IntN(3000)
-	if e.random.IntN(5) == 0 {
-		length = e.random.IntN(900_000)
+	length := f.random.IntN(3000)
+	if f.random.IntN(5) == 0 {
+		length = f.random.IntN(900_000)
 	}
-	uploads := e.db.NewUploads()
+	uploads := f.db.NewUploads()
 	t.Cleanup(uploads.Close)
-	content, err := uploads.Read(context.Background(), strings.NewReader(e.noise(length)))
+	content, err := uploads.Read(context.Background(), strings.NewReader(f.noise(length)))
 	must(t, err)
-	return &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: e.name(), ContentType: "text/plain", Content: content}}
+	return &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: f.name(), ContentType: "text/plain", Content: content}}
 }
 
 // conflictCommand returns a command that adds a conflicting version, or deletion, from another
 // replica.
-func (e *Fixture) conflictCommand(t testing.TB, id string) database.Command {
+func (f *Fixture) conflictCommand(t testing.TB, id string) database.Command {
 	t.Helper()
 	v := docstore.Version{Document: docstore.Document{
-		ID: id, Collection: "Docs", LastModified: e.tick(), ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", e.random.IntN(1000)),
+		ID: id, Collection: "Docs", LastModified: f.tick(), ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", f.random.IntN(1000)),
 	}}
-	if v.Deleted = e.random.IntN(3) == 0; v.Deleted {
+	if v.Deleted = f.random.IntN(3) == 0; v.Deleted {
 		return &database.AddConflict{In: v}
 	}
-	doc, err := jsondoc.Parse(fmt.Appendf(nil, `{"elsewhere":%d,"@metadata":{"@collection":"Docs"}}`, e.random.Int64()))
+	doc, err := jsondoc.Parse(fmt.Appendf(nil, `{"elsewhere":%d,"@metadata":{"@collection":"Docs"}}`, f.random.Int64()))
 	must(t, err)
 	v.Data = doc
 	return &database.AddConflict{In: v}
 }
 
-func (e *Fixture) name() string {
-	return [...]string{"a.txt", "B.png", "ß ünï", "c"}[e.random.IntN(4)]
+func (f *Fixture) name() string {
+	return [...]string{"a.txt", "B.png", "ß ünï", "c"}[f.random.IntN(4)]
 }
 
-func (e *Fixture) noise(length int) string {
+func (f *Fixture) noise(length int) string {
 	var b strings.Builder
 	for b.Len() < length {
-		fmt.Fprintf(&b, "%x ", e.random.Uint64())
+		fmt.Fprintf(&b, "%x ", f.random.Uint64())
 	}
 	return b.String()[:length]
 }
 
-func (e *Fixture) countersCommand(id string) database.Command {
+func (f *Fixture) countersCommand(id string) database.Command {
 	cmd := &database.ChangeCounters{ID: id}
-	for range 1 + e.random.IntN(60) {
-		op := counter.Op{Kind: counter.Increment, Name: fmt.Sprintf("Counter-%d", e.random.IntN(150)), Value: int64(e.random.IntN(100))}
-		if e.random.IntN(10) == 0 {
+	for range 1 + f.random.IntN(60) {
+		op := counter.Op{Kind: counter.Increment, Name: fmt.Sprintf("Counter-%d", f.random.IntN(150)), Value: int64(f.random.IntN(100))}
+		if f.random.IntN(10) == 0 {
 			op = counter.Op{Kind: counter.Delete, Name: op.Name}
 		}
 		cmd.Ops = append(cmd.Ops, op)
@@ -186,15 +186,15 @@ func (e *Fixture) countersCommand(id string) database.Command {
 	return cmd
 }
 
-func (e *Fixture) seriesCommand(id string) database.Command {
-	in := bundle.SeriesChange{ID: id, Name: [...]string{"HeartRate", "INC:Views"}[e.random.IntN(2)]}
-	at := timeseries.Instant(1_700_000_000_000 + 1000*e.random.Int64N(3000))
-	if e.random.IntN(6) == 0 {
+func (f *Fixture) seriesCommand(id string) database.Command {
+	in := bundle.SeriesChange{ID: id, Name: [...]string{"HeartRate", "INC:Views"}[f.random.IntN(2)]}
+	at := timeseries.Instant(1_700_000_000_000 + 1000*f.random.Int64N(3000))
+	if f.random.IntN(6) == 0 {
 		in.Deletes = []bundle.SeriesRange{{From: at, To: at + 300_000}}
 		return &database.ChangeSeries{In: in}
 	}
-	for i := range timeseries.Instant(1 + e.random.IntN(400)) {
-		entry := timeseries.Entry{At: at + i*1000, Values: []float64{float64(e.random.IntN(100)), e.random.Float64()}}
+	for i := range timeseries.Instant(1 + f.random.IntN(400)) {
+		entry := timeseries.Entry{At: at + i*1000, Values: []float64{float64(f.random.IntN(100)), f.random.Float64()}}
 		if timeseries.KindOf(in.Name) == timeseries.Incremental {
 			in.Increments = append(in.Increments, entry)
 			continue

@@ -28,8 +28,8 @@ type replicaPlacement struct {
 
 // isHealthy reports whether the node with the given tag responds and reports no problem with the
 // database.
-func (c *replicaPlacement) isHealthy(tag, database string) bool {
-	for _, n := range c.Nodes {
+func (r *replicaPlacement) isHealthy(tag, database string) bool {
+	for _, n := range r.Nodes {
 		if n.Tag == tag {
 			return n.Responds && !slices.ContainsFunc(n.Problems, func(p struct{ Database, Kind string }) bool {
 				// A failed backup does not mean that the replica is unhealthy.
@@ -42,14 +42,14 @@ func (c *replicaPlacement) isHealthy(tag, database string) bool {
 
 // describeRemoval returns lines that describe the node with the given tag and the databases that it
 // hosts. It also returns those of the databases that have no member on another node.
-func (c *replicaPlacement) describeRemoval(tag string, proven map[string]time.Time) (lines, lastReplicaOf []string) {
-	for _, n := range c.Nodes {
+func (r *replicaPlacement) describeRemoval(tag string, proven map[string]time.Time) (lines, lastReplicaOf []string) {
+	for _, n := range r.Nodes {
 		if strings.EqualFold(n.Tag, tag) {
 			state := map[bool]string{true: "up", false: "no response"}[n.Responds]
 			tag, lines = n.Tag, append(lines, fmt.Sprintf("node %s at %s: %s, %s", n.Tag, n.URL, strings.ToLower(n.Role), state))
 		}
 	}
-	for _, d := range c.Databases {
+	for _, d := range r.Databases {
 		if !slices.Contains(slices.Concat(d.Members, d.Promotables, d.Rehabs), tag) {
 			continue
 		}
@@ -57,7 +57,7 @@ func (c *replicaPlacement) describeRemoval(tag string, proven map[string]time.Ti
 		if len(others) == 0 {
 			lastReplicaOf = append(lastReplicaOf, d.Name)
 		}
-		healthy := slices.DeleteFunc(others, func(other string) bool { return !c.isHealthy(other, d.Name) })
+		healthy := slices.DeleteFunc(others, func(other string) bool { return !r.isHealthy(other, d.Name) })
 		backup := "none"
 		if at := proven[d.Name]; !at.IsZero() {
 			backup = cli.FormatTime(at)

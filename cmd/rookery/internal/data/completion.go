@@ -35,21 +35,21 @@ var (
 	}
 )
 
-func (v *completer) load(ctx context.Context) error { return v.loadFrom(ctx, v.db) }
+func (c *completer) load(ctx context.Context) error { return c.loadFrom(ctx, c.db) }
 
 // loadFrom fetches the names of the collections and indexes of db.
-func (v *completer) loadFrom(ctx context.Context, db cli.Remote) error {
+func (c *completer) loadFrom(ctx context.Context, db cli.Remote) error {
 	collections, err := collectionNames(ctx, db)
 	if err != nil {
 		return err
 	}
-	v.collections = collections
+	c.collections = collections
 	var names struct{ Results []string }
 	if err := db.Get(ctx, "/indexes", url.Values{"namesOnly": {"true"}, "start": {"0"}, "pageSize": {"1024"}}, &names); err != nil {
 		return err
 	}
-	v.indexes = names.Results
-	slices.Sort(v.indexes)
+	c.indexes = names.Results
+	slices.Sort(c.indexes)
 	return nil
 }
 
@@ -66,25 +66,25 @@ var (
 
 // complete returns the last word of text and the candidates that can replace it: fields first, then
 // keywords, then functions. Matching is case-insensitive.
-func (v *completer) complete(ctx context.Context, text string) (word string, candidates []string) {
+func (c *completer) complete(ctx context.Context, text string) (word string, candidates []string) {
 	word = lastWordPattern.FindString(text)
 	switch m := partialIndexNamePattern.FindStringSubmatch(text); {
 	case m != nil:
 		word = m[1]
 		quote := (word + "'")[:1]
-		for _, name := range v.indexes {
+		for _, name := range c.indexes {
 			candidates = append(candidates, quote+name+quote)
 		}
 	case afterFromPattern.MatchString(strings.TrimSuffix(text, word)):
-		candidates = slices.Concat(v.collections, []string{"index", "@all_docs"})
+		candidates = slices.Concat(c.collections, []string{"index", "@all_docs"})
 	case afterSchemaPattern.MatchString(strings.TrimSuffix(text, word)):
-		candidates = slices.Clone(v.collections)
+		candidates = slices.Clone(c.collections)
 	default:
 		alias := ""
 		if m := aliasPattern.FindStringSubmatch(text); m != nil && strings.HasPrefix(word, m[1]+".") {
 			alias = m[1] + "."
 		}
-		for _, path := range v.fieldsOf(ctx, text) {
+		for _, path := range c.fieldsOf(ctx, text) {
 			candidates = append(candidates, alias+path)
 		}
 		candidates = slices.Concat(candidates, keywords, functions)
@@ -94,18 +94,18 @@ func (v *completer) complete(ctx context.Context, text string) (word string, can
 
 // fieldsOf returns the fields of the collection or index that the query in text reads from. It
 // returns nil if they cannot be fetched: an error would only disturb a user who is typing a query.
-func (v *completer) fieldsOf(ctx context.Context, text string) []string {
-	from, fetchFields := "from index ", v.indexFields
+func (c *completer) fieldsOf(ctx context.Context, text string) []string {
+	from, fetchFields := "from index ", c.indexFields
 	m := fromIndexPattern.FindStringSubmatch(text)
 	if m == nil {
-		from, fetchFields = "from ", v.collectionFields
+		from, fetchFields = "from ", c.collectionFields
 		if m = fromCollectionPattern.FindStringSubmatch(text); m == nil {
 			return nil
 		}
 	}
 	name := m[1] + m[2] + m[3]
 	key := strings.ToLower(from + "'" + name + "'")
-	if cached, ok := v.fields[key]; ok || v.fields == nil {
+	if cached, ok := c.fields[key]; ok || c.fields == nil {
 		return cached
 	}
 	paths := slices.DeleteFunc(fetchFields(ctx, name), func(path string) bool { return strings.ContainsFunc(path, cli.IsControl) })
@@ -113,17 +113,17 @@ func (v *completer) fieldsOf(ctx context.Context, text string) []string {
 		return nil
 	}
 	slices.Sort(paths)
-	v.fields[key] = slices.Compact(paths)
-	return v.fields[key]
+	c.fields[key] = slices.Compact(paths)
+	return c.fields[key]
 }
 
 // collectionFields returns the field paths that occur in a sample of the collection's documents.
-func (v *completer) collectionFields(ctx context.Context, name string) (paths []string) {
+func (c *completer) collectionFields(ctx context.Context, name string) (paths []string) {
 	if strings.EqualFold(name, "@all_docs") {
 		name = ""
 	}
 	var got struct{ Fields []struct{ Name string } }
-	if v.db.Get(ctx, "/studio/collections/fields", url.Values{"collection": {name}}, &got) != nil {
+	if c.db.Get(ctx, "/studio/collections/fields", url.Values{"collection": {name}}, &got) != nil {
 		return nil
 	}
 	for _, f := range got.Fields {
@@ -135,8 +135,8 @@ func (v *completer) collectionFields(ctx context.Context, name string) (paths []
 }
 
 // indexFields returns the fields of the first entries of an index.
-func (v *completer) indexFields(ctx context.Context, name string) (paths []string) {
-	qr := queryRunner{db: v.db}
+func (c *completer) indexFields(ctx context.Context, name string) (paths []string) {
+	qr := queryRunner{db: c.db}
 	var got struct{ Results []map[string]json.RawMessage }
 	query := "from index '" + strings.ReplaceAll(name, "'", "''") + "' limit 5"
 	if qr.post(ctx, "/queries", url.Values{"debug": {"entries"}}, query, func(body io.Reader) error { return json.NewDecoder(body).Decode(&got) }) != nil {

@@ -190,9 +190,9 @@ func withTimings(text string) string {
 	return q.String()
 }
 
-func (r *queryNotes) print(w io.Writer) {
-	cli.PrintWarnings(w, r.Warnings)
-	for _, hint := range r.Hints {
+func (n *queryNotes) print(w io.Writer) {
+	cli.PrintWarnings(w, n.Warnings)
+	for _, hint := range n.Hints {
 		fmt.Fprintln(w, "hint:", cli.OneLine(hint.Message))
 	}
 }

@@ -41,8 +41,8 @@ type clientStats struct {
 	failing         bool          // whether the last write failed
 }
 
-func (t clientStats) String() string {
-	return fmt.Sprintf("the client has written %d documents with %s, and waited %d ms at most", t.written, cmp.Or(map[int]string{0: "no errors", 1: "1 error"}[t.errors], fmt.Sprint(t.errors, " errors")), t.longestWait.Milliseconds())
+func (s clientStats) String() string {
+	return fmt.Sprintf("the client has written %d documents with %s, and waited %d ms at most", s.written, cmp.Or(map[int]string{0: "no errors", 1: "1 error"}[s.errors], fmt.Sprint(s.errors, " errors")), s.longestWait.Milliseconds())
 }
 
 func (c *demoClient) snapshot() clientStats {

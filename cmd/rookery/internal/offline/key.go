@@ -173,8 +173,8 @@ type keyringInvocation struct {
 	args   []string
 }
 
-func (c keyringInvocation) has(flag string) bool {
-	_, ok := c.flags[flag]
+func (i keyringInvocation) has(flag string) bool {
+	_, ok := i.flags[flag]
 	return ok
 }
 

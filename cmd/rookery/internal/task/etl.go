@@ -92,9 +92,9 @@ func (l etlLag) String() string {
 }
 
 // row returns the table row of the task, with totals over its transforms.
-func (t *etlStatus) row() any {
+func (s *etlStatus) row() any {
 	var sum transformStatus
-	for _, transform := range t.Transforms {
+	for _, transform := range s.Transforms {
 		sum.Processed, sum.DeadLetters = sum.Processed+transform.Processed, sum.DeadLetters+transform.DeadLetters
 		sum.Lag = etlLag{sum.Lag.Items + transform.Lag.Items, sum.Lag.More || transform.Lag.More}
 	}
@@ -104,7 +104,7 @@ func (t *etlStatus) row() any {
 		Lag                           string
 		DeadLetters                   int64
 		Reason                        string
-	}{t.TaskName, strings.TrimSuffix(t.TaskType, "Etl"), t.ConnectionStringName, t.Status, t.Owner, sum.Processed, sum.Lag.String(), sum.DeadLetters, t.Reason}
+	}{s.TaskName, strings.TrimSuffix(s.TaskType, "Etl"), s.ConnectionStringName, s.Status, s.Owner, sum.Processed, sum.Lag.String(), sum.DeadLetters, s.Reason}
 }
 
 func (t *transformStatus) row() any {

@@ -89,12 +89,12 @@ func newETLTestCommand() *cobra.Command {
 }
 
 // writeTo prints t, and returns the number of documents that failed.
-func (t *etlDryRunResult) writeTo(w io.Writer) (failed int) {
-	fmt.Fprintf(w, "Transform %s\n", t.Transform)
-	if len(t.Documents) == 0 {
+func (r *etlDryRunResult) writeTo(w io.Writer) (failed int) {
+	fmt.Fprintf(w, "Transform %s\n", r.Transform)
+	if len(r.Documents) == 0 {
 		fmt.Fprintln(w, "  No documents in its collections.")
 	}
-	for _, d := range t.Documents {
+	for _, d := range r.Documents {
 		switch {
 		case d.Error == nil && d.Rows == 1:
 			fmt.Fprintf(w, "  %s: 1 row\n", d.ID)
@@ -112,8 +112,8 @@ func (t *etlDryRunResult) writeTo(w io.Writer) (failed int) {
 			fmt.Fprintln(w, indent("log: "+line, "    "))
 		}
 	}
-	for i := range t.Steps {
-		t.Steps[i].writeTo(w)
+	for i := range r.Steps {
+		r.Steps[i].writeTo(w)
 	}
 	fmt.Fprintln(w)
 	return failed

@@ -160,12 +160,12 @@ type queueSinkDryRunResult struct {
 	Error  *struct{ Message string }
 }
 
-func (t *queueSinkDryRunResult) print(cmd *cobra.Command) error {
+func (r *queueSinkDryRunResult) print(cmd *cobra.Command) error {
 	out := cli.TerminalSafe(cmd.OutOrStdout())
-	for _, line := range t.Output {
+	for _, line := range r.Output {
 		fmt.Fprintln(out, "console.log:", line)
 	}
-	for _, c := range t.Commands {
+	for _, c := range r.Commands {
 		fmt.Fprint(out, c.Type, " ", c.ID)
 		for _, text := range append(c.Args, c.Document) {
 			if text != nil {
@@ -175,9 +175,9 @@ func (t *queueSinkDryRunResult) print(cmd *cobra.Command) error {
 		fmt.Fprintln(out)
 	}
 	switch {
-	case t.Error != nil:
-		return errors.New(t.Error.Message)
-	case len(t.Commands) == 0:
+	case r.Error != nil:
+		return errors.New(r.Error.Message)
+	case len(r.Commands) == 0:
 		cli.Notef(cmd, "The script writes nothing for this message.")
 	default:
 		cli.Notef(cmd, "Dry run: nothing was written.")

@@ -140,23 +140,23 @@ func (d *disk) applyDirChange(name dirChange) {
 }
 
 // apply applies the change to the entry maps that names returns for the directories.
-func (o dirChange) apply(names func(dir *node) map[string]*node) {
-	if o.from != nil {
-		delete(names(o.from), o.oldName)
+func (c dirChange) apply(names func(dir *node) map[string]*node) {
+	if c.from != nil {
+		delete(names(c.from), c.oldName)
 	}
-	if o.to != nil {
-		names(o.to)[o.toName] = o.node
+	if c.to != nil {
+		names(c.to)[c.toName] = c.node
 	}
 }
 
 // dirs returns the one or two directories that o changes.
-func (o dirChange) dirs() []*node {
+func (c dirChange) dirs() []*node {
 	dirs := make([]*node, 0, 2)
-	if o.from != nil {
-		dirs = append(dirs, o.from)
+	if c.from != nil {
+		dirs = append(dirs, c.from)
 	}
-	if o.to != nil && o.to != o.from {
-		dirs = append(dirs, o.to)
+	if c.to != nil && c.to != c.from {
+		dirs = append(dirs, c.to)
 	}
 	return dirs
 }

@@ -132,8 +132,8 @@ const (
 
 // draw hashes the seed and the arguments with the SplitMix64 finalizer (Steele, Lea and Flood,
 // "Fast splittable pseudorandom number generators", 2014).
-func (d seededRand) draw(purpose, node int, unit int64) uint64 {
-	x := uint64(d)
+func (r seededRand) draw(purpose, node int, unit int64) uint64 {
+	x := uint64(r)
 	for _, part := range [...]uint64{uint64(purpose), uint64(node), uint64(unit)} {
 		x += 0x9E3779B97F4A7C15 + part
 		x = (x ^ x>>30) * 0xBF58476D1CE4E5B9

@@ -19,45 +19,45 @@ type analyzedField struct {
 }
 
 // analyze analyzes all values of a field, flattening arrays.
-func (w *analyzedField) analyze(a *text.Analyzer, f *entry.Field) {
-	w.terms, w.positions = w.terms[:0], w.positions[:0]
-	w.add(a, f.Value)
+func (af *analyzedField) analyze(a *text.Analyzer, f *entry.Field) {
+	af.terms, af.positions = af.terms[:0], af.positions[:0]
+	af.add(a, f.Value)
 	for _, more := range f.More {
-		w.add(a, more)
+		af.add(a, more)
 	}
-	if len(w.terms) == 0 { // an empty array
-		w.addText(a, nil)
+	if len(af.terms) == 0 { // an empty array
+		af.addText(a, nil)
 	}
 }
 
-func (w *analyzedField) add(a *text.Analyzer, v jsondoc.Value) {
+func (af *analyzedField) add(a *text.Analyzer, v jsondoc.Value) {
 	var buf [128]byte
 	switch v.Kind() {
 	case jsondoc.Array:
 		for item := range v.Items() {
-			w.add(a, item)
+			af.add(a, item)
 		}
 	case jsondoc.Null:
-		w.terms, w.positions = append(w.terms, markNull), append(w.positions, 1)
+		af.terms, af.positions = append(af.terms, markNull), append(af.positions, 1)
 	case jsondoc.String:
-		w.addText(a, v.Bytes(buf[:0]))
+		af.addText(a, v.Bytes(buf[:0]))
 	case jsondoc.Number:
-		w.terms, w.positions = appendTerm(w.terms, v, true), append(w.positions, 1)
-		w.addText(a, numberOf(v).appendText(buf[:0]))
+		af.terms, af.positions = appendTerm(af.terms, v, true), append(af.positions, 1)
+		af.addText(a, numberOf(v).appendText(buf[:0]))
 	default:
-		w.addText(a, v.Raw())
+		af.addText(a, v.Raw())
 	}
 }
 
-func (w *analyzedField) addText(a *text.Analyzer, s []byte) {
+func (af *analyzedField) addText(a *text.Analyzer, s []byte) {
 	last, first := 0, uint64(1)
 	for t := range a.Terms(s) {
-		w.terms = appendPlainTerm(w.terms, t.Text, true)
-		w.positions = binary.AppendUvarint(w.positions, uint64(t.Position-last)<<1|first)
+		af.terms = appendPlainTerm(af.terms, t.Text, true)
+		af.positions = binary.AppendUvarint(af.positions, uint64(t.Position-last)<<1|first)
 		last, first = t.Position, 0
 	}
 	if first == 1 {
-		w.terms, w.positions = append(w.terms, markEmpty), append(w.positions, 1)
+		af.terms, af.positions = append(af.terms, markEmpty), append(af.positions, 1)
 	}
 }
 

@@ -23,21 +23,21 @@ type Aggregate struct {
 }
 
 // Mean returns the average, or 0 if Count is 0.
-func (s *Aggregate) Mean() float64 { return s.Total / float64(max(1, s.Count)) }
+func (a *Aggregate) Mean() float64 { return a.Total / float64(max(1, a.Count)) }
 
-func (s *Aggregate) add(x float64) {
-	if s.Count == 0 {
-		s.Min, s.Max = x, x
+func (a *Aggregate) add(x float64) {
+	if a.Count == 0 {
+		a.Min, a.Max = x, x
 	}
-	s.Min, s.Max = min(s.Min, x), max(s.Max, x)
-	s.Count++
-	total := s.Total + x
-	if math.Abs(s.Total) >= math.Abs(x) {
-		s.compensation += (s.Total - total) + x
+	a.Min, a.Max = min(a.Min, x), max(a.Max, x)
+	a.Count++
+	total := a.Total + x
+	if math.Abs(a.Total) >= math.Abs(x) {
+		a.compensation += (a.Total - total) + x
 	} else {
-		s.compensation += (x - total) + s.Total
+		a.compensation += (x - total) + a.Total
 	}
-	s.Total = total
+	a.Total = total
 }
 
 // Buckets returns one bucket for each distinct value of field among the matching rows, sorted by

@@ -70,28 +70,28 @@ type pendingHit struct {
 
 var hitBatchPool = sync.Pool{New: func() any { return new(hitBatch) }}
 
-func (g *hitBatch) release() {
-	g.result, g.seen = nil, nil
-	hitBatchPool.Put(g)
+func (b *hitBatch) release() {
+	b.result, b.seen = nil, nil
+	hitBatchPool.Put(b)
 }
 
 // flush yields the hits for the collected rows and empties the batch. It returns false if the
 // consumer stopped or an error occurred.
-func (g *hitBatch) flush(yield func(Hit, error) bool) bool {
-	r, rows := g.result, g.rows
-	g.rows = g.rows[:0]
+func (b *hitBatch) flush(yield func(Hit, error) bool) bool {
+	r, rows := b.result, b.rows
+	b.rows = b.rows[:0]
 	for i := range rows {
-		g.records.Keys[i] = binary.BigEndian.AppendUint32(rows[i].key[:0], rows[i].row)
+		b.records.Keys[i] = binary.BigEndian.AppendUint32(rows[i].key[:0], rows[i].row)
 	}
-	r.search.rows.GetMany(&g.records, len(rows))
+	r.search.rows.GetMany(&b.records, len(rows))
 	for i := range rows {
-		record, err := g.record(i, rows[i].row)
+		record, err := b.record(i, rows[i].row)
 		if err != nil {
 			yield(Hit{}, err)
 			return false
 		}
 		id := string(documentOf(record.id))
-		if rows[i].hasSiblings && !g.isFirst(id, rows[i].position) {
+		if rows[i].hasSiblings && !b.isFirst(id, rows[i].position) {
 			continue
 		}
 		hit, err := r.hit(&rows[i], id, &record)
@@ -102,25 +102,25 @@ func (g *hitBatch) flush(yield func(Hit, error) bool) bool {
 	return true
 }
 
-func (g *hitBatch) record(i int, row uint32) (record, error) {
-	if stored := g.records.Values[i]; stored != nil {
+func (b *hitBatch) record(i int, row uint32) (record, error) {
+	if stored := b.records.Values[i]; stored != nil {
 		return decodeRecord(stored)
 	}
-	return g.result.search.record(row)
+	return b.result.search.record(row)
 }
 
 // isFirst records a row of a document with several rows, and reports whether it is yielded as that
 // document's hit.
-func (g *hitBatch) isFirst(id string, position int) bool {
-	if g.seen == nil {
-		g.seen = map[string]bool{}
+func (b *hitBatch) isFirst(id string, position int) bool {
+	if b.seen == nil {
+		b.seen = map[string]bool{}
 	}
-	duplicate := g.seen[id]
-	g.seen[id] = true
-	if duplicate && position >= g.start {
-		g.result.duplicates++
+	duplicate := b.seen[id]
+	b.seen[id] = true
+	if duplicate && position >= b.start {
+		b.result.duplicates++
 	}
-	return !duplicate && position >= g.start
+	return !duplicate && position >= b.start
 }
 
 // hit builds the Hit for a row.

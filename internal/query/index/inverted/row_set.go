@@ -33,34 +33,34 @@ func newRowSetBuilder(rowLimit uint32) *rowSetBuilder {
 }
 
 // add adds a row.
-func (g *rowSetBuilder) add(row uint32) {
-	if row >= g.rowLimit {
+func (r *rowSetBuilder) add(row uint32) {
+	if row >= r.rowLimit {
 		return // the posting is corrupt; Check reports it
 	}
-	if g.bits != nil {
-		g.bits[row/64] |= 1 << (row % 64)
+	if r.bits != nil {
+		r.bits[row/64] |= 1 << (row % 64)
 		return
 	}
-	if n := len(g.list); n > 0 && g.list[n-1] >= row {
-		g.sorted = false
+	if n := len(r.list); n > 0 && r.list[n-1] >= row {
+		r.sorted = false
 	}
-	g.list = append(g.list, row)
-	if len(g.list) > int(g.rowLimit)/listDensityDivisor {
-		g.toBitmap()
+	r.list = append(r.list, row)
+	if len(r.list) > int(r.rowLimit)/listDensityDivisor {
+		r.toBitmap()
 	}
 }
 
 // addBlock adds the rows of a stored block.
-func (g *rowSetBuilder) addBlock(block uint32, rows []byte) {
+func (r *rowSetBuilder) addBlock(block uint32, rows []byte) {
 	base := block << blockBits
 	if !isBitmapBlock(rows) {
-		g.addList(base, rows)
+		r.addList(base, rows)
 		return
 	}
-	if g.bits == nil {
-		g.toBitmap()
+	if r.bits == nil {
+		r.toBitmap()
 	}
-	to := g.bits[min(int(base/64), len(g.bits)):]
+	to := r.bits[min(int(base/64), len(r.bits)):]
 	if len(rows) == 1 {
 		for i := range min(len(to), blockRows/64) {
 			to[i] = math.MaxUint64
@@ -73,36 +73,36 @@ func (g *rowSetBuilder) addBlock(block uint32, rows []byte) {
 }
 
 // addList adds the rows of a list block whose first row number is base.
-func (g *rowSetBuilder) addList(base uint32, rows []byte) {
+func (r *rowSetBuilder) addList(base uint32, rows []byte) {
 	if len(rows) < 2 {
 		return
 	}
 	last := base | uint32(binary.LittleEndian.Uint16(rows[len(rows)-2:]))
 	switch {
-	case last >= g.rowLimit:
+	case last >= r.rowLimit:
 		return // the posting is corrupt; Check reports it
-	case g.bits == nil && len(g.list)+len(rows)/2 > int(g.rowLimit)/listDensityDivisor:
-		g.toBitmap()
-	case g.bits == nil && len(g.list) > 0 && g.list[len(g.list)-1] >= base:
-		g.sorted = false
+	case r.bits == nil && len(r.list)+len(rows)/2 > int(r.rowLimit)/listDensityDivisor:
+		r.toBitmap()
+	case r.bits == nil && len(r.list) > 0 && r.list[len(r.list)-1] >= base:
+		r.sorted = false
 	}
 	for ; len(rows) > 1; rows = rows[2:] {
 		row := base | uint32(binary.LittleEndian.Uint16(rows))
-		if g.bits == nil {
-			g.list = append(g.list, row)
-		} else if word := int(row / 64); word < len(g.bits) {
-			g.bits[word] |= 1 << (row % 64)
+		if r.bits == nil {
+			r.list = append(r.list, row)
+		} else if word := int(row / 64); word < len(r.bits) {
+			r.bits[word] |= 1 << (row % 64)
 		}
 	}
 }
 
 // addIntersection adds the rows of b that are also in s.
-func (g *rowSetBuilder) addIntersection(b postingBlock, s *rowSet) {
+func (r *rowSetBuilder) addIntersection(b postingBlock, s *rowSet) {
 	base := b.number << blockBits
 	if !isBitmapBlock(b.rows) {
 		for rows := b.rows; len(rows) > 1; rows = rows[2:] {
 			if row := base | uint32(binary.LittleEndian.Uint16(rows)); s.has(row) {
-				g.add(row)
+				r.add(row)
 			}
 		}
 		return
@@ -115,56 +115,56 @@ func (g *rowSetBuilder) addIntersection(b postingBlock, s *rowSet) {
 		}
 		for ; word != 0; word &= word - 1 {
 			if row := base + uint32(i*64+bits.TrailingZeros64(word)); s.has(row) {
-				g.add(row)
+				r.add(row)
 			}
 		}
 	}
 }
 
-func (g *rowSetBuilder) addBlocks(blocks []postingBlock) *rowSetBuilder {
+func (r *rowSetBuilder) addBlocks(blocks []postingBlock) *rowSetBuilder {
 	for _, b := range blocks {
-		g.addBlock(b.number, b.rows)
+		r.addBlock(b.number, b.rows)
 	}
-	return g
+	return r
 }
 
-func (g *rowSetBuilder) addSet(s rowSet) {
+func (r *rowSetBuilder) addSet(s rowSet) {
 	if s.bits == nil {
 		for _, row := range s.list {
-			g.add(row)
+			r.add(row)
 		}
 		return
 	}
-	if g.bits == nil {
-		g.toBitmap()
+	if r.bits == nil {
+		r.toBitmap()
 	}
 	for i, word := range s.bits {
-		g.bits[i] |= word
+		r.bits[i] |= word
 	}
 }
 
 // toBitmap converts the list to a bitmap.
-func (g *rowSetBuilder) toBitmap() {
-	g.bits = make([]uint64, (g.rowLimit+63)/64)
-	for _, row := range g.list {
-		g.bits[row/64] |= 1 << (row % 64)
+func (r *rowSetBuilder) toBitmap() {
+	r.bits = make([]uint64, (r.rowLimit+63)/64)
+	for _, row := range r.list {
+		r.bits[row/64] |= 1 << (row % 64)
 	}
-	g.list = nil
+	r.list = nil
 }
 
 // build returns the collected set.
-func (g *rowSetBuilder) build() rowSet {
-	if g.bits == nil && !g.sorted && len(g.list) > int(g.rowLimit/64)/8 {
-		g.toBitmap() // cheaper than sorting
+func (r *rowSetBuilder) build() rowSet {
+	if r.bits == nil && !r.sorted && len(r.list) > int(r.rowLimit/64)/8 {
+		r.toBitmap() // cheaper than sorting
 	}
-	if g.bits != nil {
-		return rowSet{bits: g.bits, count: countBits(g.bits)}
+	if r.bits != nil {
+		return rowSet{bits: r.bits, count: countBits(r.bits)}
 	}
-	if !g.sorted {
-		slices.Sort(g.list)
-		g.list = slices.Compact(g.list)
+	if !r.sorted {
+		slices.Sort(r.list)
+		r.list = slices.Compact(r.list)
 	}
-	return rowSet{list: g.list, count: len(g.list)}
+	return rowSet{list: r.list, count: len(r.list)}
 }
 
 func countBits(words []uint64) int {

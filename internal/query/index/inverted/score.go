@@ -79,56 +79,56 @@ func (s *searcher) newScorer(q Query, rows rowSet) (*scorer, error) {
 }
 
 // scoreOf returns the score of a row, or 0 if it is not among the scorer's rows.
-func (c *scorer) scoreOf(row uint32) (float64, error) {
-	if c.last.valid && c.last.row == row {
-		return c.last.score, nil
+func (s *scorer) scoreOf(row uint32) (float64, error) {
+	if s.last.valid && s.last.row == row {
+		return s.last.score, nil
 	}
-	if n := row / windowRows; !c.complete || c.window != n {
-		c.moveToWindow(n)
-		rows := c.rows.window(n)
-		if err := c.scoreWindow(&rows); err != nil {
+	if n := row / windowRows; !s.complete || s.window != n {
+		s.moveToWindow(n)
+		rows := s.rows.window(n)
+		if err := s.scoreWindow(&rows); err != nil {
 			return 0, err
 		}
-		c.complete = true
+		s.complete = true
 	}
-	return c.scores[row%windowRows], nil
+	return s.scores[row%windowRows], nil
 }
 
 // add adds the clauses of q. They apply only to the rows in within, which match the enclosing
 // conditions.
-func (c *scorer) add(q Query, within rowSet, factor float64) error {
+func (s *scorer) add(q Query, within rowSet, factor float64) error {
 	switch q := q.(type) {
 	case nil, All, None, Not:
 		return nil
 	case Boost:
-		return c.add(q.Term, within, factor*q.Factor)
+		return s.add(q.Term, within, factor*q.Factor)
 	case And:
-		return c.addEach(q.Terms, within, factor)
+		return s.addEach(q.Terms, within, factor)
 	case Or:
-		return c.addAny(q.Terms, within, factor)
+		return s.addAny(q.Terms, within, factor)
 	case Intersect:
-		return c.addAny(q.Terms, within, factor)
+		return s.addAny(q.Terms, within, factor)
 	case Search:
-		f, err := c.field(q.Field)
+		f, err := s.field(q.Field)
 		if f == nil || err != nil {
 			return err
 		}
-		return c.addWords(f, q.Text, within, factor)
+		return s.addWords(f, q.Text, within, factor)
 	}
-	rows, err := c.rowsOf(q)
+	rows, err := s.rowsOf(q)
 	if err != nil {
 		return err
 	}
-	f, err := c.fieldOf(q)
+	f, err := s.fieldOf(q)
 	if err != nil {
 		return err
 	}
-	return c.addClause(clauseScorer{rows: windowedSet{rowSet: rows.and(within)}, weight: factor * c.idf(rows.count), field: f})
+	return s.addClause(clauseScorer{rows: windowedSet{rowSet: rows.and(within)}, weight: factor * s.idf(rows.count), field: f})
 }
 
-func (c *scorer) addEach(terms []Query, within rowSet, factor float64) error {
+func (s *scorer) addEach(terms []Query, within rowSet, factor float64) error {
 	for _, q := range terms {
-		if err := c.add(q, within, factor); err != nil {
+		if err := s.add(q, within, factor); err != nil {
 			return err
 		}
 	}
@@ -137,17 +137,17 @@ func (c *scorer) addEach(terms []Query, within rowSet, factor float64) error {
 
 // addAny adds the operands of a disjunction, each only for the rows that it matches. A conjunction
 // must be restricted here; a single clause restricts itself.
-func (c *scorer) addAny(terms []Query, within rowSet, factor float64) error {
+func (s *scorer) addAny(terms []Query, within rowSet, factor float64) error {
 	for _, q := range terms {
 		inside := within
 		if and, ok := q.(And); ok {
-			rows, err := c.rowsOf(and)
+			rows, err := s.rowsOf(and)
 			if err != nil {
 				return err
 			}
 			inside = within.and(rows)
 		}
-		if err := c.add(q, inside, factor); err != nil {
+		if err := s.add(q, inside, factor); err != nil {
 			return err
 		}
 	}
@@ -155,7 +155,7 @@ func (c *scorer) addAny(terms []Query, within rowSet, factor float64) error {
 }
 
 // fieldOf returns the field of a single clause, or nil if it has none.
-func (c *scorer) fieldOf(q Query) (*Field, error) {
+func (s *scorer) fieldOf(q Query) (*Field, error) {
 	name := ""
 	switch q := q.(type) {
 	case Equal:
@@ -169,27 +169,27 @@ func (c *scorer) fieldOf(q Query) (*Field, error) {
 	case Proximity:
 		name = q.Search.Field
 	}
-	return c.field(name)
+	return s.field(name)
 }
 
 // idf returns the inverse document frequency of a term that occurs in the given number of rows.
-func (c *scorer) idf(rows int) float64 {
-	return math.Log(1 + (float64(c.RowCount()-rows)+0.5)/(float64(rows)+0.5))
+func (s *scorer) idf(rows int) float64 {
+	return math.Log(1 + (float64(s.RowCount()-rows)+0.5)/(float64(rows)+0.5))
 }
 
 // addWords adds a clause for each word of a search.
-func (c *scorer) addWords(f *Field, query string, within rowSet, factor float64) error {
-	norms, err := c.normsOf(f)
+func (s *scorer) addWords(f *Field, query string, within rowSet, factor float64) error {
+	norms, err := s.normsOf(f)
 	if err != nil {
 		return err
 	}
 	for _, word := range f.analyzer.Search(query) {
-		rows, err := c.searchWord(f, &word)
+		rows, err := s.searchWord(f, &word)
 		if err != nil {
 			return err
 		}
-		p := clauseScorer{rows: windowedSet{rowSet: rows.and(within)}, weight: factor * c.idf(rows.count), freqs: c.frequenciesOf(f, &word), norms: norms, field: f}
-		if err := c.addClause(p); err != nil {
+		p := clauseScorer{rows: windowedSet{rowSet: rows.and(within)}, weight: factor * s.idf(rows.count), freqs: s.frequenciesOf(f, &word), norms: norms, field: f}
+		if err := s.addClause(p); err != nil {
 			return err
 		}
 	}
@@ -197,9 +197,9 @@ func (c *scorer) addWords(f *Field, query string, within rowSet, factor float64)
 }
 
 // addClause adds a clause and computes the upper bound of its score.
-func (c *scorer) addClause(p clauseScorer) error {
+func (s *scorer) addClause(p clauseScorer) error {
 	if p.field != nil {
-		boosts, err := c.rowsWithMeta(markBoosted, p.field.number)
+		boosts, err := s.rowsWithMeta(markBoosted, p.field.number)
 		if err != nil {
 			return err
 		}
@@ -209,68 +209,68 @@ func (c *scorer) addClause(p clauseScorer) error {
 	if p.norms != nil {
 		p.maxScore *= bm25K1 + 1
 	}
-	if p.boosts.count > 0 || c.boosted.count > 0 || math.IsNaN(p.maxScore) {
+	if p.boosts.count > 0 || s.boosted.count > 0 || math.IsNaN(p.maxScore) {
 		p.maxScore = math.Inf(1)
 	}
-	c.clauses = append(c.clauses, p)
+	s.clauses = append(s.clauses, p)
 	return nil
 }
 
 // moveToWindow moves to window n without computing its scores.
-func (c *scorer) moveToWindow(n uint32) {
-	c.window, c.complete = n, false
-	for i := range c.clauses {
-		c.clauses[i].current = c.clauses[i].rows.window(n)
+func (s *scorer) moveToWindow(n uint32) {
+	s.window, s.complete = n, false
+	for i := range s.clauses {
+		s.clauses[i].current = s.clauses[i].rows.window(n)
 	}
 }
 
 // scoreWindow computes the scores of the given rows of the current window.
-func (c *scorer) scoreWindow(rows *window) error {
-	clear(c.scores[:])
-	for i := range c.clauses {
-		if err := c.scoreClause(&c.clauses[i], rows); err != nil {
+func (s *scorer) scoreWindow(rows *window) error {
+	clear(s.scores[:])
+	for i := range s.clauses {
+		if err := s.scoreClause(&s.clauses[i], rows); err != nil {
 			return err
 		}
 	}
-	if c.boosted.count == 0 {
+	if s.boosted.count == 0 {
 		return nil
 	}
-	boosted := c.boosted.window(c.window)
+	boosted := s.boosted.window(s.window)
 	boosted = boosted.and(rows)
 	for low := range boosted.all() {
-		r, err := c.record(c.window*windowRows + low)
+		r, err := s.record(s.window*windowRows + low)
 		if err != nil {
 			return err
 		}
 		if r.boost != 0 {
-			c.scores[low] *= r.boost
+			s.scores[low] *= r.boost
 		}
 	}
 	return nil
 }
 
 // scoreClause adds the contribution of one clause to the scores of the given rows.
-func (c *scorer) scoreClause(p *clauseScorer, rows *window) error {
+func (s *scorer) scoreClause(p *clauseScorer, rows *window) error {
 	common := p.current.and(rows)
 	if common == (window{}) {
 		return nil
 	}
 	if p.boosts.count > 0 {
-		return c.scoreBoostedClause(p, &common, rows)
+		return s.scoreBoostedClause(p, &common, rows)
 	}
 	if p.norms == nil {
 		for low := range common.all() {
-			c.scores[low] += p.weight
+			s.scores[low] += p.weight
 		}
 		return nil
 	}
-	if err := p.load(c.window, rows); err != nil {
+	if err := p.load(s.window, rows); err != nil {
 		return err
 	}
 	for i, word := range common {
 		for ; word != 0; word &= word - 1 {
 			low := uint32(i*64 + bits.TrailingZeros64(word))
-			c.scores[low] += p.weight * p.tfFactor(low)
+			s.scores[low] += p.weight * p.tfFactor(low)
 		}
 	}
 	return nil
@@ -278,18 +278,18 @@ func (c *scorer) scoreClause(p *clauseScorer, rows *window) error {
 
 // scoreBoostedClause is like scoreClause for a field with boosts. common is the subset of rows that
 // match the clause.
-func (c *scorer) scoreBoostedClause(p *clauseScorer, common, rows *window) error {
-	if err := p.load(c.window, rows); err != nil {
+func (s *scorer) scoreBoostedClause(p *clauseScorer, common, rows *window) error {
+	if err := p.load(s.window, rows); err != nil {
 		return err
 	}
-	boosts := p.boosts.window(c.window)
+	boosts := p.boosts.window(s.window)
 	for low := range common.all() {
 		score := p.weight
 		if p.norms != nil {
 			score *= p.tfFactor(low)
 		}
 		if boosts.has(low) {
-			r, err := c.record(c.window*windowRows + low)
+			r, err := s.record(s.window*windowRows + low)
 			if err != nil {
 				return err
 			}
@@ -299,36 +299,36 @@ func (c *scorer) scoreBoostedClause(p *clauseScorer, common, rows *window) error
 			}
 			score *= data.boost
 		}
-		c.scores[low] += score
+		s.scores[low] += score
 	}
 	return nil
 }
 
 // load reads the term frequencies and field lengths for the given rows of window n.
-func (p *clauseScorer) load(n uint32, rows *window) error {
-	if p.norms == nil {
+func (s *clauseScorer) load(n uint32, rows *window) error {
+	if s.norms == nil {
 		return nil
 	}
-	return errors.Join(p.freqs.load(n, rows), p.norms.load(n, rows))
+	return errors.Join(s.freqs.load(n, rows), s.norms.load(n, rows))
 }
 
 // tfFactor returns the BM25 term frequency factor of a row, which is less than 1 + bm25K1.
-func (p *clauseScorer) tfFactor(low uint32) float64 {
-	n := float64(max(1, p.freqs.counts[low]))
-	return n * (bm25K1 + 1) / (n + p.norms.norm(low))
+func (s *clauseScorer) tfFactor(low uint32) float64 {
+	n := float64(max(1, s.freqs.counts[low]))
+	return n * (bm25K1 + 1) / (n + s.norms.norm(low))
 }
 
 // norm returns the BM25 length normalization of a row.
-func (s *fieldNorms) norm(low uint32) float64 {
-	words := max(1, int(s.counts[low]))
-	if words < len(s.cache) {
-		return s.cache[words]
+func (n *fieldNorms) norm(low uint32) float64 {
+	words := max(1, int(n.counts[low]))
+	if words < len(n.cache) {
+		return n.cache[words]
 	}
-	return s.normOf(words)
+	return n.normOf(words)
 }
 
-func (s *fieldNorms) normOf(words int) float64 {
-	return bm25K1 * (1 - bm25B + bm25B*float64(words)/s.mean)
+func (n *fieldNorms) normOf(words int) float64 {
+	return bm25K1 * (1 - bm25B + bm25B*float64(words)/n.mean)
 }
 
 // normsOf returns the length normalization for a field.

@@ -12,7 +12,7 @@ import (
 // searcher holds the state of one search.
 type searcher struct {
 	*Reader
-	ctx       context.Context //nolint:containedctx // lives as long as the call that it is given to
+	ctx       context.Context //nolint:containedctx // the struct lives for one call
 	remaining int             // the unspent part of budget
 	budget    int
 	// scanAllowance is the number of terms that a scan may still read before a cheaper plan takes

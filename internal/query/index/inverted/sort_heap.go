@@ -16,11 +16,11 @@ type sortEntry struct {
 	row  uint32
 }
 
-func (a *sortEntry) compare(b *sortEntry) int {
-	if a.head != b.head {
-		return cmp.Compare(a.head, b.head)
+func (e *sortEntry) compare(b *sortEntry) int {
+	if e.head != b.head {
+		return cmp.Compare(e.head, b.head)
 	}
-	return cmp.Or(bytes.Compare(a.key, b.key), cmp.Compare(a.row, b.row))
+	return cmp.Or(bytes.Compare(e.key, b.key), cmp.Compare(e.row, b.row))
 }
 
 // heapRowsMax is the number of rows that are sorted in one pass. A caller that takes more rows

@@ -50,32 +50,32 @@ type orderedScan struct {
 	key         []byte
 }
 
-func (w *orderedScan) run() error {
-	first := &w.order[0]
+func (o *orderedScan) run() error {
+	first := &o.order[0]
 	if first.By == ByID {
-		return w.scanIDs()
+		return o.scanIDs()
 	}
-	multiValued, err := w.rowsWithMeta(markMultiValued, first.field.number)
+	multiValued, err := o.rowsWithMeta(markMultiValued, first.field.number)
 	if err != nil {
 		return err
 	}
-	w.multiValued = multiValued.and(w.rows)
-	if w.multiValued.count > 0 { // such rows sort by their first value, which need not be the matching one
+	o.multiValued = multiValued.and(o.rows)
+	if o.multiValued.count > 0 { // such rows sort by their first value, which need not be the matching one
 		first.bounds = nil
 	}
-	steps, complete := w.steps()
+	steps, complete := o.steps()
 	if first.Descending {
 		slices.Reverse(steps)
 	}
 	switch {
 	case !complete:
 	case first.Nulls == NullsFirst || first.Nulls == NullsDefault && !first.Descending:
-		steps = slices.Insert(steps, 0, w.emitWithoutValue)
+		steps = slices.Insert(steps, 0, o.emitWithoutValue)
 	default:
-		steps = append(steps, w.emitWithoutValue)
+		steps = append(steps, o.emitWithoutValue)
 	}
 	for _, step := range steps {
-		if err := step(); err != nil || w.stopped {
+		if err := step(); err != nil || o.stopped {
 			return err
 		}
 	}
@@ -84,45 +84,45 @@ func (w *orderedScan) run() error {
 
 // steps returns the phases of the scan over values. If the bounds restrict the scan, complete is
 // false, and every match has a value.
-func (w *orderedScan) steps() (steps []func() error, complete bool) {
-	first := &w.order[0]
+func (o *orderedScan) steps() (steps []func() error, complete bool) {
+	first := &o.order[0]
 	numbersOnly := first.bounds != nil && first.bounds.isNumeric()
 	switch {
 	case first.By == ByText:
-		return []func() error{w.scanTexts}, true
+		return []func() error{o.scanTexts}, true
 	case numbersOnly:
-		return []func() error{w.scanNumbers}, false
+		return []func() error{o.scanNumbers}, false
 	case first.By != ByValue:
 		first.bounds = nil
-		return []func() error{w.scanNumbers}, true
+		return []func() error{o.scanNumbers}, true
 	}
-	return []func() error{w.scanNumbers, w.scanStrings}, first.bounds == nil
+	return []func() error{o.scanNumbers, o.scanStrings}, first.bounds == nil
 }
 
-func (w *orderedScan) emitWithoutValue() error {
-	without, err := w.withoutValue()
+func (o *orderedScan) emitWithoutValue() error {
+	without, err := o.withoutValue()
 	if err != nil {
 		return err
 	}
-	return w.emit(without)
+	return o.emit(without)
 }
 
 // emit yields rows that are equal in the first sort key, sorted by the remaining keys.
-func (w *orderedScan) emit(rows rowSet) error {
+func (o *orderedScan) emit(rows rowSet) error {
 	// nothing to sort; this is the case for most terms on the way to a deep page
-	if rows.count == 1 || len(w.order) == 1 {
+	if rows.count == 1 || len(o.order) == 1 {
 		for row := range rows.all() {
-			if w.stopped = !w.yield(row, nil); w.stopped {
+			if o.stopped = !o.yield(row, nil); o.stopped {
 				return nil
 			}
 		}
 		return nil
 	}
-	for row, err := range w.sortRows(rows, w.order[1:]) {
+	for row, err := range o.sortRows(rows, o.order[1:]) {
 		if err != nil {
 			return err
 		}
-		if w.stopped = !w.yield(row, nil); w.stopped {
+		if o.stopped = !o.yield(row, nil); o.stopped {
 			return nil
 		}
 	}
@@ -131,39 +131,39 @@ func (w *orderedScan) emit(rows rowSet) error {
 
 // emitGroup yields the matching rows in blocks, except those whose first value belongs to another
 // group. key is the group's value of the first sort key.
-func (w *orderedScan) emitGroup(key []byte, blocks []postingBlock) error {
-	if err := w.spend(1); err != nil {
+func (o *orderedScan) emitGroup(key []byte, blocks []postingBlock) error {
+	if err := o.spend(1); err != nil {
 		return err
 	}
-	rows := w.matchingRows(blocks)
-	elsewhere, err := w.filterByKey(rows.and(w.multiValued), func(first []byte) bool { return !bytes.Equal(first, key) })
+	rows := o.matchingRows(blocks)
+	elsewhere, err := o.filterByKey(rows.and(o.multiValued), func(first []byte) bool { return !bytes.Equal(first, key) })
 	if err != nil || rows.count == 0 {
 		return err
 	}
-	return w.emit(rows.without(elsewhere))
+	return o.emit(rows.without(elsewhere))
 }
 
 // matchingRows returns the rows in blocks that match the query.
-func (w *orderedScan) matchingRows(blocks []postingBlock) rowSet {
-	g := newRowSetBuilder(w.rowLimit)
+func (o *orderedScan) matchingRows(blocks []postingBlock) rowSet {
+	g := newRowSetBuilder(o.rowLimit)
 	for _, b := range blocks {
-		g.addIntersection(b, &w.rows)
+		g.addIntersection(b, &o.rows)
 	}
 	return g.build()
 }
 
 // filterByKey returns the subset of rows whose first sort key satisfies accept.
-func (w *orderedScan) filterByKey(rows rowSet, accept func(key []byte) bool) (rowSet, error) {
+func (o *orderedScan) filterByKey(rows rowSet, accept func(key []byte) bool) (rowSet, error) {
 	var accepted []uint32
 	for row := range rows.all() {
-		record, err := w.loadRecord(row)
+		record, err := o.loadRecord(row)
 		if err != nil {
 			return rowSet{}, err
 		}
-		if w.key, err = w.order[0].appendKey(w.key[:0], row, &record); err != nil {
+		if o.key, err = o.order[0].appendKey(o.key[:0], row, &record); err != nil {
 			return rowSet{}, err
 		}
-		if accept(w.key) {
+		if accept(o.key) {
 			accepted = append(accepted, row)
 		}
 	}
@@ -172,30 +172,30 @@ func (w *orderedScan) filterByKey(rows rowSet, accept func(key []byte) bool) (ro
 
 // withoutValue returns the matches that have nothing to sort by: no value at all, or only values of
 // other kinds.
-func (w *orderedScan) withoutValue() (rowSet, error) {
-	f := w.order[0].field
-	present, err := w.rowsWithMeta(markPresent, f.number)
+func (o *orderedScan) withoutValue() (rowSet, error) {
+	f := o.order[0].field
+	present, err := o.rowsWithMeta(markPresent, f.number)
 	if err != nil {
 		return rowSet{}, err
 	}
-	g := newRowSetBuilder(w.rowLimit)
-	g.addSet(w.rows.without(present))
+	g := newRowSetBuilder(o.rowLimit)
+	g.addSet(o.rows.without(present))
 	kinds := []byte{markNull, markEmpty}
-	if by := w.order[0].By; by != ByText && by != ByValue {
+	if by := o.order[0].By; by != ByText && by != ByValue {
 		kinds = append(kinds, markText)
 	}
 	for _, kind := range kinds {
-		others := w.iterateTerms(fieldKey(f.number, []byte{kind}), fieldKey(f.number, []byte{kind + 1}), false)
+		others := o.iterateTerms(fieldKey(f.number, []byte{kind}), fieldKey(f.number, []byte{kind + 1}), false)
 		for others.next() {
-			if err := w.spend(1); err != nil {
+			if err := o.spend(1); err != nil {
 				return rowSet{}, err
 			}
-			rows := w.matchingRows(others.blocks)
-			none, err := w.filterByKey(rows.and(w.multiValued), func(key []byte) bool { return key[0] == keyMissing })
+			rows := o.matchingRows(others.blocks)
+			none, err := o.filterByKey(rows.and(o.multiValued), func(key []byte) bool { return key[0] == keyMissing })
 			if err != nil {
 				return rowSet{}, err
 			}
-			g.addSet(rows.without(w.multiValued))
+			g.addSet(rows.without(o.multiValued))
 			g.addSet(none)
 		}
 		if others.err != nil {
@@ -205,16 +205,16 @@ func (w *orderedScan) withoutValue() (rowSet, error) {
 	return g.build(), nil
 }
 
-func (w *orderedScan) scanTexts() error {
-	first := &w.order[0]
-	texts, err := w.iterateTexts(first.field, nil, first.Descending)
+func (o *orderedScan) scanTexts() error {
+	first := &o.order[0]
+	texts, err := o.iterateTexts(first.field, nil, first.Descending)
 	if err != nil {
 		return err
 	}
 	var key []byte
-	for !w.stopped && texts.next() {
+	for !o.stopped && texts.next() {
 		key = appendPlainTerm(append(key[:0], keyPresent), texts.text, true)
-		if err := w.emitGroup(key, texts.blocks); err != nil {
+		if err := o.emitGroup(key, texts.blocks); err != nil {
 			return err
 		}
 	}
@@ -222,14 +222,14 @@ func (w *orderedScan) scanTexts() error {
 }
 
 // scanStrings is like scanTexts, but skips numbers.
-func (w *orderedScan) scanStrings() error {
-	first := &w.order[0]
-	from, to := w.keyRange(markText)
-	texts := &sortedRun{s: w.searcher, f: first.field, reverse: first.Descending, terms: w.iterateTerms(from, to, first.Descending)}
+func (o *orderedScan) scanStrings() error {
+	first := &o.order[0]
+	from, to := o.keyRange(markText)
+	texts := &sortedRun{s: o.searcher, f: first.field, reverse: first.Descending, terms: o.iterateTerms(from, to, first.Descending)}
 	var key []byte
-	for !w.stopped && texts.next() {
+	for !o.stopped && texts.next() {
 		key = appendPlainTerm(append(key[:0], keyPresent), texts.text, true)
-		if err := w.emitGroup(key, texts.blocks); err != nil {
+		if err := o.emitGroup(key, texts.blocks); err != nil {
 			return err
 		}
 	}
@@ -237,51 +237,51 @@ func (w *orderedScan) scanStrings() error {
 }
 
 // keyRange returns the range of keys in which matches can have terms with the given marker.
-func (w *orderedScan) keyRange(mark byte) (from, to []byte) {
-	first := &w.order[0]
+func (o *orderedScan) keyRange(mark byte) (from, to []byte) {
+	first := &o.order[0]
 	if first.bounds != nil && first.bounds.isNumeric() == (mark == markNumber) {
 		return first.bounds.keyRange(mark)
 	}
 	return fieldKey(first.field.number, []byte{mark}), fieldKey(first.field.number, []byte{mark + 1})
 }
 
-func (w *orderedScan) scanNumbers() error {
-	first := &w.order[0]
-	from, to := w.keyRange(markNumber)
-	numbers := w.iterateTerms(from, to, first.Descending)
+func (o *orderedScan) scanNumbers() error {
+	first := &o.order[0]
+	from, to := o.keyRange(markNumber)
+	numbers := o.iterateTerms(from, to, first.Descending)
 	var key, last []byte
 	var blocks []postingBlock // blocks of consecutive numbers with the same sort key
-	for !w.stopped && numbers.next() {
+	for !o.stopped && numbers.next() {
 		var err error
 		if key, _, err = first.appendTermKey(key[:0], numbers.term); err != nil {
 			return err
 		}
 		if len(blocks) > 0 && !bytes.Equal(key, last) {
-			if err := w.emitGroup(last, blocks); err != nil {
+			if err := o.emitGroup(last, blocks); err != nil {
 				return err
 			}
 			blocks = blocks[:0]
 		}
 		last, blocks = append(last[:0], key...), append(blocks, numbers.blocks...)
 	}
-	if numbers.err != nil || len(blocks) == 0 || w.stopped {
+	if numbers.err != nil || len(blocks) == 0 || o.stopped {
 		return numbers.err
 	}
-	return w.emitGroup(last, blocks)
+	return o.emitGroup(last, blocks)
 }
 
-func (w *orderedScan) scanIDs() error {
-	ids := w.ids.Cursor()
+func (o *orderedScan) scanIDs() error {
+	ids := o.ids.Cursor()
 	first, next := ids.First, ids.Next
-	if w.order[0].Descending {
+	if o.order[0].Descending {
 		first, next = ids.Last, ids.Prev
 	}
 	var rows []uint32 // the rows of one document, or of all its extension items
 	var document []byte
-	for ok := first(); ok && !w.stopped; ok = next() {
-		err := w.spend(1)
+	for ok := first(); ok && !o.stopped; ok = next() {
+		err := o.spend(1)
 		if of := documentOf(ids.Key()); err == nil && !bytes.Equal(of, document) {
-			err = w.emitMatching(rows)
+			err = o.emitMatching(rows)
 			rows, document = rows[:0], append(document[:0], of...)
 		}
 		if err == nil {
@@ -291,19 +291,19 @@ func (w *orderedScan) scanIDs() error {
 			return err
 		}
 	}
-	if err := ids.Err(); err != nil || w.stopped {
+	if err := ids.Err(); err != nil || o.stopped {
 		return err
 	}
-	return w.emitMatching(rows)
+	return o.emitMatching(rows)
 }
 
 // emitMatching yields those of the given rows that match the query.
-func (w *orderedScan) emitMatching(rows []uint32) error {
-	g := newRowSetBuilder(w.rowLimit)
+func (o *orderedScan) emitMatching(rows []uint32) error {
+	g := newRowSetBuilder(o.rowLimit)
 	for _, row := range rows {
-		if w.rows.has(row) {
+		if o.rows.has(row) {
 			g.add(row)
 		}
 	}
-	return w.emit(g.build())
+	return o.emit(g.build())
 }

@@ -35,22 +35,22 @@ func notSpatial(f *Field) error {
 
 // matchesShape reports whether an indexed shape has the requested relation. For Disjoint it tests
 // for intersection, and searchSpatial takes the complement.
-func (r *spatialFilter) matchesShape(shape *geo.Shape) bool {
-	switch r.relation {
+func (f *spatialFilter) matchesShape(shape *geo.Shape) bool {
+	switch f.relation {
 	case Within:
-		return r.space.Within(shape, r.shape)
+		return f.space.Within(shape, f.shape)
 	case Contains:
-		return r.space.Within(r.shape, shape)
+		return f.space.Within(f.shape, shape)
 	default:
-		return r.space.Intersects(shape, r.shape)
+		return f.space.Intersects(shape, f.shape)
 	}
 }
 
-func (r *spatialFilter) matchesPoint(p geo.Point) bool {
-	if r.relation == Contains {
-		return r.matchesShape(geo.PointShape(p))
+func (f *spatialFilter) matchesPoint(p geo.Point) bool {
+	if f.relation == Contains {
+		return f.matchesShape(geo.PointShape(p))
 	}
-	return r.space.ContainsPoint(r.shape, p)
+	return f.space.ContainsPoint(f.shape, p)
 }
 
 // searchSpatial returns the rows that match a Spatial query.

@@ -132,6 +132,6 @@ func (f *Field) shapeOf(term []byte) (*geo.Shape, error) {
 		}
 		return f.normalizeShape(shape, UnitOfField), nil
 	default:
-		return nil, nil //nolint:nilnil // no shape is no error
+		return nil, nil //nolint:nilnil // a missing shape is not an error
 	}
 }

@@ -67,8 +67,8 @@ func lengthsDifferTooMuch(a, b int, similarityMin float64) bool {
 	return float64(max(a, b)-min(a, b)) > (1-similarityMin)*float64(min(a, b))+1e-9
 }
 
-func (l *FuzzyOptions) similarity(a, b []byte) float64 {
-	switch l.Distance {
+func (o *FuzzyOptions) similarity(a, b []byte) float64 {
+	switch o.Distance {
 	case JaroWinkler:
 		return text.JaroWinkler(a, b)
 	case NGram:
@@ -100,21 +100,21 @@ func suggestionOrder(byFrequency bool) func(a, b suggestion) int {
 	}
 }
 
-func (b *topSuggestions) add(a suggestion) {
-	if b.all = append(b.all, a); len(b.all) >= min(2*b.limit, math.MaxInt32) && len(b.all) > 64 {
-		b.truncate()
+func (s *topSuggestions) add(a suggestion) {
+	if s.all = append(s.all, a); len(s.all) >= min(2*s.limit, math.MaxInt32) && len(s.all) > 64 {
+		s.truncate()
 	}
 }
 
-func (b *topSuggestions) truncate() {
-	slices.SortFunc(b.all, b.order)
-	b.all = b.all[:min(len(b.all), b.limit)]
+func (s *topSuggestions) truncate() {
+	slices.SortFunc(s.all, s.order)
+	s.all = s.all[:min(len(s.all), s.limit)]
 }
 
-func (b *topSuggestions) terms() []Term {
-	b.truncate()
-	terms := make([]Term, len(b.all))
-	for i, a := range b.all {
+func (s *topSuggestions) terms() []Term {
+	s.truncate()
+	terms := make([]Term, len(s.all))
+	for i, a := range s.all {
 		terms[i] = a.Term
 	}
 	return terms

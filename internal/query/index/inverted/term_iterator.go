@@ -51,51 +51,51 @@ func (r *Reader) iterateTerms(from, to []byte, reverse bool) *termIterator {
 
 // next advances to the next term. It returns false at the end, or after an error, which is in
 // w.err.
-func (w *termIterator) next() bool {
-	w.term, w.blocks = nil, w.blocks[:0]
-	for ; w.cursor.Valid(); w.step() {
-		key := w.cursor.Key()
-		if !w.isInside(key) {
+func (i *termIterator) next() bool {
+	i.term, i.blocks = nil, i.blocks[:0]
+	for ; i.cursor.Valid(); i.step() {
+		key := i.cursor.Key()
+		if !i.isInside(key) {
 			break
 		}
 		if len(key) <= fieldBytes+blockBytes {
-			w.err = errTerm
+			i.err = errTerm
 			return false
 		}
 		end := len(key) - blockBytes
-		if w.term == nil {
-			w.term = key[fieldBytes:end]
-		} else if !bytes.Equal(w.term, key[fieldBytes:end]) {
+		if i.term == nil {
+			i.term = key[fieldBytes:end]
+		} else if !bytes.Equal(i.term, key[fieldBytes:end]) {
 			break
 		}
 		if number := blockNumber(key[end:]); number < countsFlag {
-			w.blocks = append(w.blocks, postingBlock{number, w.cursor.Value()})
+			i.blocks = append(i.blocks, postingBlock{number, i.cursor.Value()})
 		}
 	}
-	w.err = w.cursor.Err()
-	return w.err == nil && w.term != nil
+	i.err = i.cursor.Err()
+	return i.err == nil && i.term != nil
 }
 
-func (w *termIterator) step() {
-	if w.reverse {
-		w.cursor.Prev()
+func (i *termIterator) step() {
+	if i.reverse {
+		i.cursor.Prev()
 	} else {
-		w.cursor.Next()
+		i.cursor.Next()
 	}
 }
 
-func (w *termIterator) isInside(key []byte) bool {
-	if w.reverse {
-		return bytes.Compare(key, w.from) >= 0
+func (i *termIterator) isInside(key []byte) bool {
+	if i.reverse {
+		return bytes.Compare(key, i.from) >= 0
 	}
-	return bytes.Compare(key, w.to) < 0
+	return bytes.Compare(key, i.to) < 0
 }
 
 func blockNumber(b []byte) uint32 { return uint32(b[0])<<16 | uint32(b[1])<<8 | uint32(b[2]) }
 
 // firstRow returns some row that has the current term.
-func (w *termIterator) firstRow() uint32 {
-	return w.blocks[0].number<<blockBits | uint32(firstInBlock(w.blocks[0].rows))
+func (i *termIterator) firstRow() uint32 {
+	return i.blocks[0].number<<blockBits | uint32(firstInBlock(i.blocks[0].rows))
 }
 
 // firstRow returns the first row in an entry of the terms tree.

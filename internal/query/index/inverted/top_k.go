@@ -29,19 +29,19 @@ type scoredRow struct {
 }
 
 // compare orders rows by descending score, and then by row number.
-func (a scoredRow) compare(b scoredRow) int {
+func (r scoredRow) compare(b scoredRow) int {
 	switch {
-	case a.score > b.score:
+	case r.score > b.score:
 		return -1
-	case a.score < b.score:
+	case r.score < b.score:
 		return 1
-	case a.score != b.score || a.score == 0: // NaN or zero: order them exactly as appendScore does
+	case r.score != b.score || r.score == 0: // NaN or zero: order them exactly as appendScore does
 		var x, y [8]byte
-		if c := bytes.Compare(appendScore(x[:0], a.score), appendScore(y[:0], b.score)); c != 0 {
+		if c := bytes.Compare(appendScore(x[:0], r.score), appendScore(y[:0], b.score)); c != 0 {
 			return c
 		}
 	}
-	return cmp.Compare(a.row, b.row)
+	return cmp.Compare(r.row, b.row)
 }
 
 // defaultTopK is the number of rows to find in the first pass if the caller gives no estimate. It
@@ -55,21 +55,21 @@ func defaultTopK() int {
 
 // ranked yields the rows by descending score, with ties in row order. expected is the number of
 // rows that the caller will probably take, or 0 if unknown. Taking more causes further passes.
-func (c *scorer) ranked(expected int) iter.Seq2[uint32, error] {
+func (s *scorer) ranked(expected int) iter.Seq2[uint32, error] {
 	return func(yield func(uint32, error) bool) {
 		n := expected
 		if n <= 0 {
 			n = defaultTopK()
 		}
-		for left := c.rows.count; left > 0; n *= 8 { // a caller that takes more than expected usually takes many
+		for left := s.rows.count; left > 0; n *= 8 { // a caller that takes more than expected usually takes many
 			n = min(n, heapRowsMax())
-			best, err := c.topAfter(c.last, n)
+			best, err := s.topAfter(s.last, n)
 			if err != nil {
 				yield(0, err)
 				return
 			}
-			for _, c.last = range best {
-				if !yield(c.last.row, nil) {
+			for _, s.last = range best {
+				if !yield(s.last.row, nil) {
 					return
 				}
 			}
@@ -82,24 +82,24 @@ func (c *scorer) ranked(expected int) iter.Seq2[uint32, error] {
 
 // topAfter returns the best n rows that rank after last, or the best n overall if last is not
 // valid.
-func (c *scorer) topAfter(last scoredRow, n int) ([]scoredRow, error) {
-	best := make([]scoredRow, 0, min(c.rows.count, 2*n))
-	pruner := c.newPruner()
-	for at, ok := c.rows.next(0); ok; at, ok = c.rows.next(at + 1) {
-		c.moveToWindow(at)
-		rows := c.rows.window(at)
+func (s *scorer) topAfter(last scoredRow, n int) ([]scoredRow, error) {
+	best := make([]scoredRow, 0, min(s.rows.count, 2*n))
+	pruner := s.newPruner()
+	for at, ok := s.rows.next(0); ok; at, ok = s.rows.next(at + 1) {
+		s.moveToWindow(at)
+		rows := s.rows.window(at)
 		pruner.prune(&rows)
-		if err := c.spend(1 + countBits(rows[:])); err != nil {
+		if err := s.spend(1 + countBits(rows[:])); err != nil {
 			return nil, err
 		}
 		if rows == (window{}) {
 			continue
 		}
-		if err := c.scoreWindow(&rows); err != nil {
+		if err := s.scoreWindow(&rows); err != nil {
 			return nil, err
 		}
 		for low := range rows.all() {
-			next := scoredRow{c.scores[low], at*windowRows + low, true}
+			next := scoredRow{s.scores[low], at*windowRows + low, true}
 			if next.score < pruner.threshold.score && pruner.threshold.valid {
 				continue // the common case
 			}
@@ -132,10 +132,10 @@ type topKPruner struct {
 // minimal subsets.
 const prunerClausesMax = 6
 
-func (c *scorer) newPruner() *topKPruner {
+func (s *scorer) newPruner() *topKPruner {
 	h := &topKPruner{sufficient: []uint{0}}
-	for i := range c.clauses {
-		h.clauses = append(h.clauses, &c.clauses[i])
+	for i := range s.clauses {
+		h.clauses = append(h.clauses, &s.clauses[i])
 	}
 	slices.SortStableFunc(h.clauses, func(a, b *clauseScorer) int { return cmp.Compare(b.maxScore, a.maxScore) })
 	if len(h.clauses) > prunerClausesMax {
@@ -148,42 +148,42 @@ func (c *scorer) newPruner() *topKPruner {
 }
 
 // raiseThreshold sets a new kth best row and recomputes the minimal sufficient subsets.
-func (h *topKPruner) raiseThreshold(threshold scoredRow) {
-	h.threshold, h.sufficient = threshold, h.sufficient[:0]
-	for subset := range uint(1) << len(h.clauses) {
-		minimal := h.canCompete(subset)
+func (k *topKPruner) raiseThreshold(threshold scoredRow) {
+	k.threshold, k.sufficient = threshold, k.sufficient[:0]
+	for subset := range uint(1) << len(k.clauses) {
+		minimal := k.canCompete(subset)
 		for left := subset; left != 0; left &= left - 1 {
-			minimal = minimal && !h.canCompete(subset&^(left&-left))
+			minimal = minimal && !k.canCompete(subset&^(left&-left))
 		}
 		if minimal {
-			h.sufficient = append(h.sufficient, subset)
+			k.sufficient = append(k.sufficient, subset)
 		}
 	}
 }
 
 // canCompete reports whether a row that matches only this subset of clauses can score above the
 // threshold. An equal score is not enough, because the later row loses the tie.
-func (h *topKPruner) canCompete(subset uint) bool {
+func (k *topKPruner) canCompete(subset uint) bool {
 	const rounding = 1 + 1e-9 // allows for rounding differences that depend on the order of addition
-	bound := h.restMax
+	bound := k.restMax
 	for ; subset != 0; subset &= subset - 1 {
-		bound += h.clauses[bits.TrailingZeros(subset)].maxScore
+		bound += k.clauses[bits.TrailingZeros(subset)].maxScore
 	}
-	return h.threshold.score <= 0 || math.IsNaN(h.threshold.score) || bound*rounding > h.threshold.score
+	return k.threshold.score <= 0 || math.IsNaN(k.threshold.score) || bound*rounding > k.threshold.score
 }
 
 // prune removes the non-competitive rows from rows, which must belong to the current window of the
 // clauses.
-func (h *topKPruner) prune(rows *window) {
-	if len(h.sufficient) == 1 && h.sufficient[0] == 0 {
+func (k *topKPruner) prune(rows *window) {
+	if len(k.sufficient) == 1 && k.sufficient[0] == 0 {
 		return
 	}
 	for i := range rows {
 		competitive := uint64(0)
-		for _, subset := range h.sufficient {
+		for _, subset := range k.sufficient {
 			all := rows[i]
 			for ; subset != 0; subset &= subset - 1 {
-				all &= h.clauses[bits.TrailingZeros(subset)].current[i]
+				all &= k.clauses[bits.TrailingZeros(subset)].current[i]
 			}
 			competitive |= all
 		}

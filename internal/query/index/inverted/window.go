@@ -96,23 +96,23 @@ func (s *searcher) newCountReader(field uint16, term []byte) *countReader {
 }
 
 // load reads the counts of the given rows of a window. Ascending access is the cheapest.
-func (n *countReader) load(number uint32, rows *window) error {
-	if n.key == nil || n.loaded && n.window == number && n.rows == *rows {
+func (r *countReader) load(number uint32, rows *window) error {
+	if r.key == nil || r.loaded && r.window == number && r.rows == *rows {
 		return nil
 	}
-	stored, err := n.findBlock(number)
-	n.window, n.rows, n.loaded = number, *rows, err == nil
+	stored, err := r.findBlock(number)
+	r.window, r.rows, r.loaded = number, *rows, err == nil
 	const searchCost = 8 // searching for one count costs as much as decoding this many
 	if countBits(rows[:])*searchCost < len(stored)/countBytes {
 		for low := range rows.all() {
-			n.counts[low] = countIn(stored, low)
+			r.counts[low] = countIn(stored, low)
 		}
 		return err
 	}
-	clear(n.counts[:])
+	clear(r.counts[:])
 	for ; len(stored) >= countBytes; stored = stored[countBytes:] {
 		v := uint32(stored[0]) | uint32(stored[1])<<8 | uint32(stored[2])<<16
-		n.counts[v%windowRows] = uint16(v / windowRows)
+		r.counts[v%windowRows] = uint16(v / windowRows)
 	}
 	return err
 }
@@ -139,16 +139,16 @@ func countIn(stored []byte, low uint32) uint16 {
 
 // findBlock returns the stored counts of a window. They are usually in the entry after the previous
 // one, which needs no seek.
-func (n *countReader) findBlock(window uint32) ([]byte, error) {
-	c, forward := &n.cursor, n.loaded && n.window < window
-	n.key = appendBlockNumber(n.key[:len(n.key)-blockBytes], window|countsFlag)
-	if forward && c.Valid() && bytes.Compare(c.Key(), n.key) < 0 {
-		forward = c.Next() && bytes.Compare(c.Key(), n.key) >= 0
+func (r *countReader) findBlock(window uint32) ([]byte, error) {
+	c, forward := &r.cursor, r.loaded && r.window < window
+	r.key = appendBlockNumber(r.key[:len(r.key)-blockBytes], window|countsFlag)
+	if forward && c.Valid() && bytes.Compare(c.Key(), r.key) < 0 {
+		forward = c.Next() && bytes.Compare(c.Key(), r.key) >= 0
 	}
 	if !forward || !c.Valid() {
-		c.Seek(n.key)
+		c.Seek(r.key)
 	}
-	if !c.Valid() || !bytes.Equal(c.Key(), n.key) {
+	if !c.Valid() || !bytes.Equal(c.Key(), r.key) {
 		return nil, c.Err()
 	}
 	return c.Value(), c.Err()

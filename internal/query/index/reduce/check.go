@@ -85,19 +85,19 @@ func (c *checker) readDocuments() {
 	c.fail(cursor.Err())
 }
 
-func (g *contributions) add(document uint64, data []byte) {
-	g.rows++
-	g.digest += mix(document)
+func (c *contributions) add(document uint64, data []byte) {
+	c.rows++
+	c.digest += mix(document)
 	if len(data) == 0 {
 		return
 	}
 	d := decoder{src: data}
-	g.count += int64(d.uint())
+	c.count += int64(d.uint())
 	for i := 0; d.more(); i++ {
-		if i == len(g.totals) {
-			g.totals = append(g.totals, decimal{})
+		if i == len(c.totals) {
+			c.totals = append(c.totals, decimal{})
 		}
-		g.totals[i] = g.totals[i].add(d.decimal())
+		c.totals[i] = c.totals[i].add(d.decimal())
 	}
 }
 

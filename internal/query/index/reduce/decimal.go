@@ -113,37 +113,37 @@ func decimalFromBig(digits *big.Int, exponent int32) decimal {
 	return decimal{digits: digits.Int64(), exponent: exponent}
 }
 
-func (a decimal) negate() decimal {
-	if a.wide != nil {
-		return decimal{exponent: a.exponent, wide: new(big.Int).Neg(a.wide)}
+func (d decimal) negate() decimal {
+	if d.wide != nil {
+		return decimal{exponent: d.exponent, wide: new(big.Int).Neg(d.wide)}
 	}
-	if a.digits == math.MinInt64 {
-		return decimalFromBig(new(big.Int).Neg(big.NewInt(a.digits)), a.exponent)
+	if d.digits == math.MinInt64 {
+		return decimalFromBig(new(big.Int).Neg(big.NewInt(d.digits)), d.exponent)
 	}
-	a.digits = -a.digits
-	return a
+	d.digits = -d.digits
+	return d
 }
 
-func (a decimal) add(b decimal) decimal {
+func (d decimal) add(b decimal) decimal {
 	switch {
-	case a.wide != nil || b.wide != nil:
-		return a.addWide(b)
+	case d.wide != nil || b.wide != nil:
+		return d.addWide(b)
 	case b.digits == 0:
-		return a
-	case a.digits == 0:
+		return d
+	case d.digits == 0:
 		return b
-	case a.exponent < b.exponent:
-		a, b = b, a
+	case d.exponent < b.exponent:
+		d, b = b, d
 	}
-	shift := int(a.exponent - b.exponent)
+	shift := int(d.exponent - b.exponent)
 	if shift >= len(powersOfTen) {
-		return a.addWide(b)
+		return d.addWide(b)
 	}
-	high, low := bits.Mul64(magnitude(a.digits), uint64(powersOfTen[shift]))
-	scaled := a.digits * powersOfTen[shift]
+	high, low := bits.Mul64(magnitude(d.digits), uint64(powersOfTen[shift]))
+	scaled := d.digits * powersOfTen[shift]
 	sum := scaled + b.digits
 	if high != 0 || low > math.MaxInt64 || (scaled^sum)&(b.digits^sum) < 0 {
-		return a.addWide(b)
+		return d.addWide(b)
 	}
 	return decimal{digits: sum, exponent: b.exponent}
 }
@@ -155,37 +155,37 @@ func magnitude(x int64) uint64 {
 	return uint64(x)
 }
 
-func (a decimal) addWide(b decimal) decimal {
-	if a.exponent < b.exponent {
-		a, b = b, a
+func (d decimal) addWide(b decimal) decimal {
+	if d.exponent < b.exponent {
+		d, b = b, d
 	}
-	scale := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(a.exponent-b.exponent)), nil)
-	sum := scale.Mul(scale, a.big())
+	scale := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(d.exponent-b.exponent)), nil)
+	sum := scale.Mul(scale, d.big())
 	return decimalFromBig(sum.Add(sum, b.big()), b.exponent)
 }
 
-func (a decimal) big() *big.Int {
-	if a.wide != nil {
-		return a.wide
+func (d decimal) big() *big.Int {
+	if d.wide != nil {
+		return d.wide
 	}
-	return big.NewInt(a.digits)
+	return big.NewInt(d.digits)
 }
 
 // appendText appends a as a JSON number. The text is the same for all representations of a. A sum
 // outside the range of float64 is clamped to it, because JSON parsers accept no more, and a number
 // with more than digitsMax digits is rounded to the nearest float64.
-func (a decimal) appendText(dst []byte) []byte {
+func (d decimal) appendText(dst []byte) []byte {
 	var buf [numberBytes]byte
 	var digits []byte
-	if a.wide != nil {
-		digits = a.wide.Append(buf[:0], 10)
+	if d.wide != nil {
+		digits = d.wide.Append(buf[:0], 10)
 	} else {
-		digits = strconv.AppendInt(buf[:0], a.digits, 10)
+		digits = strconv.AppendInt(buf[:0], d.digits, 10)
 	}
 	if digits[0] == '-' {
 		dst, digits = append(dst, '-'), digits[1:]
 	}
-	exponent := int(a.exponent)
+	exponent := int(d.exponent)
 	for len(digits) > 1 && digits[len(digits)-1] == '0' {
 		digits, exponent = digits[:len(digits)-1], exponent+1
 	}

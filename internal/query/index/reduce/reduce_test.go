@@ -105,7 +105,7 @@ type flusher interface {
 // resultTracker applies the reported changes to a copy of the results, as an index does.
 type resultTracker map[reduce.GroupID]string
 
-func (f resultTracker) flush(t rapid.TB, e *storagetest.Env, w flusher) {
+func (r resultTracker) flush(t rapid.TB, e *storagetest.Env, w flusher) {
 	t.Helper()
 	last := reduce.GroupID(0)
 	must(t, e.Update(func(tx *storage.WriteTx) error {
@@ -114,12 +114,12 @@ func (f resultTracker) flush(t rapid.TB, e *storagetest.Env, w flusher) {
 				t.Errorf("group %d was reported after %d", c.Group, last)
 			}
 			last = c.Group
-			before, was := f[c.Group]
-			delete(f, c.Group)
+			before, was := r[c.Group]
+			delete(r, c.Group)
 			if c.Row != nil {
-				f[c.Group] = string(c.Row.Text())
+				r[c.Group] = string(c.Row.Text())
 			}
-			if c.Err == nil && (!was && c.Row == nil || was && c.Row != nil && before == f[c.Group]) {
+			if c.Err == nil && (!was && c.Row == nil || was && c.Row != nil && before == r[c.Group]) {
 				t.Errorf("group %d was reported without a change: %s", c.Group, c.Row.Text())
 			}
 			return nil
@@ -128,7 +128,7 @@ func (f resultTracker) flush(t rapid.TB, e *storagetest.Env, w flusher) {
 }
 
 // check compares the reported results with the stored ones and with want, and runs View.Check.
-func (f resultTracker) check(t rapid.TB, e *storagetest.Env, want []string) {
+func (r resultTracker) check(t rapid.TB, e *storagetest.Env, want []string) {
 	t.Helper()
 	must(t, e.View(func(tx *storage.ReadTx) error {
 		v := reduce.NewView(tx)
@@ -142,12 +142,12 @@ func (f resultTracker) check(t rapid.TB, e *storagetest.Env, want []string) {
 				stored[c.Group] = string(c.Row.Text())
 			}
 		}
-		if !maps.Equal(f, stored) {
-			t.Errorf("reported %v\nstored   %v", f, stored)
+		if !maps.Equal(r, stored) {
+			t.Errorf("reported %v\nstored   %v", r, stored)
 		}
 		return nil
 	}))
-	got := slices.Sorted(maps.Values(f))
+	got := slices.Sorted(maps.Values(r))
 	slices.Sort(want)
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %v\nwant %v", got, want)

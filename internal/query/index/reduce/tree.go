@@ -42,7 +42,7 @@ type treeAggregator struct {
 	// The following fields belong to the group that is being finished.
 	tree      *btree.Tree
 	counters  *idCounters
-	ctx       context.Context //nolint:containedctx // of one call of finish
+	ctx       context.Context //nolint:containedctx // the struct lives for one call
 	group     GroupID
 	key       []byte
 	value     []byte

@@ -53,19 +53,19 @@ const (
 
 // PathsFromDocument returns the paths from a document to the results that it contributes to, at
 // most pathsMax. id must be lowercase.
-func (g *Inspector) PathsFromDocument(id string) (paths []TreePath, err error) {
-	c := g.View.documents.Cursor()
+func (in *Inspector) PathsFromDocument(id string) (paths []TreePath, err error) {
+	c := in.View.documents.Cursor()
 	// the document, or each of its extension items
 	for ok := c.Seek([]byte(id)); ok && documentOf(c.Key()) == id; ok = c.Next() {
 		d := decoder{src: c.Value()}
 		for number := d.uint(); d.more() && len(paths) < pathsMax; {
 			group, data := GroupID(d.uint()), d.bytes()
-			w, ok, err := g.path(group, number)
+			w, ok, err := in.path(group, number)
 			if err == nil && !ok {
 				err = &CorruptError{Tree: groupsTree, Group: group, Why: "a document has rows of a group that is not there"}
 			}
 			if err == nil {
-				err = g.setMapResult(&w, number, data)
+				err = in.setMapResult(&w, number, data)
 			}
 			if err != nil {
 				return nil, err
@@ -79,7 +79,7 @@ func (g *Inspector) PathsFromDocument(id string) (paths []TreePath, err error) {
 	if err := c.Err(); err != nil {
 		return nil, err
 	}
-	return paths, g.resolveDocumentIDs()
+	return paths, in.resolveDocumentIDs()
 }
 
 // documentOf returns the document ID in a key. For an extension item, a zero byte and a hash follow
@@ -94,9 +94,9 @@ func documentOf(key []byte) string {
 const pathsMax = 64
 
 // setMapResult sets w.MapResult to the contribution of the document with the given number.
-func (g *Inspector) setMapResult(w *TreePath, number uint64, data []byte) (err error) {
-	if g.Totals != nil {
-		w.MapResult, err = g.Totals.contributionJSON(w.key, data)
+func (in *Inspector) setMapResult(w *TreePath, number uint64, data []byte) (err error) {
+	if in.Totals != nil {
+		w.MapResult, err = in.Totals.contributionJSON(w.key, data)
 		return err
 	}
 	leaf := w.Nodes[len(w.Nodes)-1]
@@ -111,28 +111,28 @@ func (g *Inspector) setMapResult(w *TreePath, number uint64, data []byte) (err e
 // PathToGroup returns the path to the result of the group with the given key, or false if there is
 // no such group. If through is the Number of an item, the path leads through that item; if it is 0,
 // the path has only the root.
-func (g *Inspector) PathToGroup(key []jsondoc.Value, through uint64) (w TreePath, ok bool, err error) {
+func (in *Inspector) PathToGroup(key []jsondoc.Value, through uint64) (w TreePath, ok bool, err error) {
 	var k []byte
 	for _, v := range key {
 		k = AppendKey(k, v)
 	}
-	value, ok, err := g.View.keys.Get(lookupKey(nil, k))
+	value, ok, err := in.View.keys.Get(lookupKey(nil, k))
 	if err != nil || !ok {
 		return w, false, err
 	}
 	group, _ := decodeGroup(value)
-	if w, ok, err = g.path(group, through); err == nil {
-		err = g.resolveDocumentIDs()
+	if w, ok, err = in.path(group, through); err == nil {
+		err = in.resolveDocumentIDs()
 	}
 	return w, ok, err
 }
 
 // FirstGroups returns the keys and results of the first count groups, without nodes.
-func (g *Inspector) FirstGroups(count int) (paths []TreePath, err error) {
+func (in *Inspector) FirstGroups(count int) (paths []TreePath, err error) {
 	if count == 0 {
 		return nil, nil
 	}
-	for r, err := range g.View.records(0) {
+	for r, err := range in.View.records(0) {
 		if err != nil {
 			return nil, err
 		}
@@ -163,8 +163,8 @@ func keyText(key []byte) (text []byte, err error) {
 
 // path returns the path from the root of a group to the leaf for the document number through, or
 // only the root if through is 0.
-func (g *Inspector) path(group GroupID, through uint64) (w TreePath, ok bool, err error) {
-	value, ok, err := g.View.groups.Get(appendGroup(nil, group))
+func (in *Inspector) path(group GroupID, through uint64) (w TreePath, ok bool, err error) {
+	value, ok, err := in.View.groups.Get(appendGroup(nil, group))
 	if err != nil || !ok {
 		return w, false, err
 	}
@@ -173,7 +173,7 @@ func (g *Inspector) path(group GroupID, through uint64) (w TreePath, ok bool, er
 		return w, false, err
 	}
 	w.Result, w.key = r.result, r.key
-	if w.Key, err = keyText(r.key); err != nil || g.Totals != nil || len(r.state) == 0 {
+	if w.Key, err = keyText(r.key); err != nil || in.Totals != nil || len(r.state) == 0 {
 		return w, err == nil, err
 	}
 	level, state := r.state[0], r.state[1:]
@@ -182,7 +182,7 @@ func (g *Inspector) path(group GroupID, through uint64) (w TreePath, ok bool, er
 		if err != nil {
 			return w, false, err
 		}
-		node, err := g.node(group, level, items)
+		node, err := in.node(group, level, items)
 		if err != nil {
 			return w, false, err
 		}
@@ -195,22 +195,22 @@ func (g *Inspector) path(group GroupID, through uint64) (w TreePath, ok bool, er
 			node.Chosen++
 		}
 		w.Nodes = append(w.Nodes, node)
-		if state, err = g.load(group, items[node.Chosen].node); err != nil {
+		if state, err = in.load(group, items[node.Chosen].node); err != nil {
 			return w, false, err
 		}
 		level--
 	}
 }
 
-func (g *Inspector) load(group GroupID, node uint64) ([]byte, error) {
-	value, ok, err := g.View.groups.Get(appendNode(nil, group, node))
+func (in *Inspector) load(group GroupID, node uint64) ([]byte, error) {
+	value, ok, err := in.View.groups.Get(appendNode(nil, group, node))
 	if err == nil && !ok {
 		err = &CorruptError{Tree: groupsTree, Group: group, Why: "a node that is not there"}
 	}
 	return value, err
 }
 
-func (g *Inspector) node(group GroupID, level uint8, items []item) (Node, error) {
+func (in *Inspector) node(group GroupID, level uint8, items []item) (Node, error) {
 	n := Node{Level: int(level), Chosen: -1, Items: make([]NodeItem, len(items))}
 	for i, it := range items {
 		n.Items[i] = NodeItem{Number: it.number, Rows: 1}
@@ -218,27 +218,27 @@ func (g *Inspector) node(group GroupID, level uint8, items []item) (Node, error)
 			n.Items[i].Value, _, _ = splitMultiRow(it.data)
 		}
 		if level > 0 {
-			rows, err := g.countRows(group, level-1, it.node)
+			rows, err := in.countRows(group, level-1, it.node)
 			if err != nil {
 				return n, err
 			}
 			n.Items[i].Rows = rows
 			continue
 		}
-		if g.unresolved == nil {
-			g.unresolved = map[uint64][]*NodeItem{}
+		if in.unresolved == nil {
+			in.unresolved = map[uint64][]*NodeItem{}
 		}
-		g.unresolved[it.number] = append(g.unresolved[it.number], &n.Items[i])
+		in.unresolved[it.number] = append(in.unresolved[it.number], &n.Items[i])
 	}
 	return n, nil
 }
 
 // countRows returns the number of rows under a node, or 0 if counting would exceed countedNodesMax.
-func (g *Inspector) countRows(group GroupID, level uint8, node uint64) (rows int, err error) {
-	if g.nodesRead++; g.nodesRead > countedNodesMax {
+func (in *Inspector) countRows(group GroupID, level uint8, node uint64) (rows int, err error) {
+	if in.nodesRead++; in.nodesRead > countedNodesMax {
 		return 0, nil
 	}
-	state, err := g.load(group, node)
+	state, err := in.load(group, node)
 	if err != nil {
 		return 0, err
 	}
@@ -247,7 +247,7 @@ func (g *Inspector) countRows(group GroupID, level uint8, node uint64) (rows int
 		return len(items), err
 	}
 	for _, it := range items {
-		below, err := g.countRows(group, level-1, it.node)
+		below, err := in.countRows(group, level-1, it.node)
 		if err != nil || below == 0 {
 			return 0, err
 		}
@@ -257,19 +257,19 @@ func (g *Inspector) countRows(group GroupID, level uint8, node uint64) (rows int
 }
 
 // resolveDocumentIDs fills in the document IDs of the items in g.unresolved.
-func (g *Inspector) resolveDocumentIDs() error {
-	c := g.View.documents.Cursor()
+func (in *Inspector) resolveDocumentIDs() error {
+	c := in.View.documents.Cursor()
 	scanned := 0
-	for ok := c.First(); ok && len(g.unresolved) > 0 && scanned < scannedDocumentsMax; ok = c.Next() {
+	for ok := c.First(); ok && len(in.unresolved) > 0 && scanned < scannedDocumentsMax; ok = c.Next() {
 		scanned++
 		d := decoder{src: c.Value()}
 		number := d.uint()
-		for _, row := range g.unresolved[number] {
+		for _, row := range in.unresolved[number] {
 			row.Document = documentOf(c.Key())
 		}
-		delete(g.unresolved, number)
+		delete(in.unresolved, number)
 	}
-	clear(g.unresolved)
+	clear(in.unresolved)
 	return c.Err()
 }
 

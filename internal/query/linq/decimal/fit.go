@@ -28,7 +28,7 @@ const (
 
 // truncate removes the given number of trailing digits from w, and classifies them. sticky is true
 // if nonzero digits after those of w have been discarded already.
-func (w uint192) truncate(digits int, sticky bool) (uint192, discarded) {
+func (u uint192) truncate(digits int, sticky bool) (uint192, discarded) {
 	dropped := exact
 	if sticky {
 		dropped = belowHalf
@@ -36,7 +36,7 @@ func (w uint192) truncate(digits int, sticky bool) (uint192, discarded) {
 	for digits > 0 {
 		n := min(digits, chunkDigits)
 		var rem uint64
-		w, rem = w.quo(powersOfTen[n])
+		u, rem = u.quo(powersOfTen[n])
 		midpoint := powersOfTen[n] / 2
 		switch {
 		case rem > midpoint, rem == midpoint && dropped != exact:
@@ -48,7 +48,7 @@ func (w uint192) truncate(digits int, sticky bool) (uint192, discarded) {
 		}
 		digits -= n
 	}
-	return w, dropped
+	return u, dropped
 }
 
 // roundsAway reports whether mode r rounds a number away from zero, given its truncated coefficient

@@ -22,74 +22,74 @@ var powersOfTen = func() (p [chunkDigits + 1]uint64) {
 	return p
 }()
 
-func (w uint192) bitLen() int {
+func (u uint192) bitLen() int {
 	switch {
-	case w.high != 0:
-		return 128 + bits.Len64(w.high)
-	case w.mid != 0:
-		return 64 + bits.Len64(w.mid)
+	case u.high != 0:
+		return 128 + bits.Len64(u.high)
+	case u.mid != 0:
+		return 64 + bits.Len64(u.mid)
 	}
-	return bits.Len64(w.low)
+	return bits.Len64(u.low)
 }
 
-func (w uint192) compare(v uint192) int {
+func (u uint192) compare(v uint192) int {
 	switch {
-	case w == v:
+	case u == v:
 		return 0
-	case w.high < v.high, w.high == v.high && (w.mid < v.mid || w.mid == v.mid && w.low < v.low):
+	case u.high < v.high, u.high == v.high && (u.mid < v.mid || u.mid == v.mid && u.low < v.low):
 		return -1
 	}
 	return 1
 }
 
-func (w uint192) add(v uint192) uint192 {
-	low, carry := bits.Add64(w.low, v.low, 0)
-	mid, carry := bits.Add64(w.mid, v.mid, carry)
-	return uint192{low, mid, w.high + v.high + carry}
+func (u uint192) add(v uint192) uint192 {
+	low, carry := bits.Add64(u.low, v.low, 0)
+	mid, carry := bits.Add64(u.mid, v.mid, carry)
+	return uint192{low, mid, u.high + v.high + carry}
 }
 
 // sub returns w - v. v must not exceed w.
-func (w uint192) sub(v uint192) uint192 {
-	low, borrow := bits.Sub64(w.low, v.low, 0)
-	mid, borrow := bits.Sub64(w.mid, v.mid, borrow)
-	return uint192{low, mid, w.high - v.high - borrow}
+func (u uint192) sub(v uint192) uint192 {
+	low, borrow := bits.Sub64(u.low, v.low, 0)
+	mid, borrow := bits.Sub64(u.mid, v.mid, borrow)
+	return uint192{low, mid, u.high - v.high - borrow}
 }
 
 // mul returns w * factor. The product must fit in 192 bits.
-func (w uint192) mul(factor uint64) uint192 {
-	carryLow, low := bits.Mul64(w.low, factor)
-	carryMid, mid := bits.Mul64(w.mid, factor)
+func (u uint192) mul(factor uint64) uint192 {
+	carryLow, low := bits.Mul64(u.low, factor)
+	carryMid, mid := bits.Mul64(u.mid, factor)
 	mid, carry := bits.Add64(mid, carryLow, 0)
-	return uint192{low, mid, w.high*factor + carryMid + carry}
+	return uint192{low, mid, u.high*factor + carryMid + carry}
 }
 
 // mulPow10 returns w * 10^digits.
-func (w uint192) mulPow10(digits int) uint192 {
+func (u uint192) mulPow10(digits int) uint192 {
 	for digits > chunkDigits {
-		w, digits = w.mul(powersOfTen[chunkDigits]), digits-chunkDigits
+		u, digits = u.mul(powersOfTen[chunkDigits]), digits-chunkDigits
 	}
 	if digits > 0 {
-		w = w.mul(powersOfTen[digits])
+		u = u.mul(powersOfTen[digits])
 	}
-	return w
+	return u
 }
 
 // quo returns the quotient and the remainder of w / v.
-func (w uint192) quo(v uint64) (q uint192, rem uint64) {
-	if w.high != 0 {
-		q.high, rem = w.high/v, w.high%v
+func (u uint192) quo(v uint64) (q uint192, rem uint64) {
+	if u.high != 0 {
+		q.high, rem = u.high/v, u.high%v
 	}
-	if w.mid != 0 || rem != 0 {
-		q.mid, rem = bits.Div64(rem, w.mid, v)
+	if u.mid != 0 || rem != 0 {
+		q.mid, rem = bits.Div64(rem, u.mid, v)
 	}
-	q.low, rem = bits.Div64(rem, w.low, v)
+	q.low, rem = bits.Div64(rem, u.low, v)
 	return q, rem
 }
 
-func (w uint192) big() *big.Int {
-	n := new(big.Int).SetUint64(w.high)
-	n.Or(n.Lsh(n, 64), new(big.Int).SetUint64(w.mid))
-	return n.Or(n.Lsh(n, 64), new(big.Int).SetUint64(w.low))
+func (u uint192) big() *big.Int {
+	n := new(big.Int).SetUint64(u.high)
+	n.Or(n.Lsh(n, 64), new(big.Int).SetUint64(u.mid))
+	return n.Or(n.Lsh(n, 64), new(big.Int).SetUint64(u.low))
 }
 
 // uint192FromBig converts n, which must be non-negative and fit in 192 bits.

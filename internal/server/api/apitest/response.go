@@ -15,24 +15,24 @@ type Response struct {
 }
 
 // Get returns the value at a path of field names and array indexes in the body.
-func (a Response) Get(t testing.TB, path ...any) any {
+func (r Response) Get(t testing.TB, path ...any) any {
 	t.Helper()
 	var v any
-	if err := json.Unmarshal([]byte(a.Body), &v); err != nil {
-		t.Fatalf("body is not valid JSON: %v: %s", err, a.Body)
+	if err := json.Unmarshal([]byte(r.Body), &v); err != nil {
+		t.Fatalf("body is not valid JSON: %v: %s", err, r.Body)
 	}
 	for _, p := range path {
 		switch p := p.(type) {
 		case string:
 			m, ok := v.(map[string]any)
 			if !ok {
-				t.Fatalf("%v: not an object at %q: %s", path, p, a.Body)
+				t.Fatalf("%v: not an object at %q: %s", path, p, r.Body)
 			}
 			v = m[p]
 		case int:
 			l, ok := v.([]any)
 			if !ok || p >= len(l) {
-				t.Fatalf("%v: no entry %d: %s", path, p, a.Body)
+				t.Fatalf("%v: no entry %d: %s", path, p, r.Body)
 			}
 			v = l[p]
 		}
@@ -41,30 +41,30 @@ func (a Response) Get(t testing.TB, path ...any) any {
 }
 
 // WantField fails the test unless the value at path equals want. Numbers are float64.
-func (a Response) WantField(t testing.TB, want any, path ...any) {
+func (r Response) WantField(t testing.TB, want any, path ...any) {
 	t.Helper()
-	if got := a.Get(t, path...); got != want {
-		t.Errorf("%v = %#v, want %#v in %s", path, got, want, a.Body)
+	if got := r.Get(t, path...); got != want {
+		t.Errorf("%v = %#v, want %#v in %s", path, got, want, r.Body)
 	}
 }
 
 // WantError fails the test unless the body is an error of this class whose text contains part.
-func (a Response) WantError(t testing.TB, class, part string) {
+func (r Response) WantError(t testing.TB, class, part string) {
 	t.Helper()
-	typ, _ := a.Get(t, "Type").(string)
+	typ, _ := r.Get(t, "Type").(string)
 	if !strings.HasSuffix(typ, "."+class) {
 		t.Errorf("Type = %q, want the class %s", typ, class)
 	}
-	text, _ := a.Get(t, "Error").(string)
+	text, _ := r.Get(t, "Error").(string)
 	if !strings.Contains(text, part) || !strings.HasPrefix(text, typ) {
 		t.Errorf("Error = %q, want it to begin with the type and contain %q", text, part)
 	}
 }
 
 // RecordETag returns the first Etag field of the body, quoted for a header.
-func (a Response) RecordETag(t *testing.T) string {
+func (r Response) RecordETag(t *testing.T) string {
 	t.Helper()
-	_, rest, _ := strings.Cut(a.Body, `"Etag":`)
+	_, rest, _ := strings.Cut(r.Body, `"Etag":`)
 	digits, _, _ := strings.Cut(rest, ",")
 	return `"` + digits + `"`
 }

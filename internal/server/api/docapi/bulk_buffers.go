@@ -19,37 +19,37 @@ type bulkBuffers struct {
 var bulkBufferPool = sync.Pool{New: func() any { return new(bulkBuffers) }}
 
 // parseObject parses text, which must be a JSON object, into m.body.
-func (m *bulkBuffers) parseObject(text []byte) (jsondoc.Value, error) {
-	body, err := m.parser.Append(m.body[:0], text)
+func (b *bulkBuffers) parseObject(text []byte) (jsondoc.Value, error) {
+	body, err := b.parser.Append(b.body[:0], text)
 	if err != nil {
 		return jsondoc.Value{}, err
 	}
-	m.body = body
+	b.body = body
 	return web.RootObject(body)
 }
 
 // document copies v, a value in the request body, into m.documents and returns it as a document.
-func (m *bulkBuffers) document(v jsondoc.Value) jsondoc.Doc {
-	start := len(m.documents)
+func (b *bulkBuffers) document(v jsondoc.Value) jsondoc.Doc {
+	start := len(b.documents)
 	// Growing step by step would copy a large batch several times.
-	if start == 0 && len(m.body) > web.PooledBytesMax {
-		m.documents = make([]byte, 0, len(m.body))
+	if start == 0 && len(b.body) > web.PooledBytesMax {
+		b.documents = make([]byte, 0, len(b.body))
 	}
 	// If this reallocates, earlier documents stay valid in the old array.
-	m.documents = m.parser.AppendValue(m.documents, v)
-	return m.documents[start:len(m.documents):len(m.documents)]
+	b.documents = b.parser.AppendValue(b.documents, v)
+	return b.documents[start:len(b.documents):len(b.documents)]
 }
 
 // release returns m to the pool, unless its buffers are too large. Nothing parsed from the request
 // may be used afterwards.
-func (m *bulkBuffers) release() {
-	if cap(m.body) > web.PooledBytesMax || cap(m.documents) > web.PooledBytesMax {
+func (b *bulkBuffers) release() {
+	if cap(b.body) > web.PooledBytesMax || cap(b.documents) > web.PooledBytesMax {
 		return
 	}
 	if invariant.Enabled { // Make any use after release fail visibly.
-		clear(m.body)
-		clear(m.documents)
+		clear(b.body)
+		clear(b.documents)
 	}
-	m.documents = m.documents[:0]
-	bulkBufferPool.Put(m)
+	b.documents = b.documents[:0]
+	bulkBufferPool.Put(b)
 }

@@ -171,11 +171,11 @@ type inflightBatch struct {
 
 // done returns a channel that is closed when the batch has committed or failed. If s is nil, it
 // returns a nil channel, which blocks forever.
-func (s *inflightBatch) done() <-chan struct{} {
-	if s == nil {
+func (b *inflightBatch) done() <-chan struct{} {
+	if b == nil {
 		return nil
 	}
-	return s.pending.Done()
+	return b.pending.Done()
 }
 
 // submit starts storing batch without waiting for it. The batch can be applied while prev is being

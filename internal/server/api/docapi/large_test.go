@@ -39,7 +39,7 @@ func TestLargeDocuments_AreNotBufferedForSlowClients(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer func() { _ = resp.Body.Close() }()
-			responses = append(responses, resp) //nolint:bodyclose // it is, above
+			responses = append(responses, resp) //nolint:bodyclose // the body is closed above
 		}
 		current := heap()
 		// Retry until the server has filled the socket buffers and blocks.

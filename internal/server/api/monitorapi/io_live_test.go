@@ -60,8 +60,8 @@ func dialLive(n *apitest.Node) *liveClient {
 }
 
 // next reads one message.
-func (v *liveClient) next(ctx context.Context) error {
-	_, text, err := v.conn.Read(ctx)
+func (c *liveClient) next(ctx context.Context) error {
+	_, text, err := c.conn.Read(ctx)
 	if err != nil {
 		return err
 	}
@@ -69,21 +69,21 @@ func (v *liveClient) next(ctx context.Context) error {
 	if err := json.Unmarshal(text, &m); err != nil {
 		return fmt.Errorf("%w: %s", err, text)
 	}
-	v.emptyMessages++
+	c.emptyMessages++
 	for _, env := range m.Environments {
-		v.last += env.Lost
-		v.lost += env.Lost
+		c.last += env.Lost
+		c.lost += env.Lost
 		for _, op := range env.Running {
-			v.runningOp = op.Type
+			c.runningOp = op.Type
 		}
 		for _, e := range env.Events {
-			v.emptyMessages = 0
-			v.last++
-			if e.Sequence != v.last || env.Name != "documents" {
-				return fmt.Errorf("got event %d of %s, want event %d", e.Sequence, env.Name, v.last)
+			c.emptyMessages = 0
+			c.last++
+			if e.Sequence != c.last || env.Name != "documents" {
+				return fmt.Errorf("got event %d of %s, want event %d", e.Sequence, env.Name, c.last)
 			}
 			if e.Type == "JournalWrite" {
-				v.journalBytes += e.Size
+				c.journalBytes += e.Size
 			}
 		}
 	}
@@ -93,12 +93,12 @@ func (v *liveClient) next(ctx context.Context) error {
 // watch reads in a goroutine until it has seen the event with sequence number last. The test may
 // set last later; 0 means not set yet. Keep-alive messages make the goroutine check last again when
 // no more events arrive.
-func (v *liveClient) watch(ctx context.Context, last *atomic.Uint64) <-chan error {
+func (c *liveClient) watch(ctx context.Context, last *atomic.Uint64) <-chan error {
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		for err == nil && (last.Load() == 0 || v.last < last.Load()) {
-			err = v.next(ctx)
+		for err == nil && (last.Load() == 0 || c.last < last.Load()) {
+			err = c.next(ctx)
 		}
 		done <- err
 	}()

@@ -50,7 +50,7 @@ func TestJobs_ReportRuns(t *testing.T) {
 		}
 		do("PUT", "/admin/databases?name=db1", `{"DatabaseName":"db1"}`)
 		do("PUT", "/databases/db1/docs?id=a", `{"@metadata":{"@expires":"2000-01-01T00:00:00Z"}}`)
-		time.Sleep(time.Second) //nolint:forbidigo // of the bubble: no time passes
+		time.Sleep(time.Second) //nolint:forbidigo // virtual time
 		do("POST", "/databases/db1/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":100}`)
 		synctest.Wait()
 		_, jobs, _ := strings.Cut(do("GET", "/databases/db1/debug/jobs", ""), `{"Name":"Expiration"`)

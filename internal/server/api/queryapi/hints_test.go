@@ -27,7 +27,7 @@ func runQuery(n *apitest.Node, text string, headers ...string) apitest.Response 
 	return n.Want(http.StatusOK, "POST", apitest.QueriesPath, fmt.Sprintf(`{"Query":%q,"WaitForNonStaleResults":true}`, text), headers...)
 }
 
-//nolint:misspell // they are its subject
+//nolint:misspell // the test is about misspellings
 func TestHints_SuggestCorrections(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)

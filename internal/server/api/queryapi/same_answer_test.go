@@ -62,10 +62,10 @@ type modelDatabase struct {
 
 // want calls the node's handler directly and returns the response body. It fails the current run
 // unless the response has the given status.
-func (l *modelDatabase) want(t rapid.TB, status int, method, path, body string) string {
+func (d *modelDatabase) want(t rapid.TB, status int, method, path, body string) string {
 	t.Helper()
 	recorder := httptest.NewRecorder()
-	l.node.Handler.ServeHTTP(recorder, httptest.NewRequest(method, path, strings.NewReader(body)))
+	d.node.Handler.ServeHTTP(recorder, httptest.NewRequest(method, path, strings.NewReader(body)))
 	if recorder.Code != status {
 		t.Fatalf("%s %s %s: status %d, want %d: %s", method, path, body, recorder.Code, status, recorder.Body)
 	}
@@ -73,15 +73,15 @@ func (l *modelDatabase) want(t rapid.TB, status int, method, path, body string) 
 }
 
 // reopen closes the database and opens it again.
-func (l *modelDatabase) reopen(t rapid.TB) {
+func (d *modelDatabase) reopen(t rapid.TB) {
 	t.Helper()
 	for _, verb := range []string{"disable", "enable"} {
-		l.want(t, http.StatusOK, "POST", "/admin/databases/"+verb, fmt.Sprintf(`{"DatabaseNames":[%q]}`, l.name))
+		d.want(t, http.StatusOK, "POST", "/admin/databases/"+verb, fmt.Sprintf(`{"DatabaseNames":[%q]}`, d.name))
 	}
 }
 
 // mutateDocuments writes and deletes some documents in one transaction.
-func (l *modelDatabase) mutateDocuments(t *rapid.T) {
+func (d *modelDatabase) mutateDocuments(t *rapid.T) {
 	t.Helper()
 	var commands []string
 	written := map[string]bool{} // each document appears only once per transaction
@@ -91,15 +91,15 @@ func (l *modelDatabase) mutateDocuments(t *rapid.T) {
 			continue
 		}
 		written[id] = true
-		if _, ok := l.model[id]; ok && rapid.IntRange(0, 3).Draw(t, "delete") == 3 {
-			delete(l.model, id)
+		if _, ok := d.model[id]; ok && rapid.IntRange(0, 3).Draw(t, "delete") == 3 {
+			delete(d.model, id)
 			commands = append(commands, fmt.Sprintf(`{"Id":%q,"ChangeVector":null,"Type":"DELETE"}`, id))
 			continue
 		}
-		l.model[id] = querytest.DrawDocument(t)
-		commands = append(commands, fmt.Sprintf(`{"Id":%q,"ChangeVector":null,"Type":"PUT","Document":%s}`, id, l.model[id].Text()))
+		d.model[id] = querytest.DrawDocument(t)
+		commands = append(commands, fmt.Sprintf(`{"Id":%q,"ChangeVector":null,"Type":"PUT","Document":%s}`, id, d.model[id].Text()))
 	}
-	l.want(t, http.StatusCreated, "POST", "/databases/"+l.name+"/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+`]}`)
+	d.want(t, http.StatusCreated, "POST", "/databases/"+d.name+"/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+`]}`)
 }
 
 // checkQuery reads all pages of a query's results and compares them with the model.
@@ -107,7 +107,7 @@ func (l *modelDatabase) mutateDocuments(t *rapid.T) {
 // It starts over if a page comes from a different index, which can happen after a query has widened
 // one: results that tie on all sort keys are ordered differently by each index. A replacement index
 // with the same name is recognized by its IndexTimestamp.
-func (l *modelDatabase) checkQuery(t *rapid.T, q querytest.Query) {
+func (d *modelDatabase) checkQuery(t *rapid.T, q querytest.Query) {
 	t.Helper()
 	size := rapid.SampledFrom([]int{1000, 1, 3}).Draw(t, "page size")
 	ids, index := []string{}, ""
@@ -129,7 +129,7 @@ func (l *modelDatabase) checkQuery(t *rapid.T, q querytest.Query) {
 			IsStale                      bool
 			Hints                        []schema.Hint
 		}
-		body := l.want(t, http.StatusOK, "POST", "/databases/"+l.name+"/queries", string(text))
+		body := d.want(t, http.StatusOK, "POST", "/databases/"+d.name+"/queries", string(text))
 		if err := json.Unmarshal([]byte(body), &page); err != nil {
 			t.Fatal(err)
 		}
@@ -149,28 +149,28 @@ func (l *modelDatabase) checkQuery(t *rapid.T, q querytest.Query) {
 			if len(ids) != page.TotalResults {
 				t.Fatalf("%s: %d rows on all pages, and a total of %d", text, len(ids), page.TotalResults)
 			}
-			l.checkHints(t, q, page.Hints, page.IndexName)
+			d.checkHints(t, q, page.Hints, page.IndexName)
 			break
 		}
 	}
-	l.model.Check(t, q, ids)
+	d.model.Check(t, q, ids)
 }
 
 // checkHints fails the test if a hint is wrong, or if the index covers the field "Gone", which no
 // document ever has.
-func (l *modelDatabase) checkHints(t *rapid.T, q querytest.Query, hints []schema.Hint, index string) {
+func (d *modelDatabase) checkHints(t *rapid.T, q querytest.Query, hints []schema.Hint, index string) {
 	t.Helper()
 	if strings.Contains(index, "Gone") {
 		t.Fatalf("%s: answered by %s", q.Text, index)
 	}
 	for _, h := range hints {
-		for id, doc := range l.model {
+		for id, doc := range d.model {
 			if h.Kind == schema.UnknownCollection || doc.Root().Has(h.Name) {
 				t.Fatalf("%s: %s But there is %s: %s", q.Text, h.Message, id, doc.Text())
 			}
 		}
 	}
 	if slices.ContainsFunc(hints, func(h schema.Hint) bool { return h.Name != "Gone" }) {
-		l.hinted = append(l.hinted, q)
+		d.hinted = append(d.hinted, q)
 	}
 }

@@ -44,7 +44,7 @@ func TestAPIKeys(t *testing.T) {
 	}
 }
 
-func testKeyLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+func testKeyLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	id, key := n.CreateAPIKey(`"Name":"old",` + apitest.ReaderGrant)
 	_, second := n.CreateAPIKey(`"Name":"new",` + apitest.ReaderGrant)
 	lastUsed := func() any {
@@ -89,7 +89,7 @@ func testKeyLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // a tes
 	}
 }
 
-func testKeyExpiry(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+func testKeyExpiry(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	_, key := n.CreateAPIKey(apitest.ReaderGrant + `,"NotAfter":"` + time.Now().Add(45*time.Minute).Format(time.RFC3339) + `"`)
 	client := n.NewRemoteClient(t)
 	first := client.WithToken(client.Token(key))
@@ -110,7 +110,7 @@ func testKeyExpiry(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	client.Want(421, "POST", path, body).WantField(t, client.Want(200, "GET", apitest.LoginKeyPath, "").Get(t, "PublicKey"), "PublicKey")
 }
 
-func testUniformRejection(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+func testUniformRejection(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	id, key := n.CreateAPIKey(apitest.ReaderGrant)
 	client := n.NewRemoteClient(t)
 	path, body, open := client.LoginRequest(key)
@@ -133,7 +133,7 @@ func testUniformRejection(t *testing.T, n *apitest.Node) { //nolint:thelper // a
 	client.WantRefused("Authorization", errcode.KeyWrongHost, "POST", path, body)
 }
 
-func testNoPrivilegeEscalation(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+func testNoPrivilegeEscalation(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	own, key := n.CreateAPIKey(apitest.OperatorGrant)
 	admin, adminKey := n.CreateAPIKey(`"SecurityClearance":"ClusterAdmin"`)
 	client := n.NewRemoteClient(t)
@@ -158,7 +158,7 @@ func testNoPrivilegeEscalation(t *testing.T, n *apitest.Node) { //nolint:thelper
 	client.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "http://127.0.0.1:0", "UnsecuredUrls", 0)
 }
 
-func testStudioSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+func testStudioSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	id, key := n.CreateAPIKey(apitest.ReaderGrant)
 	client := n.NewRemoteClient(t)
 	studio, cookie := client.SignIn(key)
@@ -205,7 +205,7 @@ func testStudioSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // a t
 }
 
 // The node's http address is unsecured, and does not accept API keys.
-func testKeysRequireTLS(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+func testKeysRequireTLS(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	_, key := n.CreateAPIKey(apitest.ReaderGrant)
 	token := n.NewRemoteClient(t).Token(key)
 	plain := n.NewRemoteClient(t, "X-Forwarded-Proto", "https", "Forwarded", "proto=https")
@@ -218,7 +218,7 @@ func testKeysRequireTLS(t *testing.T, n *apitest.Node) { //nolint:thelper // a t
 
 // A flood of requests fills the queue of delayed callers, so one of them gets 429. This shows that
 // failures are delayed without measuring time.
-func testFailuresAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+func testFailuresAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	_, key := n.CreateAPIKey(apitest.ReaderGrant)
 	unknownCert := nodetest.ForeignCertificate(t, time.Now()).Leaf
 	for name, fail := range map[string]func(client apitest.RemoteClient){
@@ -258,7 +258,7 @@ func testFailuresAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper 
 	}
 }
 
-func testRevocationEndsStreams(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+func testRevocationEndsStreams(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	if testing.Short() {
 		t.Skip("it waits for the server's checks")
 	}
@@ -273,7 +273,7 @@ func testRevocationEndsStreams(t *testing.T, n *apitest.Node) { //nolint:thelper
 		for pair := range slices.Chunk(client.Headers, 2) {
 			header.Set(pair[0], pair[1])
 		}
-		feed, _, err := websocket.Dial(ctx, listener.URL+"/databases/db1/changes", &websocket.DialOptions{HTTPClient: listener.Client(), HTTPHeader: header}) //nolint:bodyclose // the socket has it
+		feed, _, err := websocket.Dial(ctx, listener.URL+"/databases/db1/changes", &websocket.DialOptions{HTTPClient: listener.Client(), HTTPHeader: header}) //nolint:bodyclose // the WebSocket owns the body
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -89,18 +89,18 @@ type decompressingReader struct {
 	err      error
 }
 
-func (c *decompressingReader) Read(p []byte) (n int, err error) {
-	if c.out == nil && c.err == nil {
-		if c.out, c.err = decompressors[c.encoding](c.in); errors.Is(c.err, io.EOF) {
-			c.err = io.ErrUnexpectedEOF // empty input is not valid compressed data
+func (r *decompressingReader) Read(p []byte) (n int, err error) {
+	if r.out == nil && r.err == nil {
+		if r.out, r.err = decompressors[r.encoding](r.in); errors.Is(r.err, io.EOF) {
+			r.err = io.ErrUnexpectedEOF // empty input is not valid compressed data
 		}
 	}
-	if c.err != nil {
-		return 0, c.err
+	if r.err != nil {
+		return 0, r.err
 	}
-	n, c.err = c.out.Read(p)
-	if closer, ok := c.out.(*zstd.Decoder); ok && c.err != nil {
+	n, r.err = r.out.Read(p)
+	if closer, ok := r.out.(*zstd.Decoder); ok && r.err != nil {
 		closer.Close()
 	}
-	return n, c.err
+	return n, r.err
 }

@@ -48,7 +48,7 @@ func runWithIdleTimeout(t *testing.T, serve func(w io.Writer, body io.Reader) er
 		l.close = sync.OnceFunc(func() { close(l.closed) })
 		l.conn <- serverConn
 		served := make(chan error, 1)
-		server := &http.Server{Handler: web.ServeWithIdleTimeout(2*time.Minute, func(w io.Writer, body io.Reader) { served <- serve(w, body) })} //nolint:gosec // nobody else comes
+		server := &http.Server{Handler: web.ServeWithIdleTimeout(2*time.Minute, func(w io.Writer, body io.Reader) { served <- serve(w, body) })} //nolint:gosec // only the test connects
 		go func() { _ = server.Serve(l) }()
 		defer func() {
 			_ = clientConn.Close()
@@ -80,7 +80,7 @@ func TestIdleTimeout_AllowsSlowReaderButNotStalled(t *testing.T) {
 	runWithIdleTimeout(t, serve, func(conn net.Conn, served <-chan error) {
 		body, got := get(conn), 0
 		for buf := make([]byte, 10_000); got < size; {
-			time.Sleep(50 * time.Second) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+			time.Sleep(50 * time.Second) //nolint:forbidigo // virtual time
 			n, err := io.ReadFull(body, buf)
 			if got += n; err != nil {
 				t.Fatalf("after %d bytes: %v", got, err)
@@ -116,7 +116,7 @@ func TestIdleTimeout_AllowsSlowSenderButNotStalled(t *testing.T) {
 				t.Fatal(err)
 			}
 			text = ""
-			time.Sleep(time.Minute) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+			time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 		}
 	}
 	runWithIdleTimeout(t, serve, func(conn net.Conn, served <-chan error) {

@@ -128,8 +128,8 @@ const (
 	frameDictionary = 0b11
 )
 
-func (u *decoderState) append(dst []byte, h Header, body []byte) ([]byte, error) {
-	frame := binary.LittleEndian.AppendUint32(u.frame[:0], frameMagic)
+func (s *decoderState) append(dst []byte, h Header, body []byte) ([]byte, error) {
+	frame := binary.LittleEndian.AppendUint32(s.frame[:0], frameMagic)
 	if h.Dictionary == 0 {
 		frame = append(frame, frameHeader)
 	} else {
@@ -138,15 +138,15 @@ func (u *decoderState) append(dst []byte, h Header, body []byte) ([]byte, error)
 	}
 	frame = binary.LittleEndian.AppendUint32(frame, uint32(h.RawBytes))
 	frame = append(frame, body...)
-	if u.frame = frame; cap(frame) > frameBufferBytesMax {
-		u.frame = nil
+	if s.frame = frame; cap(frame) > frameBufferBytesMax {
+		s.frame = nil
 	}
 	start := len(dst)
 	grown := slices.Grow(dst, h.RawBytes+decodeSlackBytes)
 	// The capacity is capped, so a value that expands beyond its declared length fails instead of
 	// growing the buffer.
-	out, err := u.z.DecodeAll(frame, grown[start:start:start+h.RawBytes+decodeSlackBytes])
-	u.longest = max(u.longest, h.RawBytes)
+	out, err := s.z.DecodeAll(frame, grown[start:start:start+h.RawBytes+decodeSlackBytes])
+	s.longest = max(s.longest, h.RawBytes)
 	if err != nil {
 		return dst, badValue(err.Error())
 	}

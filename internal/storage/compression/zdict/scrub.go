@@ -22,17 +22,17 @@ func (e *Encoder) Scrub() {
 }
 
 // scrub overwrites the remains of values in the decoder's buffers.
-func (u *decoderState) scrub(frames *scrubFrames) {
-	if u.longest == 0 {
+func (s *decoderState) scrub(frames *scrubFrames) {
+	if s.longest == 0 {
 		return
 	}
-	text, frame := frames.frameFor(u.longest)
-	u.scratch = slices.Grow(u.scratch[:0], text+decodeSlackBytes)
-	if _, err := u.z.DecodeAll(frame, u.scratch); err != nil {
+	text, frame := frames.frameFor(s.longest)
+	s.scratch = slices.Grow(s.scratch[:0], text+decodeSlackBytes)
+	if _, err := s.z.DecodeAll(frame, s.scratch); err != nil {
 		invariant.Assert(false, "decode our own frame: %v", err)
 	}
-	clear(u.frame[:cap(u.frame)])
-	u.longest = 0
+	clear(s.frame[:cap(s.frame)])
+	s.longest = 0
 }
 
 // scrubText returns the dummy text for values of n bytes. It is twice as long and has few

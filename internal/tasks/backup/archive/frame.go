@@ -197,20 +197,20 @@ func (u unpacker) open(bufs *frameBuffers, src []byte, n uint64) (raw, rest []by
 	return raw, src[length:], src[flagsOff]&lastFrame != 0, nil
 }
 
-func (r *frameBuffers) decompress(stored []byte, codec byte, length int) ([]byte, bool) {
+func (b *frameBuffers) decompress(stored []byte, codec byte, length int) ([]byte, bool) {
 	if codec == storedCodec {
 		return stored, len(stored) == length
 	}
-	r.raw = slices.Grow(r.raw[:0], length)
+	b.raw = slices.Grow(b.raw[:0], length)
 	switch codec {
 	case s2Codec:
 		if n, err := s2.DecodedLen(stored); err != nil || n != length {
 			return nil, false
 		}
-		raw, err := s2.Decode(r.raw[:length], stored)
+		raw, err := s2.Decode(b.raw[:length], stored)
 		return raw, err == nil
 	case zstdCodec:
-		raw, err := zstdDecoder().DecodeAll(stored, r.raw)
+		raw, err := zstdDecoder().DecodeAll(stored, b.raw)
 		return raw, err == nil && len(raw) == length
 	}
 	return nil, false

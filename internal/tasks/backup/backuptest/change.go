@@ -97,51 +97,51 @@ type generator struct {
 
 func pick[T any](a *generator, list ...T) T { return list[a.IntN(len(list))] }
 
-func (a *generator) command(ctx context.Context) (database.Command, error) {
-	id := pick(a, ids...)
-	switch n := a.IntN(100); {
+func (g *generator) command(ctx context.Context) (database.Command, error) {
+	id := pick(g, ids...)
+	switch n := g.IntN(100); {
 	case n < 22:
-		return a.putOf(id), nil
+		return g.putOf(id), nil
 	case n < 25:
-		return &database.Batch{Commands: []database.Command{&database.Delete{ID: id}, a.putOf(id), a.putOf(pick(a, ids...))}}, nil
+		return &database.Batch{Commands: []database.Command{&database.Delete{ID: id}, g.putOf(id), g.putOf(pick(g, ids...))}}, nil
 	case n < 30:
 		return &database.Delete{ID: id}, nil
 	case n < 42:
-		return a.attach(ctx, id)
+		return g.attach(ctx, id)
 	case n < 45:
-		return &database.DeleteAttachment{DocumentID: id, Name: a.attachmentName()}, nil
+		return &database.DeleteAttachment{DocumentID: id, Name: g.attachmentName()}, nil
 	case n < 48:
-		return &database.MoveAttachment{In: bundle.AttachmentTransfer{DocumentID: id, Name: a.attachmentName(), ToID: pick(a, ids...), ToName: a.attachmentName()}}, nil
+		return &database.MoveAttachment{In: bundle.AttachmentTransfer{DocumentID: id, Name: g.attachmentName(), ToID: pick(g, ids...), ToName: g.attachmentName()}}, nil
 	case n < 62:
-		return a.changeCounters(id), nil
+		return g.changeCounters(id), nil
 	case n < 84:
-		return a.changeSeries(id), nil
+		return g.changeSeries(id), nil
 	case n < 88:
-		return a.rollUp(id)
+		return g.rollUp(id)
 	case n < 94:
-		return a.conflict(id), nil
+		return g.conflict(id), nil
 	case n < 97:
 		return &database.SaveRevision{ID: id}, nil
 	default:
-		return &database.RemoveRevisions{IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Date(9000, 1, 1, 0, 0, 0, 0, time.UTC)}, Limit: 1 + a.IntN(3)}, nil
+		return &database.RemoveRevisions{IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Date(9000, 1, 1, 0, 0, 0, 0, time.UTC)}, Limit: 1 + g.IntN(3)}, nil
 	}
 }
 
 // collection returns the collection that matches the ID's prefix, or occasionally "Things".
-func (a *generator) collection(id string) string {
-	if a.IntN(20) == 0 {
+func (g *generator) collection(id string) string {
+	if g.IntN(20) == 0 {
 		return "Things"
 	}
 	prefix, _, _ := strings.Cut(id, "/")
 	return map[string]string{"users": "Users", "orders": "Orders", "notes": "Notes", "things": "Things"}[strings.ToLower(prefix)]
 }
 
-func (a *generator) body(collection string) jsondoc.Doc {
+func (g *generator) body(collection string) jsondoc.Doc {
 	text := fmt.Sprintf(`{"Name":"%s","N":%d,"City":"%s","Price":1.50,"Tags":[null,true,{}],"Text":"%s"`,
-		pick(a, "Ada", "Grace", `\"Zoë\"\n`, "🐦"), a.IntN(1000), pick(a, "Oslo", "Lima", "Pune"), strings.Repeat("to be kept ", pick(a, 0, 3, 30, 30, 1200)))
+		pick(g, "Ada", "Grace", `\"Zoë\"\n`, "🐦"), g.IntN(1000), pick(g, "Oslo", "Lima", "Pune"), strings.Repeat("to be kept ", pick(g, 0, 3, 30, 30, 1200)))
 	switch {
 	case collection == "":
-	case a.IntN(8) == 0:
+	case g.IntN(8) == 0:
 		text += `,"@metadata":{"@collection":"` + collection + `","Owner":"me","@expires":"2999-01-01T00:00:00.0000000Z"}`
 	default:
 		text += `,"@metadata":{"@collection":"` + collection + `"}`
@@ -153,35 +153,35 @@ func (a *generator) body(collection string) jsondoc.Doc {
 	return doc
 }
 
-func (a *generator) putOf(id string) database.Command {
-	collection := a.collection(id)
-	put := &database.Put{In: docstore.Put{ID: id, Data: a.body(collection)}}
+func (g *generator) putOf(id string) database.Command {
+	collection := g.collection(id)
+	put := &database.Put{In: docstore.Put{ID: id, Data: g.body(collection)}}
 	if collection == "Things" && !strings.HasPrefix(id, "things/") {
 		return &database.Batch{Commands: []database.Command{&database.Delete{ID: id}, put}}
 	}
 	return put
 }
 
-func (a *generator) attachmentName() string { return pick(a, "a.txt", "Photo 1%.png") }
+func (g *generator) attachmentName() string { return pick(g, "a.txt", "Photo 1%.png") }
 
 // attach uploads one of a few contents, so that documents share them. Occasionally the content is
 // longer than a chunk of the store and a piece of an export.
-func (a *generator) attach(ctx context.Context, id string) (database.Command, error) {
-	size := pick[int64](a, 0, 1, 100, 100, 3000, 3000, 20_000)
-	if a.IntN(16) == 0 {
+func (g *generator) attach(ctx context.Context, id string) (database.Command, error) {
+	size := pick[int64](g, 0, 1, 100, 100, 3000, 3000, 20_000)
+	if g.IntN(16) == 0 {
 		size = bundle.ChunkBytes + 200_000
 	}
 	var seed [32]byte
-	binary.LittleEndian.PutUint64(seed[:], a.Uint64N(4))
-	content, err := a.uploads.Read(ctx, io.LimitReader(rand.NewChaCha8(seed), size))
-	return &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: a.attachmentName(), ContentType: pick(a, "", "image/png"), Content: content}}, err
+	binary.LittleEndian.PutUint64(seed[:], g.Uint64N(4))
+	content, err := g.uploads.Read(ctx, io.LimitReader(rand.NewChaCha8(seed), size))
+	return &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: g.attachmentName(), ContentType: pick(g, "", "image/png"), Content: content}}, err
 }
 
-func (a *generator) changeCounters(id string) database.Command {
+func (g *generator) changeCounters(id string) database.Command {
 	cmd := &database.ChangeCounters{ID: id}
-	for range 1 + a.IntN(3) {
+	for range 1 + g.IntN(3) {
 		cmd.Ops = append(cmd.Ops, counter.Op{
-			Kind: pick(a, counter.Increment, counter.Increment, counter.Put, counter.Delete), Name: pick(a, "Likes", "likes", "Views", "😀"), Value: a.Int64N(2000) - 500,
+			Kind: pick(g, counter.Increment, counter.Increment, counter.Put, counter.Delete), Name: pick(g, "Likes", "likes", "Views", "😀"), Value: g.Int64N(2000) - 500,
 		})
 	}
 	return cmd
@@ -194,29 +194,29 @@ const (
 	minutes    = 1500
 )
 
-func (a *generator) instant() timeseries.Instant {
-	return firstEntry + timeseries.Instant(a.IntN(minutes))*minute
+func (g *generator) instant() timeseries.Instant {
+	return firstEntry + timeseries.Instant(g.IntN(minutes))*minute
 }
 
 // changeSeries writes or deletes time series entries. The values do not compress, so that a series
 // gets several segments.
-func (a *generator) changeSeries(id string) database.Command {
-	in := bundle.SeriesChange{ID: id, Name: pick(a, "Pulse", "Pulse", "pulse", "INC:Hits")}
-	from := a.instant()
-	if a.IntN(3) == 0 {
-		in.Deletes = []bundle.SeriesRange{pick(a,
+func (g *generator) changeSeries(id string) database.Command {
+	in := bundle.SeriesChange{ID: id, Name: pick(g, "Pulse", "Pulse", "pulse", "INC:Hits")}
+	from := g.instant()
+	if g.IntN(3) == 0 {
+		in.Deletes = []bundle.SeriesRange{pick(g,
 			bundle.SeriesRange{From: from, To: from + 400*minute}, bundle.SeriesRange{From: from, To: from + 3*minute},
 			bundle.SeriesRange{From: timeseries.InstantMin, To: timeseries.InstantMax})}
 		return &database.ChangeSeries{In: in}
 	}
-	for i := range pick(a, 1, 5, 5, 40, 500) {
-		e := timeseries.Entry{At: from + timeseries.Instant(i)*minute, Values: []float64{a.Float64()}}
+	for i := range pick(g, 1, 5, 5, 40, 500) {
+		e := timeseries.Entry{At: from + timeseries.Instant(i)*minute, Values: []float64{g.Float64()}}
 		if timeseries.KindOf(in.Name) == timeseries.Incremental {
 			in.Increments = append(in.Increments, e)
 			continue
 		}
-		if e.Tag = pick(a, "", "watch"); a.IntN(50) == 0 {
-			e.Values = append(e.Values, pick(a, math.Inf(1), 1e300, -0.1))
+		if e.Tag = pick(g, "", "watch"); g.IntN(50) == 0 {
+			e.Values = append(e.Values, pick(g, math.Inf(1), 1e300, -0.1))
 		}
 		in.Appends = append(in.Appends, e)
 	}
@@ -224,21 +224,21 @@ func (a *generator) changeSeries(id string) database.Command {
 }
 
 // rollUp applies a policy, which deletes old entries without leaving a deleted range.
-func (a *generator) rollUp(id string) (database.Command, error) {
+func (g *generator) rollUp(id string) (database.Command, error) {
 	const policy = `{"RawPolicy":{"Name":"rawpolicy","RetentionTime":{"Value":14400,"Unit":"Second"}},` +
 		`"Policies":[{"Name":"ByHour","AggregationTime":{"Value":3600,"Unit":"Second"},"RetentionTime":{"Value":36000,"Unit":"Second"}}]}`
 	c, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Users":` + policy + `,"Orders":` + policy + `}}`))
-	return &database.ApplySeriesPolicies{ID: id, Name: "Pulse", Policies: c, Now: a.instant()}, err
+	return &database.ApplySeriesPolicies{ID: id, Name: "Pulse", Policies: c, Now: g.instant()}, err
 }
 
 // conflict simulates a write or a deletion of the document by another replica.
-func (a *generator) conflict(id string) database.Command {
-	tag, collection := pick(a, "X", "Y"), a.collection(id)
-	v := docstore.Version{Deleted: a.IntN(4) == 0, Document: docstore.Document{
-		ID: id, Collection: collection, ChangeVector: fmt.Sprintf("%s:%d-%s", tag, 1+a.Int64N(1<<40), idOf("replica "+tag)), LastModified: a.instant().Time(),
+func (g *generator) conflict(id string) database.Command {
+	tag, collection := pick(g, "X", "Y"), g.collection(id)
+	v := docstore.Version{Deleted: g.IntN(4) == 0, Document: docstore.Document{
+		ID: id, Collection: collection, ChangeVector: fmt.Sprintf("%s:%d-%s", tag, 1+g.Int64N(1<<40), idOf("replica "+tag)), LastModified: g.instant().Time(),
 	}}
 	if !v.Deleted {
-		v.Data = a.body(collection)
+		v.Data = g.body(collection)
 	}
 	return &database.AddConflict{In: v}
 }

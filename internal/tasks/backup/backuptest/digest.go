@@ -111,63 +111,63 @@ type digester struct {
 	contents map[blob.Hash]string
 }
 
-func (s *digester) describe(d *docstore.Document) string {
+func (di *digester) describe(d *docstore.Document) string {
 	body := string(d.Data.Text())
 	if len(body) > 120 {
 		body = fmt.Sprintf("%.60s… %.8x", body, sha256.Sum256([]byte(body)))
 	}
 	text := fmt.Sprintf("%q in %s at %s as %s", body, d.Collection, d.LastModified.Format(time.RFC3339Nano), d.ChangeVector)
-	if s.exact {
+	if di.exact {
 		text += fmt.Sprintf(" etag=%d", d.Etag)
 	}
 	return text
 }
 
-func (s *digester) revisions() {
+func (di *digester) revisions() {
 	counts := map[string]int{}
-	for d, err := range s.store.RevisionsSince(s.tx, 0) {
-		must(s.t, err)
+	for d, err := range di.store.RevisionsSince(di.tx, 0) {
+		must(di.t, err)
 		id := strings.ToLower(d.ID)
-		if counts[id]++; !s.exact {
+		if counts[id]++; !di.exact {
 			d.Collection = "its body's" // a version that lost a conflict is stored under the winner's collection
 		}
 		key := fmt.Sprintf("revision %d of %s", counts[id], id)
-		s.found[key] = s.describe(&d) + fmt.Sprintf(" flags=%q counters=%s series=%s", d.Flags.Append(nil), d.Extensions.Counters, d.Extensions.TimeSeries)
-		s.attachments(key, d.Extensions.Attachments)
+		di.found[key] = di.describe(&d) + fmt.Sprintf(" flags=%q counters=%s series=%s", d.Flags.Append(nil), d.Extensions.Counters, d.Extensions.TimeSeries)
+		di.attachments(key, d.Extensions.Attachments)
 	}
 }
 
-func (s *digester) conflicts() {
-	for versions, err := range s.store.InConflict(s.tx, "") {
-		must(s.t, err)
+func (di *digester) conflicts() {
+	for versions, err := range di.store.InConflict(di.tx, "") {
+		must(di.t, err)
 		id, isAlive := strings.ToLower(versions[0].ID), false
 		var attachments []byte
 		for i := range versions {
 			v := &versions[i]
-			s.found["version "+v.ChangeVector+" of "+id] = s.describe(&v.Document)
+			di.found["version "+v.ChangeVector+" of "+id] = di.describe(&v.Document)
 			if isAlive = isAlive || !v.Deleted; v.Extensions.Attachments != nil {
 				attachments = v.Extensions.Attachments
 			}
 		}
-		if isAlive || s.exact {
-			s.extensions(id, attachments)
+		if isAlive || di.exact {
+			di.extensions(id, attachments)
 		}
 	}
 }
 
-func (s *digester) extensions(id string, attachments []byte) {
-	s.attachments(id, attachments)
-	for c, err := range s.store.Counters(s.tx, id) {
-		must(s.t, err)
-		s.found["counter "+c.Name+" of "+id] = fmt.Sprint(c.Total)
+func (di *digester) extensions(id string, attachments []byte) {
+	di.attachments(id, attachments)
+	for c, err := range di.store.Counters(di.tx, id) {
+		must(di.t, err)
+		di.found["counter "+c.Name+" of "+id] = fmt.Sprint(c.Total)
 	}
-	for r, err := range s.store.SeriesOf(s.tx, id) {
-		must(s.t, err)
-		view, _, _, err := s.store.Series(s.tx, id, r.Name)
-		must(s.t, err)
+	for r, err := range di.store.SeriesOf(di.tx, id) {
+		must(di.t, err)
+		view, _, _, err := di.store.Series(di.tx, id, r.Name)
+		must(di.t, err)
 		h := sha256.New()
 		for e, err := range view.Range(timeseries.InstantMin, timeseries.InstantMax) {
-			must(s.t, err)
+			must(di.t, err)
 			fmt.Fprintf(h, "\n%d %q", e.At, e.Tag)
 			for _, v := range e.Values {
 				if math.IsNaN(v) {
@@ -176,39 +176,39 @@ func (s *digester) extensions(id string, attachments []byte) {
 				fmt.Fprintf(h, " %x", math.Float64bits(v))
 			}
 		}
-		s.found["series "+r.Name+" of "+id] = fmt.Sprintf("%d entries from %d to %d, %s", r.Entries, r.Start, r.End, sumOf(h))
+		di.found["series "+r.Name+" of "+id] = fmt.Sprintf("%d entries from %d to %d, %s", r.Entries, r.Start, r.End, sumOf(h))
 	}
 }
 
 // attachments reads and hashes the contents, because the stored hashes do not prove that the
 // contents are intact.
-func (s *digester) attachments(owner string, text []byte) {
+func (di *digester) attachments(owner string, text []byte) {
 	list, err := attachment.ParseList(text)
-	must(s.t, err)
+	must(di.t, err)
 	for _, a := range list {
-		if s.contents[a.Hash] == "" {
-			b, ok, err := s.store.Blobs().Get(s.tx, a.Hash)
-			must(s.t, err)
+		if di.contents[a.Hash] == "" {
+			b, ok, err := di.store.Blobs().Get(di.tx, a.Hash)
+			must(di.t, err)
 			h := sha256.New()
 			for chunkNo := int64(0); ok && chunkNo*blob.ChunkBytes < b.Length; chunkNo++ {
-				chunk, err := s.store.Blobs().Chunk(s.tx, b, chunkNo)
-				must(s.t, err)
+				chunk, err := di.store.Blobs().Chunk(di.tx, b, chunkNo)
+				must(di.t, err)
 				h.Write(chunk)
 			}
-			s.contents[a.Hash] = fmt.Sprintf("stored=%t %s", ok, sumOf(h))
+			di.contents[a.Hash] = fmt.Sprintf("stored=%t %s", ok, sumOf(h))
 		}
-		s.found["attachment "+a.Name+" of "+owner] = fmt.Sprintf("%q, %d bytes, %s", a.ContentType, a.Length, s.contents[a.Hash])
+		di.found["attachment "+a.Name+" of "+owner] = fmt.Sprintf("%q, %d bytes, %s", a.ContentType, a.Length, di.contents[a.Hash])
 	}
 }
 
-func (s *digester) tombstones() {
-	for gone, err := range s.store.Tombstones(s.tx, 0) {
-		must(s.t, err)
-		s.found["tombstone "+gone.ID] = fmt.Sprintf("%+v", gone)
+func (di *digester) tombstones() {
+	for gone, err := range di.store.Tombstones(di.tx, 0) {
+		must(di.t, err)
+		di.found["tombstone "+gone.ID] = fmt.Sprintf("%+v", gone)
 	}
-	for r, err := range s.store.DeletedRanges(s.tx, 0) {
-		must(s.t, err)
-		s.found[fmt.Sprint("deleted range ", r.Etag)] = fmt.Sprintf("%+v", r)
+	for r, err := range di.store.DeletedRanges(di.tx, 0) {
+		must(di.t, err)
+		di.found[fmt.Sprint("deleted range ", r.Etag)] = fmt.Sprintf("%+v", r)
 	}
 }
 

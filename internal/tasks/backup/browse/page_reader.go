@@ -43,19 +43,19 @@ func newPageReader(ctx context.Context, t objstore.Target, key *archive.Key, par
 }
 
 // read fills p with page no. A page that no part contains was free, and reads as zeros.
-func (s *pageReader) read(p []byte, no storage.PageNo) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for i := range slices.Backward(s.parts) {
-		if no < s.parts[i].First || no > s.parts[i].Last {
+func (r *pageReader) read(p []byte, no storage.PageNo) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for i := range slices.Backward(r.parts) {
+		if no < r.parts[i].First || no > r.parts[i].Last {
 			continue
 		}
-		part, err := s.open(i)
+		part, err := r.open(i)
 		if err != nil {
 			return err
 		}
 		if number, off, ok := part.Locate(no); ok {
-			b, err := s.frame(part, frameID{i, number})
+			b, err := r.frame(part, frameID{i, number})
 			if err == nil {
 				copy(p, b[off:])
 			}
@@ -66,22 +66,22 @@ func (s *pageReader) read(p []byte, no storage.PageNo) error {
 	return nil
 }
 
-func (s *pageReader) open(i int) (*openPart, error) {
-	if s.opened[i] == nil {
-		index, err := archive.OpenPart(s.ctx, s.target, s.key, s.parts[i])
+func (r *pageReader) open(i int) (*openPart, error) {
+	if r.opened[i] == nil {
+		index, err := archive.OpenPart(r.ctx, r.target, r.key, r.parts[i])
 		if err != nil {
 			return nil, err
 		}
-		s.opened[i] = &openPart{PartIndex: index}
+		r.opened[i] = &openPart{PartIndex: index}
 	}
-	return s.opened[i], nil
+	return r.opened[i], nil
 }
 
 // frame returns the pages of a frame. On a cache miss it fetches the frame together with some that
 // follow.
-func (s *pageReader) frame(part *openPart, id frameID) ([]byte, error) {
-	if e := s.frames[id]; e != nil {
-		s.lru.MoveToFront(e)
+func (r *pageReader) frame(part *openPart, id frameID) ([]byte, error) {
+	if e := r.frames[id]; e != nil {
+		r.lru.MoveToFront(e)
 		return e.Value.(*frame).bytes, nil
 	}
 	if id.number != part.next {
@@ -89,20 +89,20 @@ func (s *pageReader) frame(part *openPart, id frameID) ([]byte, error) {
 	}
 	part.readAhead = min(max(2*part.readAhead, readAheadFramesMin), readAheadFramesMax)
 	count := 1
-	for count < part.readAhead && s.frames[frameID{id.part, id.number + count}] == nil {
+	for count < part.readAhead && r.frames[frameID{id.part, id.number + count}] == nil {
 		count++
 	}
-	fetched, err := part.ReadFrames(s.ctx, s.target, id.number, count)
+	fetched, err := part.ReadFrames(r.ctx, r.target, id.number, count)
 	if err != nil {
 		return nil, err
 	}
 	part.next = id.number + len(fetched)
 	for i, b := range fetched {
 		f := &frame{frameID{id.part, id.number + i}, b}
-		s.frames[f.id] = s.lru.PushFront(f)
+		r.frames[f.id] = r.lru.PushFront(f)
 	}
-	for s.lru.Len() > cachedFramesMax {
-		delete(s.frames, s.lru.Remove(s.lru.Back()).(*frame).id)
+	for r.lru.Len() > cachedFramesMax {
+		delete(r.frames, r.lru.Remove(r.lru.Back()).(*frame).id)
 	}
 	return fetched[0], nil
 }

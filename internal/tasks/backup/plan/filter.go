@@ -52,24 +52,24 @@ func filterCatalog(c *archive.Catalog, w Request) (*archive.Catalog, error) {
 	return chosen, nil
 }
 
-func (w Request) isSpecific() bool {
-	return w.Database != "" || w.Timeline != "" || w.LastFileName != ""
+func (r Request) isSpecific() bool {
+	return r.Database != "" || r.Timeline != "" || r.LastFileName != ""
 }
 
-func (w Request) matches(b *archive.Backup) bool {
-	return (w.Database == "" || w.Database == b.DatabaseID || strings.EqualFold(w.Database, b.Database)) &&
-		(w.Timeline == "" || w.Timeline == b.Timeline) && w.matchesFolder(b.Folder)
+func (r Request) matches(b *archive.Backup) bool {
+	return (r.Database == "" || r.Database == b.DatabaseID || strings.EqualFold(r.Database, b.Database)) &&
+		(r.Timeline == "" || r.Timeline == b.Timeline) && r.matchesFolder(b.Folder)
 }
 
-func (w Request) matchesFolder(folder string) bool {
-	chain := strings.Trim(w.Chain, "/")
+func (r Request) matchesFolder(folder string) bool {
+	chain := strings.Trim(r.Chain, "/")
 	return chain == "" || chain == folder || chain == path.Base(folder)
 }
 
 // namesBackup reports whether LastFileName names the backup with this ID. Clients send the name
 // with or without its folder.
-func (w Request) namesBackup(id archive.ID) bool {
-	base := w.LastFileName[strings.LastIndexAny(w.LastFileName, `/\`)+1:]
+func (r Request) namesBackup(id archive.ID) bool {
+	base := r.LastFileName[strings.LastIndexAny(r.LastFileName, `/\`)+1:]
 	base, _, _ = strings.Cut(base, ".")
 	return base == string(id)
 }
@@ -92,9 +92,9 @@ func notFoundError(all, chosen *archive.Catalog, w Request) error {
 	return &NoPointError{Reason: "this location has no backups: give the folder of a backup, or the folder that contains it"}
 }
 
-func (w Request) describeFilter() string {
+func (r Request) describeFilter() string {
 	var parts []string
-	for _, c := range [][2]string{{"database", w.Database}, {"folder", w.Chain}, {"timeline", w.Timeline}, {"file name", w.LastFileName}} {
+	for _, c := range [][2]string{{"database", r.Database}, {"folder", r.Chain}, {"timeline", r.Timeline}, {"file name", r.LastFileName}} {
 		if c[1] != "" {
 			parts = append(parts, fmt.Sprintf("%s %q", c[0], c[1]))
 		}

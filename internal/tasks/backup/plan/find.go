@@ -403,4 +403,4 @@ func (f *finder) noteUnfinished(at route) {
 	}
 }
 
-func (w Request) isNarrow() bool { return w.Chain != "" || w.Timeline != "" }
+func (r Request) isNarrow() bool { return r.Chain != "" || r.Timeline != "" }

@@ -50,101 +50,101 @@ func withFixture(t *testing.T, frequencies string, test func(w *fixture)) {
 }
 
 // own runs the task until the returned function is called.
-func (w *fixture) own() (stop func()) {
-	ctx, cancel := context.WithCancel(w.t.Context())
+func (f *fixture) own() (stop func()) {
+	ctx, cancel := context.WithCancel(f.t.Context())
 	var running sync.WaitGroup
-	running.Go(func() { _ = w.set.Run(ctx, w.def, w) })
+	running.Go(func() { _ = f.set.Run(ctx, f.def, f) })
 	synctest.Wait()
 	return func() { cancel(); running.Wait() }
 }
 
 // sleepUntil waits until the given time on the first day.
-func (w *fixture) sleepUntil(clock string) {
+func (f *fixture) sleepUntil(clock string) {
 	at, _ := time.Parse(time.DateTime, "2000-01-01 "+clock)
 	<-time.After(time.Until(at))
 	synctest.Wait()
 }
 
-func (w *fixture) wantRuns(runs string) {
-	w.t.Helper()
-	w.withLock(func() {
-		w.t.Helper()
-		if got := strings.Join(w.runs, ", "); got != runs {
-			w.t.Errorf("at %s the runs were:\n got %s\nwant %s", time.Now().UTC().Format(time.TimeOnly), got, runs)
+func (f *fixture) wantRuns(runs string) {
+	f.t.Helper()
+	f.withLock(func() {
+		f.t.Helper()
+		if got := strings.Join(f.runs, ", "); got != runs {
+			f.t.Errorf("at %s the runs were:\n got %s\nwant %s", time.Now().UTC().Format(time.TimeOnly), got, runs)
 		}
-		w.runs = nil
+		f.runs = nil
 	})
 }
 
-func (w *fixture) withLock(do func()) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (f *fixture) withLock(do func()) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	do()
 }
 
-func (w *fixture) status() Status {
-	s, _ := w.set.Status(w.def.ID)
+func (f *fixture) status() Status {
+	s, _ := f.set.Status(f.def.ID)
 	return s
 }
 
-func (w *fixture) open(b state.Backup, _ func(context.Context) error, _ func(backup.Result, error)) (r Runner, times backupdef.Timetable, err error) {
-	if w.withLock(func() { err = w.openErr }); err != nil {
+func (f *fixture) open(b state.Backup, _ func(context.Context) error, _ func(backup.Result, error)) (r Runner, times backupdef.Timetable, err error) {
+	if f.withLock(func() { err = f.openErr }); err != nil {
 		return nil, times, err
 	}
 	task, _ := backupdef.Parse(b.Definition)
 	times, err = task.Timetable()
-	return fakeRunner{w: w}, times, err
+	return fakeRunner{w: f}, times, err
 }
 
-func (w *fixture) sweep(_ context.Context, keep func(uint64) bool) error {
-	w.withLock(func() { w.kept = append(w.kept, fmt.Sprint(keep(w.def.ID))) })
+func (f *fixture) sweep(_ context.Context, keep func(uint64) bool) error {
+	f.withLock(func() { f.kept = append(f.kept, fmt.Sprint(keep(f.def.ID))) })
 	return nil
 }
 
-func (w *fixture) Position() (p string)     { w.withLock(func() { p = w.position }); return p }
-func (w *fixture) Advance(p string)         { w.withLock(func() { w.position, w.advances = p, w.advances+1 }) }
+func (f *fixture) Position() (p string)     { f.withLock(func() { p = f.position }); return p }
+func (f *fixture) Advance(p string)         { f.withLock(func() { f.position, f.advances = p, f.advances+1 }) }
 func (*fixture) Count(int64)                {}
 func (*fixture) Report(error)               {}
 func (*fixture) Save(context.Context) error { return nil }
 
-func (w *fixture) Confirm(context.Context) (err error) {
-	w.withLock(func() {
-		if w.fenced {
+func (f *fixture) Confirm(context.Context) (err error) {
+	f.withLock(func() {
+		if f.fenced {
 			err = errors.New("fenced")
 		}
 	})
 	return err
 }
 
-func (w *fixture) Reserve() (id int64) {
-	w.withLock(func() { w.last++; id, w.reserved[w.last] = w.last, true })
+func (f *fixture) Reserve() (id int64) {
+	f.withLock(func() { f.last++; id, f.reserved[f.last] = f.last, true })
 	return id
 }
 
-func (w *fixture) Run(ctx context.Context, id int64, _ Kind, _ string, work func(context.Context, func(any)) (any, error)) error {
-	if !w.IsWaiting(id) {
+func (f *fixture) Run(ctx context.Context, id int64, _ Kind, _ string, work func(context.Context, func(any)) (any, error)) error {
+	if !f.IsWaiting(id) {
 		return errors.New("canceled")
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	w.withLock(func() { w.reserved[id], w.cancels[id] = false, cancel })
+	f.withLock(func() { f.reserved[id], f.cancels[id] = false, cancel })
 	_, err := work(ctx, func(any) {})
 	return err
 }
 
-func (w *fixture) Cancel(id int64) {
-	w.withLock(func() {
-		if w.reserved[id] = false; w.cancels[id] != nil {
-			w.cancels[id]()
+func (f *fixture) Cancel(id int64) {
+	f.withLock(func() {
+		if f.reserved[id] = false; f.cancels[id] != nil {
+			f.cancels[id]()
 		}
 	})
 }
 
-func (w *fixture) IsWaiting(id int64) (is bool) {
-	w.withLock(func() { is = w.reserved[id] })
+func (f *fixture) IsWaiting(id int64) (is bool) {
+	f.withLock(func() { is = f.reserved[id] })
 	return is
 }
-func (w *fixture) IsClosing() (is bool) { w.withLock(func() { is = w.closing }); return is }
+func (f *fixture) IsClosing() (is bool) { f.withLock(func() { is = f.closing }); return is }
 
 type fakeRunner struct {
 	Runner

@@ -52,12 +52,12 @@ type throttledFS struct {
 	wait func(bytes int) error
 }
 
-func (p throttledFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
-	f, err := p.FS.Open(name, mode)
+func (t throttledFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
+	f, err := t.FS.Open(name, mode)
 	if err != nil {
 		return nil, err
 	}
-	return throttledFile{File: f, wait: p.wait}, nil
+	return throttledFile{File: f, wait: t.wait}, nil
 }
 
 type throttledFile struct {

@@ -66,7 +66,7 @@ func NewBuilder(o load.Options) (*Builder, error) {
 
 // Events returns the events of a batch in order. It is deterministic. check returns the reason why
 // the broker would reject an event. The error is a *load.RefusedError.
-func (m *Builder) Events(b *load.Batch, check func(*Event) error) ([]Event, error) {
+func (bu *Builder) Events(b *load.Batch, check func(*Event) error) ([]Event, error) {
 	events, refused := make([]Event, 0, len(b.Changes)), Refusals{}
 	for i := range b.Changes {
 		c, first := &b.Changes[i], len(events)
@@ -74,12 +74,12 @@ func (m *Builder) Events(b *load.Batch, check func(*Event) error) ([]Event, erro
 			events = append(events, Event{Target: row.Target, RoutingKey: row.RoutingKey, Body: row.Body.Text(), Attributes: row.Attributes})
 		}
 		if c.Deleted {
-			events = m.appendDeletes(events, c)
+			events = bu.appendDeletes(events, c)
 		}
 		for n := range events[first:] {
 			e := &events[first+n]
 			e.Change = i
-			m.complete(e, c, n)
+			bu.complete(e, c, n)
 			if err := cmp.Or(e.checkSize(), check(e)); err != nil {
 				refused[i] = err
 			}
@@ -88,9 +88,9 @@ func (m *Builder) Events(b *load.Batch, check func(*Event) error) ([]Event, erro
 	return events, refused.Err(false)
 }
 
-func (m *Builder) appendDeletes(events []Event, c *load.Change) []Event {
-	for _, q := range m.deletes {
-		if m.noScript {
+func (bu *Builder) appendDeletes(events []Event, c *load.Change) []Event {
+	for _, q := range bu.deletes {
+		if bu.noScript {
 			if !strings.EqualFold(q.Name, c.Collection) {
 				continue
 			}
@@ -104,12 +104,12 @@ func (m *Builder) appendDeletes(events []Event, c *load.Change) []Event {
 }
 
 // complete fills in the attributes that the script has not set, for the nth event of a change.
-func (m *Builder) complete(e *Event, c *load.Change, nth int) {
-	id := c.ChangeVector + m.suffix
+func (bu *Builder) complete(e *Event, c *load.Change, nth int) {
+	id := c.ChangeVector + bu.suffix
 	if nth > 0 {
 		id += "#" + strconv.Itoa(nth)
 	}
-	e.ID, e.Type, e.Source, e.PartitionKey = cmp.Or(e.ID, id), cmp.Or(e.Type, PutType), cmp.Or(e.Source, m.source), cmp.Or(e.PartitionKey, c.ID)
+	e.ID, e.Type, e.Source, e.PartitionKey = cmp.Or(e.ID, id), cmp.Or(e.Type, PutType), cmp.Or(e.Source, bu.source), cmp.Or(e.PartitionKey, c.ID)
 	if e.Time.IsZero() {
 		e.Time = c.LastModified
 	}

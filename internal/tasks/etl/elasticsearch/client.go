@@ -45,15 +45,15 @@ type serverError struct {
 	CausedBy *serverError `json:"caused_by"`
 }
 
-func (f *serverError) Error() string {
-	if f.Type == "" {
-		return fmt.Sprintf("Elasticsearch answered %d %s", f.Status, http.StatusText(f.Status))
+func (e *serverError) Error() string {
+	if e.Type == "" {
+		return fmt.Sprintf("Elasticsearch answered %d %s", e.Status, http.StatusText(e.Status))
 	}
-	reason := f.Reason
-	if f.CausedBy != nil {
-		reason += ": " + f.CausedBy.Reason
+	reason := e.Reason
+	if e.CausedBy != nil {
+		reason += ": " + e.CausedBy.Reason
 	}
-	return fmt.Sprintf("%.100s: %.*s", f.Type, reasonBytesMax, reason)
+	return fmt.Sprintf("%.100s: %.*s", e.Type, reasonBytesMax, reason)
 }
 
 // statusOf returns the HTTP status of a server error, or 0 for any other error.
@@ -146,7 +146,7 @@ func (c *client) try(ctx context.Context, node *url.URL, method, path string, bo
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		return fmt.Errorf("%s does not answer: %w", node.Host, failed.Err)
 	}
-	defer response.Body.Close() //nolint:errcheck // it was only read
+	defer response.Body.Close() //nolint:errcheck // opened for reading only
 	text, err := io.ReadAll(io.LimitReader(response.Body, responseBytesMax))
 	switch {
 	case err != nil:

@@ -108,9 +108,9 @@ func entryID(document, version string, n int) string {
 
 // outdated returns queries for the entries that documents produced earlier but no longer produce,
 // skipping refused changes. A document is never split across queries.
-func (w *indexOps) outdated(field string, refused map[int]error) (queries []object) {
+func (o *indexOps) outdated(field string, refused map[int]error) (queries []object) {
 	entryIDs := map[int][]string{}
-	for _, e := range w.entries {
+	for _, e := range o.entries {
 		entryIDs[e.change] = append(entryIDs[e.change], e.id)
 	}
 	documents, kept := []string{}, []string{}
@@ -120,14 +120,14 @@ func (w *indexOps) outdated(field string, refused map[int]error) (queries []obje
 		}
 		documents, kept = []string{}, []string{}
 	}
-	for _, i := range slices.Sorted(maps.Keys(w.replaced)) {
+	for _, i := range slices.Sorted(maps.Keys(o.replaced)) {
 		if refused[i] != nil {
 			continue
 		}
 		if len(documents) == hitsMax || len(kept)+len(entryIDs[i]) > hitsMax {
 			flush()
 		}
-		documents, kept = append(documents, w.replaced[i]), append(kept, entryIDs[i]...)
+		documents, kept = append(documents, o.replaced[i]), append(kept, entryIDs[i]...)
 	}
 	flush()
 	return queries

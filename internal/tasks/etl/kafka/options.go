@@ -127,8 +127,8 @@ func hint(name string) string {
 }
 
 // number returns the value of a numeric option, or fallback if it is not set.
-func (c parsedOptions) number(name string, fallback int) int {
-	if n, err := strconv.Atoi(c[name]); err == nil {
+func (o parsedOptions) number(name string, fallback int) int {
+	if n, err := strconv.Atoi(o[name]); err == nil {
 		return n
 	}
 	return fallback

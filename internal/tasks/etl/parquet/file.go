@@ -86,7 +86,7 @@ func readAttachment(blob load.Attachment) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer r.Close() //nolint:errcheck // it was only read
+	defer r.Close() //nolint:errcheck // opened for reading only
 	content := make([]byte, blob.Size)
 	_, err = io.ReadFull(r, content)
 	return content, err

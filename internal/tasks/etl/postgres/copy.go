@@ -50,8 +50,8 @@ func (s session) Insert(ctx context.Context, st *sql.Statement, columns []sql.Co
 // error to the server.
 type errorHidingReader struct{ io.Reader }
 
-func (o errorHidingReader) Read(b []byte) (int, error) {
-	n, err := o.Reader.Read(b)
+func (r errorHidingReader) Read(b []byte) (int, error) {
+	n, err := r.Reader.Read(b)
 	if err != nil && err != io.EOF { //nolint:errorlint // an attachment that ends early wraps it
 		err = errors.New("the sender has given up")
 	}
@@ -64,63 +64,63 @@ type copyEncoder struct {
 	buf, scratch []byte
 }
 
-func (l *copyEncoder) write(s *sql.Statement, columns []sql.Column) error {
+func (e *copyEncoder) write(s *sql.Statement, columns []sql.Column) error {
 	for row := range s.Rows {
-		l.buf = appendEscaped(l.buf, s.Rows[row].ID)
+		e.buf = appendEscaped(e.buf, s.Rows[row].ID)
 		for i := 1; i < len(columns); i++ {
-			l.buf = append(l.buf, '\t')
-			if err := l.appendValue(row, columns[i], s.Value(row, i)); err != nil {
+			e.buf = append(e.buf, '\t')
+			if err := e.appendValue(row, columns[i], s.Value(row, i)); err != nil {
 				return err
 			}
 		}
-		l.buf = append(l.buf, '\n')
-		if err := l.flush(chunkBytes); err != nil {
+		e.buf = append(e.buf, '\n')
+		if err := e.flush(chunkBytes); err != nil {
 			return err
 		}
 	}
-	return l.flush(1)
+	return e.flush(1)
 }
 
-func (l *copyEncoder) flush(minBytes int) error {
-	if len(l.buf) < minBytes {
+func (e *copyEncoder) flush(minBytes int) error {
+	if len(e.buf) < minBytes {
 		return nil
 	}
-	_, err := l.w.Write(l.buf)
-	l.buf = l.buf[:0]
+	_, err := e.w.Write(e.buf)
+	e.buf = e.buf[:0]
 	return err
 }
 
 // Write appends b in hexadecimal, as part of a bytea value.
-func (l *copyEncoder) Write(b []byte) (int, error) {
-	l.buf = hex.AppendEncode(l.buf, b)
-	return len(b), l.flush(chunkBytes)
+func (e *copyEncoder) Write(b []byte) (int, error) {
+	e.buf = hex.AppendEncode(e.buf, b)
+	return len(b), e.flush(chunkBytes)
 }
 
-func (l *copyEncoder) appendValue(row int, c sql.Column, v sql.Value) (err error) {
+func (e *copyEncoder) appendValue(row int, c sql.Column, v sql.Value) (err error) {
 	switch {
 	case v.Blob != nil:
-		l.buf = append(l.buf, `\\x`...)
-		return c.WriteBlob(l, row, v.Blob)
+		e.buf = append(e.buf, `\\x`...)
+		return c.WriteBlob(e, row, v.Blob)
 	case v.IsNull():
-		l.buf = append(l.buf, `\N`...)
+		e.buf = append(e.buf, `\N`...)
 		return nil
 	case c.Kind == sql.Array && v.Kind() == jsondoc.Array:
-		l.scratch = appendArray(l.scratch[:0], v.Value)
+		e.scratch = appendArray(e.scratch[:0], v.Value)
 	case c.Kind != sql.Binary && bytes.IndexByte(v.Raw(), '\\') < 0:
 		// JSON escapes every character that COPY escapes.
-		if l.buf, err = c.Append(l.buf, v.Value); err != nil {
+		if e.buf, err = c.Append(e.buf, v.Value); err != nil {
 			return &sql.RowError{Row: row, Err: err}
 		}
 		return nil
 	default:
-		if l.scratch, err = c.Append(l.scratch[:0], v.Value); err != nil {
+		if e.scratch, err = c.Append(e.scratch[:0], v.Value); err != nil {
 			return &sql.RowError{Row: row, Err: err}
 		}
 	}
 	if c.Kind == sql.Binary {
-		l.buf = hex.AppendEncode(append(l.buf, `\\x`...), l.scratch)
+		e.buf = hex.AppendEncode(append(e.buf, `\\x`...), e.scratch)
 	} else {
-		l.buf = appendEscaped(l.buf, l.scratch)
+		e.buf = appendEscaped(e.buf, e.scratch)
 	}
 	return nil
 }

@@ -79,7 +79,7 @@ func (s *session) withTempChannel(do func(ch *amqp.Channel) error) error {
 	if err != nil {
 		return err
 	}
-	defer ch.Close() //nolint:errcheck // all on it has been answered
+	defer ch.Close() //nolint:errcheck // every request on it has been answered
 	return do(ch)
 }
 

@@ -44,22 +44,22 @@ func newCopier(from, to *testDatabase, options load.Options) (copyChanges func(s
 	}
 }
 
-func (s *testDatabase) put(id, collection, properties string) {
-	s.t.Helper()
-	s.commands(fmt.Sprintf(`{"Type":"PUT","Id":%q,"Document":{%s,"@metadata":{"@collection":%q}}}`, id, properties, collection))
+func (td *testDatabase) put(id, collection, properties string) {
+	td.t.Helper()
+	td.commands(fmt.Sprintf(`{"Type":"PUT","Id":%q,"Document":{%s,"@metadata":{"@collection":%q}}}`, id, properties, collection))
 }
 
-func (s *testDatabase) changeCounter(id, operation, name string) {
-	s.t.Helper()
-	s.commands(fmt.Sprintf(`{"Type":"Counters","Id":%q,"Counters":{"DocumentId":%[1]q,"Operations":[{"Type":%q,"CounterName":%q,"Delta":2}]}}`, id, operation, name))
+func (td *testDatabase) changeCounter(id, operation, name string) {
+	td.t.Helper()
+	td.commands(fmt.Sprintf(`{"Type":"Counters","Id":%q,"Counters":{"DocumentId":%[1]q,"Operations":[{"Type":%q,"CounterName":%q,"Delta":2}]}}`, id, operation, name))
 }
 
 // changeSeries applies an operation to the entry on the given day of January 2030. The value of the
 // entry is the day.
-func (s *testDatabase) changeSeries(id, name, operation string, day int) {
-	s.t.Helper()
+func (td *testDatabase) changeSeries(id, name, operation string, day int) {
+	td.t.Helper()
 	at := fmt.Sprintf(`"2030-01-%02dT00:00:00Z"`, day)
-	s.commands(fmt.Sprintf(`{"Type":"TimeSeries","Id":%q,"TimeSeries":{"Name":%q,%q:[{"Timestamp":%s,"From":%[4]s,"To":%[4]s,"Values":[%d]}]}}`, id, name, operation, at, day))
+	td.commands(fmt.Sprintf(`{"Type":"TimeSeries","Id":%q,"TimeSeries":{"Name":%q,%q:[{"Timestamp":%s,"From":%[4]s,"To":%[4]s,"Values":[%d]}]}}`, id, name, operation, at, day))
 }
 
 func testCopy(to *testDatabase) {

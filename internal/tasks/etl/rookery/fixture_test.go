@@ -47,22 +47,22 @@ func newTestDatabase(t testing.TB, n *nodetest.Node, replicas int) *testDatabase
 	return s
 }
 
-func (s *testDatabase) want(status int, method, path, body string) string {
-	s.t.Helper()
-	return s.node.Want(s.node.Admin, status, method, "/databases/"+s.name+path, body)
+func (td *testDatabase) want(status int, method, path, body string) string {
+	td.t.Helper()
+	return td.node.Want(td.node.Admin, status, method, "/databases/"+td.name+path, body)
 }
 
-func (s *testDatabase) commands(list string) {
-	s.t.Helper()
-	s.want(201, "POST", "/bulk_docs", `{"Commands":[`+list+`]}`)
+func (td *testDatabase) commands(list string) {
+	td.t.Helper()
+	td.want(201, "POST", "/bulk_docs", `{"Commands":[`+list+`]}`)
 }
 
 // options returns the options for a transform that reads Orders and loads into s.
-func (s *testDatabase) options(script string, targets ...string) load.Options {
-	pair, err := s.node.Admin.PEM()
-	must(s.t, err)
-	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.node.Admin.Issuers[0].Raw})
-	to := connection.RavenSettings{Database: s.name, URLs: []string{s.node.URL}, Certificate: string(pair), Authority: string(authority)}
+func (td *testDatabase) options(script string, targets ...string) load.Options {
+	pair, err := td.node.Admin.PEM()
+	must(td.t, err)
+	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: td.node.Admin.Issuers[0].Raw})
+	to := connection.RavenSettings{Database: td.name, URLs: []string{td.node.URL}, Certificate: string(pair), Authority: string(authority)}
 	return load.Options{
 		Connection: connection.String{Type: connection.Raven, RavenSettings: to}, Definition: etldef.Definition{EtlType: connection.Raven},
 		Transform: etldef.Transform{Name: "t", Collections: []string{"Orders"}, Script: script}, Targets: targets,
@@ -77,12 +77,12 @@ type owner struct {
 	at load.Checkpoint
 }
 
-func (s *testDatabase) owner(o load.Options, term uint64) *owner {
-	s.t.Helper()
+func (td *testDatabase) owner(o load.Options, term uint64) *owner {
+	td.t.Helper()
 	d, err := rookery.New(o)
-	must(s.t, err)
-	s.t.Cleanup(d.Close)
-	return &owner{Destination: d, t: s.t, at: load.Checkpoint{Term: term}}
+	must(td.t, err)
+	td.t.Cleanup(d.Close)
+	return &owner{Destination: d, t: td.t, at: load.Checkpoint{Term: term}}
 }
 
 func (o *owner) begin() load.Resume {
@@ -113,17 +113,17 @@ func order(id, body string, targets ...string) load.Change {
 
 // wantContents checks all documents, with their attachments, counters and time series. Each element
 // of want describes one document.
-func (s *testDatabase) wantContents(want ...string) {
-	s.t.Helper()
-	if got, want := s.contents(), strings.Join(want, "\n"); got != want {
-		s.t.Errorf("%s has\n%s\nwant\n%s", s.name, got, want)
+func (td *testDatabase) wantContents(want ...string) {
+	td.t.Helper()
+	if got, want := td.contents(), strings.Join(want, "\n"); got != want {
+		td.t.Errorf("%s has\n%s\nwant\n%s", td.name, got, want)
 	}
 }
 
-func (s *testDatabase) contents() string {
-	s.t.Helper()
+func (td *testDatabase) contents() string {
+	td.t.Helper()
 	var all struct{ Results []map[string]json.RawMessage }
-	must(s.t, json.Unmarshal([]byte(s.want(200, "GET", "/docs?pageSize=1000", "")), &all))
+	must(td.t, json.Unmarshal([]byte(td.want(200, "GET", "/docs?pageSize=1000", "")), &all))
 	var lines []string
 	for _, doc := range all.Results {
 		var m struct {
@@ -133,23 +133,23 @@ func (s *testDatabase) contents() string {
 			Counters    []string                `json:"@counters"`
 			Series      []string                `json:"@timeseries"`
 		}
-		if must(s.t, json.Unmarshal(doc["@metadata"], &m)); m.Collection == "@etl" {
+		if must(td.t, json.Unmarshal(doc["@metadata"], &m)); m.Collection == "@etl" {
 			continue
 		}
 		delete(doc, "@metadata")
 		body, _ := json.Marshal(doc)
 		line, id := fmt.Sprintf("%s %s%s", m.ID, cmp.Or(m.Collection, "-"), body), url.QueryEscape(m.ID)
 		for _, a := range m.Attachments {
-			line += fmt.Sprintf(" %s:%s", a.Name, s.want(200, "GET", "/attachments?id="+id+"&name="+a.Name, ""))
+			line += fmt.Sprintf(" %s:%s", a.Name, td.want(200, "GET", "/attachments?id="+id+"&name="+a.Name, ""))
 		}
 		for _, name := range m.Counters {
 			var found struct{ Counters []struct{ TotalValue int64 } }
-			must(s.t, json.Unmarshal([]byte(s.want(200, "GET", "/counters?docId="+id+"&counter="+name, "")), &found))
+			must(td.t, json.Unmarshal([]byte(td.want(200, "GET", "/counters?docId="+id+"&counter="+name, "")), &found))
 			line += fmt.Sprintf(" %s=%d", name, found.Counters[0].TotalValue)
 		}
 		for _, name := range m.Series {
 			var found struct{ Entries []struct{ Values []float64 } }
-			must(s.t, json.Unmarshal([]byte(s.want(200, "GET", "/timeseries?docId="+id+"&name="+name, "")), &found))
+			must(td.t, json.Unmarshal([]byte(td.want(200, "GET", "/timeseries?docId="+id+"&name="+name, "")), &found))
 			line += fmt.Sprintf(" %s%v", name, found.Entries)
 		}
 		lines = append(lines, line)
@@ -164,10 +164,10 @@ type proxy struct {
 	next atomic.Pointer[func(w http.ResponseWriter, forward func(w http.ResponseWriter))]
 }
 
-func (s *testDatabase) proxy() *proxy {
-	to, err := url.Parse(s.node.URL)
-	must(s.t, err)
-	transport := &http.Transport{TLSClientConfig: s.node.TLS(s.node.Admin)}
+func (td *testDatabase) proxy() *proxy {
+	to, err := url.Parse(td.node.URL)
+	must(td.t, err)
+	transport := &http.Transport{TLSClientConfig: td.node.TLS(td.node.Admin)}
 	reverse := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(to) }, Transport: transport}
 	p := &proxy{}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -180,8 +180,8 @@ func (s *testDatabase) proxy() *proxy {
 		}
 		forward(w)
 	}))
-	s.t.Cleanup(server.Close)
-	s.t.Cleanup(transport.CloseIdleConnections)
+	td.t.Cleanup(server.Close)
+	td.t.Cleanup(transport.CloseIdleConnections)
 	p.url = server.URL
 	return p
 }

@@ -45,10 +45,10 @@ func containsFold(names []string, name string) bool {
 	return slices.ContainsFunc(names, func(each string) bool { return strings.EqualFold(each, name) })
 }
 
-func (n *idScheme) mayKeepIDs() bool { return n.keepsAll || len(n.keptCollections) > 0 }
+func (s *idScheme) mayKeepIDs() bool { return s.keepsAll || len(s.keptCollections) > 0 }
 
-func (n *idScheme) keepsIDsIn(collection string) bool {
-	return n.keepsAll || containsFold(n.keptCollections, collection)
+func (s *idScheme) keepsIDsIn(collection string) bool {
+	return s.keepsAll || containsFold(s.keptCollections, collection)
 }
 
 // derivedID returns the ID of the number-th document that a change produces in another collection.

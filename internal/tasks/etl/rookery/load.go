@@ -82,7 +82,7 @@ func (d *destination) commit(req *http.Request, contentType string) error {
 	if err != nil {
 		return err
 	}
-	defer resp.Body.Close() //nolint:errcheck // it was only read
+	defer resp.Body.Close() //nolint:errcheck // opened for reading only
 	vector, err := readFirstChangeVector(resp.Body)
 	if err == nil {
 		d.positionVector = vector

@@ -37,9 +37,9 @@ func startMultipartBody(commands io.Reader, contents []load.Attachment) *multipa
 
 // wait stops the writing goroutine and waits for it. It returns the error from reading an
 // attachment, if there was one.
-func (f *multipartBody) wait() error {
-	_ = f.reader.Close()
-	if err := <-f.done; !errors.Is(err, io.ErrClosedPipe) {
+func (b *multipartBody) wait() error {
+	_ = b.reader.Close()
+	if err := <-b.done; !errors.Is(err, io.ErrClosedPipe) {
 		return err
 	}
 	return nil

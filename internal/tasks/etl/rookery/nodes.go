@@ -112,7 +112,7 @@ func (d *destination) fetch(ctx context.Context, method, address string, body []
 	if err != nil {
 		return nil, err
 	}
-	defer resp.Body.Close() //nolint:errcheck // it was only read
+	defer resp.Body.Close() //nolint:errcheck // opened for reading only
 	text, err := io.ReadAll(io.LimitReader(resp.Body, responseBytesMax+1))
 	if len(text) > responseBytesMax {
 		return nil, fmt.Errorf("a response of the destination is longer than %d MiB", responseBytesMax>>20)

@@ -15,7 +15,7 @@ func (c Column) WriteBlob(w io.Writer, row int, blob *load.Attachment) error {
 	}
 	content, err := blob.Open()
 	if err == nil {
-		defer content.Close() //nolint:errcheck // it was only read
+		defer content.Close() //nolint:errcheck // opened for reading only
 		_, err = io.CopyN(w, content, blob.Size)
 	}
 	if err != nil {

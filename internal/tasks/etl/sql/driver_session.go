@@ -97,7 +97,7 @@ func (s *DriverSession) Query(ctx context.Context, text string, args ...any) (al
 	if err != nil {
 		return nil, err
 	}
-	defer rows.Close() //nolint:errcheck // rows.Err tells
+	defer rows.Close() //nolint:errcheck // rows.Err reports the error
 	names, err := rows.Columns()
 	if err != nil {
 		return nil, err

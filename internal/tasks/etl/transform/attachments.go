@@ -52,10 +52,10 @@ type attachmentReader struct {
 	isClosed bool
 }
 
-func (c *attachmentReader) Close() error {
-	if !c.isClosed {
-		c.isClosed = true
-		c.ContentReader.Close()
+func (r *attachmentReader) Close() error {
+	if !r.isClosed {
+		r.isClosed = true
+		r.ContentReader.Close()
 	}
 	return nil
 }

@@ -141,7 +141,7 @@ func appendBase64(dst []byte, a *load.Attachment) ([]byte, error) {
 	if err != nil {
 		return dst, err
 	}
-	defer content.Close() //nolint:errcheck // it was only read
+	defer content.Close() //nolint:errcheck // opened for reading only
 	data := make([]byte, a.Size)
 	if _, err := io.ReadFull(content, data); err != nil {
 		return dst, err

@@ -164,7 +164,7 @@ func backfillFunc(db *database.DB, id, name string, wanted timeRange, etag int64
 	}
 }
 
-func (s timeRange) toRange() load.Range { return load.Range{From: s.from.Time(), To: s.to.Time()} }
+func (r timeRange) toRange() load.Range { return load.Range{From: r.from.Time(), To: r.to.Time()} }
 
 // counter returns the row's counter with the given name, or nil if there is none. For a revision it
 // returns the value stored in the revision.

@@ -97,7 +97,7 @@ func (x *exchange) receive(body io.Reader, p []byte) (int, error) {
 	x.timer.Reset(x.stallTimeout)
 	defer x.timer.Stop()
 	n, err := body.Read(p)
-	if err != nil && err != io.EOF { //nolint:errorlint // only this very value is the end
+	if err != nil && err != io.EOF { //nolint:errorlint // only the unwrapped value marks the end
 		err = ConvertError(err)
 	}
 	return n, err

@@ -119,7 +119,7 @@ func (d *Dialer) try(ctx context.Context, a attempt, query url.Values) (*Connect
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	up := &upgradeTransport{client: d.client}
-	socket, _, err := websocket.Dial(limited, a.url+Path+"?"+q.Encode(), &websocket.DialOptions{HTTPClient: &http.Client{Transport: up}}) //nolint:bodyclose // it is the socket
+	socket, _, err := websocket.Dial(limited, a.url+Path+"?"+q.Encode(), &websocket.DialOptions{HTTPClient: &http.Client{Transport: up}}) //nolint:bodyclose // the WebSocket owns the body
 	switch {
 	case err == nil:
 		return &Connection{Conn: Stream(ctx, socket), Response: up.response, URL: a.url}, nil

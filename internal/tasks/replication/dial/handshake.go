@@ -34,8 +34,8 @@ type Response struct {
 }
 
 // Header encodes a as the value of ResponseHeader.
-func (a Response) Header() string {
-	text, _ := json.Marshal(a) // cannot fail for these field types
+func (r Response) Header() string {
+	text, _ := json.Marshal(r) // cannot fail for these field types
 	return base64.RawURLEncoding.EncodeToString(text)
 }
 

@@ -20,12 +20,12 @@ type MapContext struct {
 var _ entry.MapContext = (*MapContext)(nil)
 
 // Add adds a document.
-func (w *MapContext) Add(t testing.TB, id, text string) {
+func (c *MapContext) Add(t testing.TB, id, text string) {
 	t.Helper()
-	if w.Documents == nil {
-		w.Documents = map[string]jsondoc.Doc{}
+	if c.Documents == nil {
+		c.Documents = map[string]jsondoc.Doc{}
 	}
-	w.Documents[strings.ToLower(id)] = Parse(t, text)
+	c.Documents[strings.ToLower(id)] = Parse(t, text)
 }
 
 // Parse parses text as a document.
@@ -39,14 +39,14 @@ func Parse(t testing.TB, text string) jsondoc.Doc {
 }
 
 // Load returns a document and records the read.
-func (w *MapContext) Load(id, collection string) (entry.Item, bool, error) {
-	w.Loads = append(w.Loads, id)
-	return w.Peek(id, collection)
+func (c *MapContext) Load(id, collection string) (entry.Item, bool, error) {
+	c.Loads = append(c.Loads, id)
+	return c.Peek(id, collection)
 }
 
 // Peek returns a document if it is in the collection or has no collection.
-func (w *MapContext) Peek(id, collection string) (entry.Item, bool, error) {
-	d, ok := w.Documents[strings.ToLower(id)]
+func (c *MapContext) Peek(id, collection string) (entry.Item, bool, error) {
+	d, ok := c.Documents[strings.ToLower(id)]
 	in, has := d.Root().Path("@metadata.@collection")
 	if !ok || has && collection != "" && !strings.EqualFold(in.Str(), collection) {
 		return entry.Item{}, false, nil
@@ -55,20 +55,20 @@ func (w *MapContext) Peek(id, collection string) (entry.Item, bool, error) {
 }
 
 // CompareExchange returns the document cmpxchg/<key>.
-func (w *MapContext) CompareExchange(key string) (jsondoc.Value, bool, error) {
-	w.Loads = append(w.Loads, "cmpxchg/"+key)
-	d, ok := w.Documents[strings.ToLower("cmpxchg/"+key)]
+func (c *MapContext) CompareExchange(key string) (jsondoc.Value, bool, error) {
+	c.Loads = append(c.Loads, "cmpxchg/"+key)
+	d, ok := c.Documents[strings.ToLower("cmpxchg/"+key)]
 	return d.Root(), ok, nil
 }
 
 // Metadata returns the @metadata property of a document.
-func (w *MapContext) Metadata(id string) (jsondoc.Value, error) {
-	v, _ := w.Documents[strings.ToLower(id)].Root().Field("@metadata")
+func (c *MapContext) Metadata(id string) (jsondoc.Value, error) {
+	v, _ := c.Documents[strings.ToLower(id)].Root().Field("@metadata")
 	return v, nil
 }
 
 // Attachment returns the string stored as attachment/<id>/<name>.
-func (w *MapContext) Attachment(id, name string) ([]byte, bool, error) {
-	d, ok := w.Documents[strings.ToLower("attachment/"+id+"/"+name)]
+func (c *MapContext) Attachment(id, name string) ([]byte, bool, error) {
+	d, ok := c.Documents[strings.ToLower("attachment/"+id+"/"+name)]
 	return []byte(d.Root().Str()), ok, nil
 }
