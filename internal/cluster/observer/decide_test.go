@@ -212,7 +212,7 @@ func TestDecide(t *testing.T) {
 	f("no replacement on an away node", "ABC", "BC", "stop A; stop B; 16m C ~B; start A; 6s C +A ~B")
 	f("no replacement on a draining node", "ABCD", "BC", "drain A; stop B; 16m C +D ~B")
 	f("a fixed order stays", "ABC", "BC", "fix BC; stop B; 30s BC; 40s C ~B; start B; current B; 6s BC")
-	f("a database fails", "ABC", "BC", "break B; 4s BC; 2s CB; 56s C ~B; current B; 10s C ~B; mend B; 1s CB")
+	f("a database fails", "ABC", "BC", "break B; 4s BC; 2s CB; 56s C ~B; current B; 10s C ~B; repair B; 1s CB")
 	f("all members are down", "ABC", "BC", "stop B; stop C; 16m BC")
 	f("a rehab is all that is left", "ABC", "BC", "stop B; 90s C ~B; start B; 10s C ~B; stop C; 4s C ~B; 3s BC; 1m B ~C")
 	f("a promotable does not rescue the group", "ABC", "C", "add A; stop C; 2m C +A")

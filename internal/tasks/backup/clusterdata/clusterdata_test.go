@@ -164,7 +164,7 @@ func TestRecord_EachFieldIsIncludedOrExcludedExplicitly(t *testing.T) {
 			}
 		}
 	}
-	f(reflect.TypeFor[state.Database](), "LockMode Settings Client Tasks Subscriptions Backups Ongoing rest", "ConnectionStrings Name ID Etag Disabled Deletion Encrypted Topology SubscriptionsEtag BackupsEtag Restore")
+	f(reflect.TypeFor[state.Database](), "LockMode Settings Client Tasks Subscriptions Backups Ongoing opaque", "ConnectionStrings Name ID Etag Disabled Deletion Encrypted Topology SubscriptionsEtag BackupsEtag Restore")
 	f(reflect.TypeFor[state.Task](), "TaskName Paused Progress", "Mentor Pinned Home Term Holder Sequence")
 	f(reflect.TypeFor[state.OngoingTask](), "Key Kind Name ConnectionString Definition", "ID Etag CreatedAt ServerWide Secrets History")
 	f(reflect.TypeFor[state.Backup](), "Name Definition", "ID Etag CreatedAt ServerWide ByOperator Secrets")
