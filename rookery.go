@@ -62,7 +62,10 @@ func Open(o Options) (*Node, error) {
 		log = slog.New(slog.DiscardHandler)
 	}
 	pipe := node.NewPipe()
-	running, err := node.Start(node.Options{Config: settings, Logger: log, Version: release.Version(), URL: url, Listeners: []net.Listener{pipe}, OpenTarget: remote.Connect, Drivers: drivers.All(), Consumers: drivers.Consumers()})
+	running, err := node.Start(node.Options{
+		Config: settings, Logger: log, Version: release.Version(), URL: url, Listeners: []net.Listener{pipe},
+		OpenTarget: remote.Connect, Drivers: drivers.All(), Consumers: drivers.Consumers(),
+	})
 	if err != nil {
 		return nil, fmt.Errorf("open node: %w", err)
 	}

@@ -75,7 +75,9 @@ func requestID() string {
 
 // Databases returns the sorted names of all databases.
 func (s *Store) Databases(ctx context.Context) ([]string, error) {
-	a, err := s.do(ctx, &call{method: http.MethodGet, path: "/databases", query: url.Values{"namesOnly": {"true"}}, serverWide: true, effect: readOnly})
+	a, err := s.do(ctx, &call{
+		method: http.MethodGet, path: "/databases", query: url.Values{"namesOnly": {"true"}}, serverWide: true, effect: readOnly,
+	})
 	if err != nil {
 		return nil, err
 	}

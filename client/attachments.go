@@ -48,7 +48,9 @@ func (a Attachments) Put(name string, in io.Reader, contentType string) error {
 // Delete queues the deletion of the named attachment. It is not an error if the attachment does not
 // exist.
 func (a Attachments) Delete(name string) error {
-	return a.session.deferCommand(&deferredCommand{id: a.id, body: &attachmentCommand{Type: "AttachmentDELETE", ID: a.id, Name: name}, writesDocument: true})
+	return a.session.deferCommand(&deferredCommand{
+		id: a.id, body: &attachmentCommand{Type: "AttachmentDELETE", ID: a.id, Name: name}, writesDocument: true,
+	})
 }
 
 // Copy queues a command that copies the named attachment to the document toID, under the name
@@ -131,7 +133,9 @@ func OfRevision(changeVector string) AttachmentOption {
 // unsaved changes of the session. Size is the size of the whole attachment, even if [FromByte]
 // selects a part of it.
 func (a Attachments) Get(ctx context.Context, name string, options ...AttachmentOption) (found *Attachment, ok bool, err error) {
-	c := &call{method: http.MethodGet, path: "/attachments", query: url.Values{"id": {a.id}, "name": {name}}, effect: readOnly, stream: true}
+	c := &call{
+		method: http.MethodGet, path: "/attachments", query: url.Values{"id": {a.id}, "name": {name}}, effect: readOnly, stream: true,
+	}
 	for _, o := range options {
 		o.applyAttachment(c)
 	}
@@ -148,9 +152,11 @@ func (a Attachments) Get(ctx context.Context, name string, options ...Attachment
 		return nil, false, &AnswerError{resp.url, fmt.Errorf("header Attachment-Size: %w", err)}
 	}
 	return &Attachment{
-		ReadCloser:        resp.stream,
-		ChangeVector:      strings.Trim(resp.header.Get("ETag"), `"`),
-		AttachmentDetails: AttachmentDetails{Name: name, ContentType: resp.header.Get("Content-Type"), Hash: resp.header.Get("Attachment-Hash"), Size: size},
+		ReadCloser:   resp.stream,
+		ChangeVector: strings.Trim(resp.header.Get("ETag"), `"`),
+		AttachmentDetails: AttachmentDetails{
+			Name: name, ContentType: resp.header.Get("Content-Type"), Hash: resp.header.Get("Attachment-Hash"), Size: size,
+		},
 	}, true, nil
 }
 

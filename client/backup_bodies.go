@@ -97,7 +97,10 @@ func (r Restore) body() (map[string]any, error) {
 	if len(targets) != 1 {
 		return nil, &UsageError{"Restore.From does not name exactly one target", "set Folder, S3, Azure or SFTP"}
 	}
-	body := map[string]any{"DatabaseName": r.Database, "ReplicationFactor": max(r.ReplicationFactor, 1), "SourceDatabase": r.SourceDatabase, "Timeline": r.Timeline}
+	body := map[string]any{
+		"DatabaseName": r.Database, "ReplicationFactor": max(r.ReplicationFactor, 1), "SourceDatabase": r.SourceDatabase,
+		"Timeline": r.Timeline,
+	}
 	body["OrEarlier"] = r.OrEarlier
 	for kind, settings := range targets {
 		if body["Type"] = kind; r.From.Folder != "" {

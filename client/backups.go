@@ -86,7 +86,9 @@ func (b Backups) Create(ctx context.Context, backup Backup) (*Operation, error) 
 func (b Backups) Schedule(ctx context.Context, s BackupSchedule) (id int64, err error) {
 	query := url.Values{"raft-request-id": {requestID()}}
 	var done struct{ TaskID, RaftCommandIndex int64 }
-	_, err = b.store.doJSON(ctx, &call{method: http.MethodPost, path: "/admin/periodic-backup", query: query, body: mustJSON(s.body()), effect: idempotent}, &done)
+	_, err = b.store.doJSON(ctx,
+		&call{method: http.MethodPost, path: "/admin/periodic-backup", query: query, body: mustJSON(s.body()), effect: idempotent},
+		&done)
 	b.store.observeRaftIndex(done.RaftCommandIndex)
 	return done.TaskID, err
 }
@@ -110,7 +112,9 @@ func (b Backups) Run(ctx context.Context, id int64, full bool) (*Operation, erro
 // Drill starts a restore drill, which tests the newest backup of the given schedule by restoring it
 // to a temporary location.
 func (b Backups) Drill(ctx context.Context, id int64) (*Operation, error) {
-	return b.store.startOperation(ctx, &call{method: http.MethodPost, path: "/admin/backups/drill", query: url.Values{"taskId": {strconv.FormatInt(id, 10)}}})
+	return b.store.startOperation(ctx, &call{
+		method: http.MethodPost, path: "/admin/backups/drill", query: url.Values{"taskId": {strconv.FormatInt(id, 10)}},
+	})
 }
 
 // Status returns the state of all schedules, and warnings about problems that need attention.
@@ -152,6 +156,7 @@ func (s *Store) Restore(ctx context.Context, r Restore) (*Operation, error) {
 
 // ResumeTasks resumes all tasks that were paused when the store's database was restored.
 func (b Backups) ResumeTasks(ctx context.Context) error {
-	_, err := b.store.doJSON(ctx, &call{method: http.MethodPost, path: "/admin/restore/resume-tasks", effect: idempotent}, new(json.RawMessage))
+	_, err := b.store.doJSON(ctx,
+		&call{method: http.MethodPost, path: "/admin/restore/resume-tasks", effect: idempotent}, new(json.RawMessage))
 	return err
 }

@@ -89,7 +89,8 @@ func TestBuilder_MatchesHandwrittenQueries(t *testing.T) {
 		f(results, "from Teas where "+written+" order by Price", all.Where(c...).OrderBy(price))
 	}
 	// This query comes first, so that its auto-index serves all the others.
-	where(2, "Origin.Country = 'india' and (Tags = 'tea' or Note = 1 or Picked = 1 or Name = 1 or exact(Name = 1) or search(Name, 'x'))", country.Equal("india"),
+	where(2, "Origin.Country = 'india' and (Tags = 'tea' or Note = 1 or Picked = 1 or Name = 1 or exact(Name = 1) or search(Name, 'x'))",
+		country.Equal("india"),
 		rql.Or(tags.Equal("tea"), note.Equal(1), rql.Field("Picked").Equal(1), name.Equal(1), rql.Exact(name.Equal(1)), name.Search("x")))
 	where(4, "Price != 2", price.NotEqual(2))
 	where(1, "Price > 2 and Price < 6", price.Greater(2), price.Less(6))

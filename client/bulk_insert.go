@@ -142,7 +142,9 @@ func documentText(doc any, collection string) ([]byte, error) {
 	if err != nil || members.Find(metaKey) >= 0 {
 		return text, err
 	}
-	return append(members, jsonedit.Member{Name: metaKey, Value: mustJSON(map[string]string{metaCollection: collection})}).Append(text[:0]), nil
+	return append(members, jsonedit.Member{
+		Name: metaKey, Value: mustJSON(map[string]string{metaCollection: collection}),
+	}).Append(text[:0]), nil
 }
 
 // Increment adds delta to the named counter of the given document.

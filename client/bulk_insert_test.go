@@ -27,7 +27,8 @@ func TestBulkInsert(t *testing.T) {
 	must(t, b.PutAttachment("users/7", client.AttachmentDetails{Name: "p", ContentType: "image/png", Size: int64(len(photo))}, strings.NewReader(photo+"more")))
 	must(t, b.Increment("users/7", "likes", 5))
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	must(t, b.AppendEntries("users/7", "HR", client.Entry{At: at, Values: []float64{1, 2}, Tag: "x"}, client.Entry{At: at.Add(time.Second), Values: []float64{3}}))
+	must(t, b.AppendEntries("users/7", "HR", client.Entry{At: at, Values: []float64{1, 2}, Tag: "x"},
+		client.Entry{At: at.Add(time.Second), Values: []float64{3}}))
 	must(t, errors.Join(b.Close(), b.Close()))
 	wantAs[*client.UsageError](t, b.Store(t.Context(), generated, ""))
 

@@ -199,7 +199,8 @@ func (n *notification) change() (c Change, ok bool) {
 	of, ok := strings.CutSuffix(n.Type, "Change")
 	v := &n.Value
 	c = Change{
-		Type: ChangeType(of + v.Type), ID: cmp.Or(v.ID, v.DocumentID), Collection: v.CollectionName, ChangeVector: v.ChangeVector, Name: v.Name, Value: v.Value,
+		Type: ChangeType(of + v.Type), ID: cmp.Or(v.ID, v.DocumentID), Collection: v.CollectionName,
+		ChangeVector: v.ChangeVector, Name: v.Name, Value: v.Value,
 	}
 	if v.From != nil {
 		c.From = *v.From

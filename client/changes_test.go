@@ -56,7 +56,8 @@ func TestChanges(t *testing.T) {
 	transport := &socketRecorder{RoundTripper: node.HTTPClient().Transport}
 	store := rookerytest.Open(t, node, client.Config{})
 	other := rookerytest.Open(t, node, client.Config{URLs: []string{"http://rookery.invalid"}, HTTPClient: &http.Client{Transport: transport}})
-	next, stop := iter.Pull2(other.Changes(t.Context(), client.Documents("users/"), client.Collection("Companies"), client.CountersOf("users/1"), client.TimeSeriesOf("")))
+	next, stop := iter.Pull2(other.Changes(t.Context(), client.Documents("users/"), client.Collection("Companies"),
+		client.CountersOf("users/1"), client.TimeSeriesOf("")))
 	defer stop()
 	w := changeReader{t, next}
 	w.want(client.Change{Type: client.Watching})

@@ -125,12 +125,16 @@ func (c Conventions) idOf(doc any) (field reflect.Value, ok bool, err error) {
 	}
 	found, ok := v.Type().FieldByName(name)
 	if !ok || found.Type.Kind() != reflect.String || !found.IsExported() {
-		return reflect.Value{}, false, &UsageError{"field " + name + " of " + v.Type().String(), "the field of the id is an exported string"}
+		return reflect.Value{}, false, &UsageError{
+			"field " + name + " of " + v.Type().String(), "the field of the id is an exported string",
+		}
 	}
 	// The ID is stored in the metadata, not in the document body. A second copy in the body would
 	// become wrong when the server completes the ID.
 	if found.Tag.Get("json") != "-" {
-		return reflect.Value{}, false, &UsageError{"field " + name + " of " + v.Type().String(), "the field of the id needs the tag json:\"-\" as well"}
+		return reflect.Value{}, false, &UsageError{
+			"field " + name + " of " + v.Type().String(), "the field of the id needs the tag json:\"-\" as well",
+		}
 	}
 	return v.FieldByIndex(found.Index), true, nil
 }

@@ -18,7 +18,8 @@ type (
 
 func TestCollectionName(t *testing.T) {
 	for want, v := range map[string]any{
-		"Users": user{}, "companies": company{}, "categories": category{}, "days": day{}, "boxes": box{}, "People": Person{}, "pages": page[user]{}, "": map[string]any{},
+		"Users": user{}, "companies": company{}, "categories": category{}, "days": day{}, "boxes": box{},
+		"People": Person{}, "pages": page[user]{}, "": map[string]any{},
 	} {
 		if got := client.CollectionName(reflect.TypeOf(v)); got != want {
 			t.Errorf("%T: %q, want %q", v, got, want)

@@ -54,7 +54,9 @@ func (c Counters) enqueue(op counterOperation) error {
 		last.Counters.Operations = append(last.Counters.Operations, op)
 		return nil
 	}
-	return c.session.deferCommand(&deferredCommand{id: c.id, body: &countersCommand{"Counters", c.id, counterOperations{c.id, []counterOperation{op}}}})
+	return c.session.deferCommand(&deferredCommand{
+		id: c.id, body: &countersCommand{"Counters", c.id, counterOperations{c.id, []counterOperation{op}}},
+	})
 }
 
 // IncrementNow adds delta to the named counter immediately, without waiting for SaveChanges, and
@@ -63,9 +65,13 @@ func (c Counters) IncrementNow(ctx context.Context, name string, delta int64) (i
 	if err := c.session.countRequest(); err != nil {
 		return 0, err
 	}
-	increment := &deferredCommand{id: c.id, body: &countersCommand{"Counters", c.id, counterOperations{c.id, []counterOperation{{"Increment", name, delta}}}}}
+	increment := &deferredCommand{
+		id: c.id, body: &countersCommand{"Counters", c.id, counterOperations{c.id, []counterOperation{{"Increment", name, delta}}}},
+	}
 	cmd := command{json: mustJSON(increment.body), entity: c.session.entityOfDeferred(increment), deferred: increment}
-	a, err := c.session.write(ctx, &call{method: http.MethodPost, path: "/bulk_docs", body: batchBody([]command{cmd}, nil), effect: nonIdempotent})
+	a, err := c.session.write(ctx, &call{
+		method: http.MethodPost, path: "/bulk_docs", body: batchBody([]command{cmd}, nil), effect: nonIdempotent,
+	})
 	if err != nil {
 		return 0, err
 	}

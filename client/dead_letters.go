@@ -74,7 +74,10 @@ func (s Subscriptions) changeDeadLetters(ctx context.Context, verb, name string,
 		return 0, nil
 	}
 	var body struct{ Count int64 }
-	c := &call{method: http.MethodPost, path: "/subscriptions/dead-letters/" + verb, query: url.Values{"name": {name}}, body: mustJSON(selection), effect: idempotent}
+	c := &call{
+		method: http.MethodPost, path: "/subscriptions/dead-letters/" + verb, query: url.Values{"name": {name}},
+		body: mustJSON(selection), effect: idempotent,
+	}
 	err := s.doJSON(ctx, c, &body)
 	return body.Count, err
 }

@@ -25,7 +25,9 @@ func (s *Session) checkDeferred() error {
 		case a.isCompareExchange && !s.options.ClusterWide:
 			return &UsageError{"value " + a.id, "compare-exchange values are saved by a session that is ClusterWide"}
 		case !a.isCompareExchange && s.options.ClusterWide:
-			return &UsageError{"what belongs to document " + a.id, "a session that is ClusterWide saves documents and compare-exchange values only"}
+			return &UsageError{
+				"what belongs to document " + a.id, "a session that is ClusterWide saves documents and compare-exchange values only",
+			}
 		}
 	}
 	return nil

@@ -201,7 +201,8 @@ func (e *AnswerError) Unwrap() error { return e.Err }
 type RequestLimitError struct{ Max int }
 
 func (e *RequestLimitError) Error() string {
-	return fmt.Sprintf("the session has made its %d requests: load several documents at once, include related ones, or raise MaxRequests", e.Max)
+	return fmt.Sprintf("the session has made its %d requests: load several documents at once, include related ones, or raise MaxRequests",
+		e.Max)
 }
 
 // A UsageError reports an invalid call, such as one with a bad argument. No request was sent.

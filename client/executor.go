@@ -131,7 +131,8 @@ func (s *Store) handleFailure(ctx context.Context, n node, c *call, err error) e
 // command has a request ID.
 func (s *Store) canRetryDiskFull(c *call, err error) bool {
 	e, ok := errors.AsType[*ServerError](err)
-	return ok && e.Class() == "DiskFullException" && c.node == "" && (c.upload == nil || c.upload.rewindable) && len(s.nodes.topology().nodes) > 1
+	return ok && e.Class() == "DiskFullException" && c.node == "" && (c.upload == nil || c.upload.rewindable) &&
+		len(s.nodes.topology().nodes) > 1
 }
 
 // isCallerError reports whether err occurred before anything was sent, or came from a reader that

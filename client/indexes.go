@@ -43,7 +43,9 @@ func (s *Store) PutIndexes(ctx context.Context, indexes ...Index) error {
 	if err != nil {
 		return &UsageError{"Index", err.Error()}
 	}
-	a, err := s.do(ctx, &call{method: http.MethodPut, path: "/admin/indexes", query: url.Values{"raft-request-id": {requestID()}}, body: body, effect: idempotent})
+	a, err := s.do(ctx, &call{
+		method: http.MethodPut, path: "/admin/indexes", query: url.Values{"raft-request-id": {requestID()}}, body: body, effect: idempotent,
+	})
 	if err != nil {
 		return err
 	}

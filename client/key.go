@@ -156,5 +156,6 @@ func (s *Store) send(req *http.Request, c *call) (*http.Response, error) {
 	if s.keys == nil || c.probe {
 		return s.roundTrip(req, c)
 	}
-	return s.keys.send(req, func(req *http.Request) (*http.Response, error) { return s.roundTrip(req, c) }, c.upload == nil || c.upload.rewindable)
+	return s.keys.send(req, func(req *http.Request) (*http.Response, error) { return s.roundTrip(req, c) },
+		c.upload == nil || c.upload.rewindable)
 }

@@ -73,7 +73,9 @@ func (i *interceptor) want(t *testing.T, requests string) {
 
 func (i *interceptor) open(t *testing.T, url, key string) (*client.Store, error) {
 	t.Helper()
-	store, err := client.Open(t.Context(), client.Config{URLs: []string{url}, Database: "shop", Key: key, HTTPClient: &http.Client{Transport: i}, FailoverTimeout: -1})
+	store, err := client.Open(t.Context(), client.Config{
+		URLs: []string{url}, Database: "shop", Key: key, HTTPClient: &http.Client{Transport: i}, FailoverTimeout: -1,
+	})
 	if err == nil {
 		t.Cleanup(func() { _ = store.Close(context.WithoutCancel(t.Context())) })
 	}

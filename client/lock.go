@@ -97,7 +97,9 @@ func (s *Store) acquire(ctx context.Context, name string, o LockOptions, wait bo
 		case err != nil:
 			return nil, err
 		case exists && current.Value.LeaseInMs <= 0:
-			return nil, &UsageError{"lock " + name, "the compare-exchange value " + lockPrefix + name + " is no lock: delete it, or use another name"}
+			return nil, &UsageError{
+				"lock " + name, "the compare-exchange value " + lockPrefix + name + " is no lock: delete it, or use another name",
+			}
 		case exists && current.Index > seen: // a lower index comes from a lagging node
 			if seen != 0 && !wait {
 				return nil, nil

@@ -69,7 +69,9 @@ func startProcesses(t *testing.T) (one, two *process) {
 	t.Cleanup(func() { must(t, node.Close()) })
 	start := func() *process {
 		p := &process{next: node.HTTPClient().Transport}
-		p.Store, err = node.StoreWith(t.Context(), client.Config{URLs: []string{"http://rookery.invalid"}, Database: "db", HTTPClient: &http.Client{Transport: p}})
+		p.Store, err = node.StoreWith(t.Context(), client.Config{
+			URLs: []string{"http://rookery.invalid"}, Database: "db", HTTPClient: &http.Client{Transport: p},
+		})
 		must(t, err)
 		return p
 	}

@@ -29,7 +29,8 @@ type Metadata map[string]any
 // serverOwned lists the metadata properties that the server maintains. The client does not send
 // them.
 var serverOwned = [...]string{
-	metaID, metaChangeVector, metaLastModified, "@flags", "@attachments", "@counters", "@timeseries", "@index-score", "@spatial", metaProjection,
+	metaID, metaChangeVector, metaLastModified, "@flags", "@attachments", "@counters", "@timeseries", "@index-score",
+	"@spatial", metaProjection,
 }
 
 // A rawDocument is an undecoded document from the server, with the parts of its metadata that the

@@ -75,7 +75,10 @@ func (o *Operation) Kill(ctx context.Context) error {
 }
 
 func (o *Operation) call(method, path string, e effect) *call {
-	return &call{method: method, path: path, query: url.Values{"id": {strconv.FormatInt(o.id, 10)}}, effect: e, serverWide: o.serverWide, node: o.node}
+	return &call{
+		method: method, path: path, query: url.Values{"id": {strconv.FormatInt(o.id, 10)}}, effect: e,
+		serverWide: o.serverWide, node: o.node,
+	}
 }
 
 // state fetches the current state. text is the whole response body.

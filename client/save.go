@@ -106,7 +106,9 @@ func (s *Session) sendBatch(ctx context.Context, commands []command) (*response,
 
 // batchCall returns the request that executes commands.
 func (s *Session) batchCall(commands []command, body []byte, last pendingSave) (c *call, err error) {
-	c = &call{method: http.MethodPost, path: "/bulk_docs", query: s.options.waitParams(), body: body, effect: nonIdempotent, write: last.write}
+	c = &call{
+		method: http.MethodPost, path: "/bulk_docs", query: s.options.waitParams(), body: body, effect: nonIdempotent, write: last.write,
+	}
 	if s.options.ClusterWide {
 		c.body = append(slices.Clip(body[:len(body)-1]), `,"TransactionMode":"`+clusterWide+`"}`...)
 		c.effect = idempotent

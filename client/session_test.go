@@ -319,7 +319,9 @@ func TestWhatChanged(t *testing.T) {
 	for _, c := range changes {
 		byID[c.ID] = c
 	}
-	for id, kind := range map[string]client.ChangeKind{"users/2": client.Removed, "users/3": client.Removed, "users/4": client.Added, "users/1": client.Changed} {
+	for id, kind := range map[string]client.ChangeKind{
+		"users/2": client.Removed, "users/3": client.Removed, "users/4": client.Added, "users/1": client.Changed,
+	} {
 		if byID[id].Kind != kind {
 			t.Errorf("%s: %q, want %q", id, byID[id].Kind, kind)
 		}

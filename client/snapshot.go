@@ -53,7 +53,9 @@ func (s *Store) SnapshotSession(ctx context.Context) (*Session, error) {
 	if err := session.countRequest(); err != nil {
 		return nil, err
 	}
-	a, err := s.do(ctx, &call{method: http.MethodPost, path: "/snapshots", query: url.Values{"seconds": {snapshotSeconds}}, effect: idempotent})
+	a, err := s.do(ctx, &call{
+		method: http.MethodPost, path: "/snapshots", query: url.Values{"seconds": {snapshotSeconds}}, effect: idempotent,
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +176,9 @@ func (s *Session) recordQuery(rql, index string) error {
 	case index == "AllDocs" || isCollection && loadPattern.MatchString(rql) || strings.HasPrefix(index, "Auto/") && !isCollection:
 		name = allDocuments
 	case !isCollection:
-		return &UsageError{"a query of the index " + index + " in a SnapshotSession", "a save cannot check what it was made of: query a collection"}
+		return &UsageError{
+			"a query of the index " + index + " in a SnapshotSession", "a save cannot check what it was made of: query a collection",
+		}
 	}
 	s.snapshot.collections[name] = true
 	return nil

@@ -48,7 +48,10 @@ func Open(ctx context.Context, c Config) (*Store, error) {
 			return nil, err
 		}
 	}
-	s := &Store{config: c, keys: keys, nodes: newNodeSelector(seedTopology(c)), cache: httpcache.New(c.CacheBytes), tasks: newGoroutineGroup(), hilo: map[string]*hilo{}}
+	s := &Store{
+		config: c, keys: keys, nodes: newNodeSelector(seedTopology(c)), cache: httpcache.New(c.CacheBytes),
+		tasks: newGoroutineGroup(), hilo: map[string]*hilo{},
+	}
 	s.probes.lastResponse, s.probes.last = map[string]time.Time{}, map[string]*probeResult{}
 	if c.Database == "" {
 		return s, nil

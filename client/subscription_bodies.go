@@ -72,8 +72,10 @@ func (d *Subscription) body() definitionBody {
 		hook = &webhookBody{w.URL, w.SecretName, w.PreviousSecretName, w.MaxDocs, span(w.Timeout)}
 	}
 	return definitionBody{Name: d.Name, ChangeVector: d.From, optionsBody: optionsBody{
-		Query: d.Query, MentorNode: d.MentorNode, PinToMentorNode: d.Pinned, Disabled: d.Disabled, Deletes: d.Deletes, Delayed: d.Delayed, OrderBy: d.OrderBy,
-		Retries: d.Retries, VisibilityTimeout: span(d.VisibilityTimeout), RetryAfter: span(d.RetryAfter), RetryAfterMax: span(d.RetryAfterMax), Webhook: hook,
+		Query: d.Query, MentorNode: d.MentorNode, PinToMentorNode: d.Pinned, Disabled: d.Disabled, Deletes: d.Deletes,
+		Delayed: d.Delayed, OrderBy: d.OrderBy,
+		Retries: d.Retries, VisibilityTimeout: span(d.VisibilityTimeout), RetryAfter: span(d.RetryAfter),
+		RetryAfterMax: span(d.RetryAfterMax), Webhook: hook,
 	}}
 }
 
@@ -87,7 +89,8 @@ type stateBody struct {
 
 func (b *stateBody) state() SubscriptionState {
 	d := Subscription{
-		Name: b.SubscriptionName, Query: b.Query, MentorNode: b.MentorNode, Pinned: b.PinToMentorNode, Disabled: b.Disabled, Deletes: b.Deletes, Delayed: b.Delayed,
+		Name: b.SubscriptionName, Query: b.Query, MentorNode: b.MentorNode, Pinned: b.PinToMentorNode,
+		Disabled: b.Disabled, Deletes: b.Deletes, Delayed: b.Delayed,
 		OrderBy: b.OrderBy, Retries: b.Retries, VisibilityTimeout: time.Duration(b.VisibilityTimeout),
 		RetryAfter: time.Duration(b.RetryAfter), RetryAfterMax: time.Duration(b.RetryAfterMax),
 	}

@@ -158,7 +158,8 @@ func (s Subscriptions) Drop(ctx context.Context, name, workerID string) error {
 // State returns the definition and the progress of the named subscription.
 func (s Subscriptions) State(ctx context.Context, name string) (SubscriptionState, error) {
 	var body stateBody
-	err := s.doJSON(ctx, &call{method: http.MethodGet, path: "/subscriptions/state", query: url.Values{"name": {name}}, effect: readOnly}, &body)
+	err := s.doJSON(ctx, &call{method: http.MethodGet, path: "/subscriptions/state", query: url.Values{"name": {name}}, effect: readOnly},
+		&body)
 	return body.state(), err
 }
 
@@ -182,7 +183,9 @@ func (s Subscriptions) List(ctx context.Context) ([]SubscriptionState, error) {
 
 // sendClusterCommand sends a change that goes through the Raft log, and returns the subscription
 // name from the response.
-func (s Subscriptions) sendClusterCommand(ctx context.Context, method, path string, query url.Values, body []byte) (name string, err error) {
+func (s Subscriptions) sendClusterCommand(
+	ctx context.Context, method, path string, query url.Values, body []byte,
+) (name string, err error) {
 	query.Set("raft-request-id", requestID())
 	var done struct {
 		Name             string

@@ -167,7 +167,9 @@ func (ts TimeSeries) Range(ctx context.Context, from, to time.Time) iter.Seq2[En
 				q.Set(name, at.UTC().Format(dateFormat))
 			}
 		}
-		a, err := ts.session.readExtension(ctx, &call{method: http.MethodGet, path: "/timeseries", query: q, effect: readOnly, stream: true})
+		a, err := ts.session.readExtension(ctx, &call{
+			method: http.MethodGet, path: "/timeseries", query: q, effect: readOnly, stream: true,
+		})
 		if err == nil && !a.found() {
 			if err = closeNotFound(a); err == nil {
 				return

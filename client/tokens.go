@@ -145,7 +145,9 @@ func (t *tokenCache) logIn(ctx context.Context, origin string, serverKey []byte)
 			if err != nil {
 				return nodeToken{}, &AnswerError{origin, err}
 			}
-			return nodeToken{text: text, renewAt: start.Add(lifetime * 2 / 3), expires: start.Add(lifetime - lifetime/30), serverKey: serverKey}, nil
+			return nodeToken{
+				text: text, renewAt: start.Add(lifetime * 2 / 3), expires: start.Add(lifetime - lifetime/30), serverKey: serverKey,
+			}, nil
 		}
 		var keyResponse struct{ PublicKey []byte }
 		if json.Unmarshal(body, &keyResponse) != nil || len(keyResponse.PublicKey) == 0 {
@@ -153,7 +155,9 @@ func (t *tokenCache) logIn(ctx context.Context, origin string, serverKey []byte)
 		}
 		serverKey = keyResponse.PublicKey
 	}
-	return nodeToken{}, &AnswerError{origin, errors.New("the server's public key keeps changing: give each node its own address, without a load balancer")}
+	return nodeToken{}, &AnswerError{
+		origin, errors.New("the server's public key keeps changing: give each node its own address, without a load balancer"),
+	}
 }
 
 // send sends one request of the login protocol. It returns an error unless the status is 200, or

@@ -79,7 +79,9 @@ func containsFold(urls []string, url string) bool {
 func (s *Store) fetchTopology(ctx context.Context, n node) (topology, error) {
 	ctx, cancel := context.WithTimeout(ctx, topologyTimeout)
 	defer cancel()
-	c := &call{method: http.MethodGet, path: "/topology", query: url.Values{"name": {s.config.Database}}, serverWide: true, effect: readOnly}
+	c := &call{
+		method: http.MethodGet, path: "/topology", query: url.Values{"name": {s.config.Database}}, serverWide: true, effect: readOnly,
+	}
 	a, err := s.watchedAttempt(ctx, n, c)
 	if err != nil {
 		return topology{}, err

@@ -84,7 +84,9 @@ func (c *attachmentContent) open() (io.Reader, error) {
 	}
 	seeker, ok := c.in.(io.Seeker)
 	if !ok || c.start < 0 {
-		return nil, &UsageError{"the content of an attachment", "it was read by an earlier attempt to save, and has no Seek to read it again"}
+		return nil, &UsageError{
+			"the content of an attachment", "it was read by an earlier attempt to save, and has no Seek to read it again",
+		}
 	}
 	_, err := seeker.Seek(c.start, io.SeekStart)
 	return c.in, err

@@ -98,7 +98,9 @@ func DeleteValue[T any](ctx context.Context, s *Store, key string, index int64) 
 	return changeValue[T](ctx, s, http.MethodDelete, key, index, nil)
 }
 
-func changeValue[T any](ctx context.Context, s *Store, method, key string, index int64, body []byte) (current Value[T], ok bool, err error) {
+func changeValue[T any](
+	ctx context.Context, s *Store, method, key string, index int64, body []byte,
+) (current Value[T], ok bool, err error) {
 	// the request ID makes retries idempotent
 	q := url.Values{"key": {key}, "index": {strconv.FormatInt(index, 10)}, "raft-request-id": {requestID()}}
 	a, err := s.do(ctx, &call{method: method, path: "/cmpxchg", query: q, body: body, effect: idempotent})
@@ -140,5 +142,7 @@ func (s *Session) PutValue(key string, value any, index int64) error {
 // [Session.SaveChanges], on the condition that the value has the given index. The session must have
 // been opened with [SessionOptions.ClusterWide].
 func (s *Session) DeleteValue(key string, index int64) error {
-	return s.deferCommand(&deferredCommand{id: key, body: &valueCommand{Type: "CompareExchangeDELETE", ID: key, Index: index}, isCompareExchange: true})
+	return s.deferCommand(&deferredCommand{
+		id: key, body: &valueCommand{Type: "CompareExchangeDELETE", ID: key, Index: index}, isCompareExchange: true,
+	})
 }

@@ -168,7 +168,10 @@ func TestConsume_DecodesItemsAndFailsSome(t *testing.T) {
 			b.Items = nil
 			return nil
 		}))
-		want := []string{"m/1 1 false <nil> m/1 3", `m/"2ä 3 false <nil> m/"2ä 307200`, "m/3 1 true <nil>", "m/4 1 false *client.ScriptError", "m/5 1 false *client.DecodeError"}
+		want := []string{
+			"m/1 1 false <nil> m/1 3", `m/"2ä 3 false <nil> m/"2ä 307200`, "m/3 1 true <nil>",
+			"m/4 1 false *client.ScriptError", "m/5 1 false *client.DecodeError",
+		}
 		if diff := cmp.Diff(got, want); diff != "" {
 			t.Errorf("items (-got +want):\n%s", diff)
 		}

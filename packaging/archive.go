@@ -51,7 +51,10 @@ func tarOf(files []file, modTime time.Time, owners map[string]int) []byte {
 	for _, f := range slices.SortedFunc(slices.Values(files), func(a, b file) int { return strings.Compare(a.name, b.name) }) {
 		// Use the GNU format, because dpkg does not read PAX headers. The writer recognizes
 		// directories by their trailing slash.
-		must(w.WriteHeader(&tar.Header{Name: f.name, Mode: f.mode, Size: int64(len(f.data)), ModTime: modTime, Uid: owners[f.name], Gid: owners[f.name], Format: tar.FormatGNU}))
+		must(w.WriteHeader(&tar.Header{
+			Name: f.name, Mode: f.mode, Size: int64(len(f.data)), ModTime: modTime, Uid: owners[f.name],
+			Gid: owners[f.name], Format: tar.FormatGNU,
+		}))
 		_, err := w.Write(f.data)
 		must(err)
 	}

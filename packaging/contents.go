@@ -43,7 +43,8 @@ func (b build) installation(prefix, zshDir string) ([]file, error) {
 		return nil, err
 	}
 	for shell, name := range map[string]string{
-		"bash": "share/bash-completion/completions/rookery", "zsh": "share/zsh/" + zshDir + "/_rookery", "fish": "share/fish/vendor_completions.d/rookery.fish",
+		"bash": "share/bash-completion/completions/rookery", "zsh": "share/zsh/" + zshDir + "/_rookery",
+		"fish": "share/fish/vendor_completions.d/rookery.fish",
 	} {
 		script, err := output(b.sources, b.host, "completion", shell)
 		if err != nil {
@@ -52,7 +53,8 @@ func (b build) installation(prefix, zshDir string) ([]file, error) {
 		files = append(files, file{name, 0o644, script})
 	}
 	if b.os == "linux" {
-		files = append(files, file{"lib/systemd/system/rookery.service", 0o644, systemdUnit(prefix)}, file{"lib/sysusers.d/rookery.conf", 0o644, sysusers},
+		files = append(files, file{"lib/systemd/system/rookery.service", 0o644, systemdUnit(prefix)},
+			file{"lib/sysusers.d/rookery.conf", 0o644, sysusers},
 			file{"share/doc/rookery/rookery.env", 0o644, environment})
 	}
 	pages, err := b.manPages()

@@ -47,13 +47,15 @@ func debianVersion(version string) string {
 func debianPackage(b build) (file, error) {
 	version, arch := debianVersion(b.version), debianArchitectures[b.arch]
 	if arch == "" {
-		return file{}, fmt.Errorf("no Debian package for %s: set GOARCH to one of %s", b.arch, strings.Join(slices.Sorted(maps.Keys(debianArchitectures)), ", "))
+		return file{}, fmt.Errorf("no Debian package for %s: set GOARCH to one of %s", b.arch,
+			strings.Join(slices.Sorted(maps.Keys(debianArchitectures)), ", "))
 	}
 	files, err := b.installation("/usr", "vendor-completions")
 	if err != nil {
 		return file{}, err
 	}
-	changelog := fmt.Appendf(nil, "rookery (%s) unstable; urgency=medium\n\n  * Built from Rookery %s.\n\n -- %s  %s\n", version, b.version, b.maintainer, b.time.Format(time.RFC1123Z))
+	changelog := fmt.Appendf(nil, "rookery (%s) unstable; urgency=medium\n\n  * Built from Rookery %s.\n\n -- %s  %s\n",
+		version, b.version, b.maintainer, b.time.Format(time.RFC1123Z))
 	files = append(withPrefix("usr/", files), file{"usr/share/doc/rookery/changelog.gz", 0o644, gzipOf(changelog, gzip.BestCompression)})
 	var sums []string
 	var kib int

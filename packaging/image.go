@@ -47,10 +47,16 @@ func imageArchive(b build) (file, error) {
 		"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json", "config": config, "layers": []object{layer},
 	}))
 	manifest["platform"] = object{"os": b.os, "architecture": b.arch}
-	manifest["annotations"] = object{"io.containerd.image.name": fullName(name[1], name[2]) + ":" + name[3], "org.opencontainers.image.ref.name": name[3]}
+	manifest["annotations"] = object{
+		"io.containerd.image.name": fullName(name[1], name[2]) + ":" + name[3], "org.opencontainers.image.ref.name": name[3],
+	}
 	files = append(files,
 		file{"oci-layout", 0o644, jsonOf(object{"imageLayoutVersion": "1.0.0"})},
-		file{"index.json", 0o644, jsonOf(object{"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json", "manifests": []object{manifest}})},
+		file{
+			"index.json", 0o644, jsonOf(object{
+				"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json", "manifests": []object{manifest},
+			}),
+		},
 		file{"manifest.json", 0o644, jsonOf([]object{forDocker})},
 	)
 	return file{b.name() + ".oci.tar", 0o644, tarOf(withDirectories(files), b.time, nil)}, nil
@@ -77,7 +83,9 @@ func (b build) imageConfig(layer string) object {
 			"Entrypoint": []string{"/usr/bin/rookery"}, "Cmd": []string{"serve"},
 			// The settings are in the environment rather than in Cmd, because arguments of "docker
 			// run" replace Cmd, and the health check would not see them.
-			"Env":          []string{"PATH=/usr/bin", "ROOKERY_Setup_Mode=Secured", "ROOKERY_DataDir=" + dataDir, "ROOKERY_Backup_LocalRootPath=" + backupDir},
+			"Env": []string{
+				"PATH=/usr/bin", "ROOKERY_Setup_Mode=Secured", "ROOKERY_DataDir=" + dataDir, "ROOKERY_Backup_LocalRootPath=" + backupDir,
+			},
 			"ExposedPorts": object{"8080/tcp": object{}},
 			"Volumes":      object{dataDir: object{}, backupDir: object{}},
 			"Healthcheck": object{
@@ -86,7 +94,8 @@ func (b build) imageConfig(layer string) object {
 			},
 			"Labels": object{
 				"org.opencontainers.image.title": "Rookery", "org.opencontainers.image.version": b.version,
-				"org.opencontainers.image.licenses": "Apache-2.0", "org.opencontainers.image.source": "https://github.com/rookerydb/rookery",
+				"org.opencontainers.image.licenses": "Apache-2.0",
+				"org.opencontainers.image.source":   "https://github.com/rookerydb/rookery",
 			},
 		},
 	}
@@ -100,7 +109,10 @@ func (b build) rootFileSystem() ([]byte, error) {
 		return nil, err
 	}
 	files := append(withPrefix("usr/", program),
-		file{"etc/passwd", 0o644, fmt.Appendf(nil, "root:x:0:0::/:/sbin/nologin\nrookery:x:%d:%[1]d::%s:/sbin/nologin\n", imageUser, dataDir)},
+		file{
+			"etc/passwd", 0o644, fmt.Appendf(nil, "root:x:0:0::/:/sbin/nologin\nrookery:x:%d:%[1]d::%s:/sbin/nologin\n",
+				imageUser, dataDir),
+		},
 		file{"etc/group", 0o644, fmt.Appendf(nil, "root:x:0:\nrookery:x:%d:\n", imageUser)},
 		file{"etc/ssl/certs/ca-certificates.crt", 0o644, rootCertificates()},
 		file{name: "tmp/", mode: 0o1777},

@@ -28,7 +28,8 @@ func (b build) licenses() ([]byte, error) {
 		return nil, err
 	}
 	var text []byte
-	for line := range strings.Lines(fmt.Sprintf("Rookery\t%s\nGo\t%s%sLibraries of the Studio\t%s", b.sources, goRoot, modules, filepath.Join(b.sources, "studio", "dist"))) {
+	for line := range strings.Lines(fmt.Sprintf("Rookery\t%s\nGo\t%s%sLibraries of the Studio\t%s", b.sources, goRoot,
+		modules, filepath.Join(b.sources, "studio", "dist"))) {
 		name, dir, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
 		found, err := licensesIn(dir)
 		if err == nil && found == nil && name == "Go" { // Homebrew moves Go's license one level up

@@ -54,7 +54,8 @@ func main() {
 
 func run(b build, format, out string) error {
 	if format == "systemd" {
-		return write(out, file{"rookery.service", 0o644, systemdUnit("/usr/local")}, file{"rookery.conf", 0o644, sysusers}, file{"rookery.env", 0o600, environment})
+		return write(out, file{"rookery.service", 0o644, systemdUnit("/usr/local")},
+			file{"rookery.conf", 0o644, sysusers}, file{"rookery.env", 0o600, environment})
 	}
 	pack, ok := formats[format]
 	if !ok {

@@ -55,7 +55,8 @@ func TestManual_HasHelpForEveryView(t *testing.T) {
 		}
 	}
 
-	if w := fetch(manualPath + "guides/first-steps.md"); !strings.HasPrefix(w.Body.String(), "# ") || w.Header().Get("Content-Type") != "text/markdown; charset=utf-8" {
+	if w := fetch(manualPath + "guides/first-steps.md"); !strings.HasPrefix(w.Body.String(), "# ") ||
+		w.Header().Get("Content-Type") != "text/markdown; charset=utf-8" {
 		t.Errorf("a page: %d %v", w.Code, w.Header())
 	}
 	for _, name := range []string{"docs.go", "studio/query.png", "../index.html", "guides"} {

@@ -68,7 +68,8 @@ func (s *changeStream) Load(count uint64) error {
 func (s *changeStream) Read(count uint64, decode bool, each func(no string)) error {
 	ctx, cancel := context.WithTimeout(context.Background(), changeStreamTimeout)
 	defer cancel()
-	stream, err := s.collection("majority").Watch(ctx, mongo.Pipeline{}, options.ChangeStream().SetResumeAfter(s.resumeToken).SetBatchSize(workload.FeedBatch))
+	stream, err := s.collection("majority").Watch(ctx, mongo.Pipeline{},
+		options.ChangeStream().SetResumeAfter(s.resumeToken).SetBatchSize(workload.FeedBatch))
 	if err != nil {
 		return err
 	}

@@ -30,14 +30,16 @@ type subject struct {
 // store.
 func bareWorkloads() []string {
 	return []string{
-		workload.HTTPGet1, workload.HTTPGet32, workload.HTTPPut1, workload.HTTPPut32, workload.HTTPPut128, workload.HTTPP99, workload.HTTPStall,
+		workload.HTTPGet1, workload.HTTPGet32, workload.HTTPPut1, workload.HTTPPut32, workload.HTTPPut128,
+		workload.HTTPP99, workload.HTTPStall,
 	}
 }
 
 // mainWorkloads returns the workloads that are also measured with TLS and with followers.
 func mainWorkloads() []string {
 	return []string{
-		workload.HTTPPut1, workload.HTTPPut32, workload.HTTPPut128, workload.HTTPP99, workload.HTTPStall, workload.HTTPGet1, workload.HTTPGet32,
+		workload.HTTPPut1, workload.HTTPPut32, workload.HTTPPut128, workload.HTTPP99, workload.HTTPStall,
+		workload.HTTPGet1, workload.HTTPGet32,
 		workload.HTTPFind1, workload.HTTPFind32, workload.HTTPBulk1, workload.HTTPBulk4, workload.HTTPIndex, workload.HTTPPatchAll,
 	}
 }
@@ -144,7 +146,8 @@ func (s subject) round(c *workload.Config) ([]measurement, error) {
 	}
 	own := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	backgroundLoad := backgroundLoadOf(busyTime()-before, own, time.Since(began))
-	fmt.Fprintf(os.Stderr, "%s %s: %.0f s, others used %.0f %% of the machine\n", s.kind, s.name, time.Since(began).Seconds(), 100*backgroundLoad)
+	fmt.Fprintf(os.Stderr, "%s %s: %.0f s, others used %.0f %% of the machine\n", s.kind, s.name,
+		time.Since(began).Seconds(), 100*backgroundLoad)
 
 	var got []measurement
 	for lines := json.NewDecoder(&out); lines.More(); {

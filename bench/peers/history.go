@@ -52,7 +52,8 @@ func readHistory(text string) ([]historyEntry, error) {
 // appendHistory appends one line to dst for each result of a run of commit.
 func appendHistory(dst []byte, day time.Time, commit string, results []workload.Result) []byte {
 	for _, r := range results {
-		dst = fmt.Appendf(dst, "%s\t%s\t%s %s\t%s\t%.4g\t%s\n", day.Format(time.DateOnly), commit, r.Kind, r.Name, r.Subject, r.Value, cmp.Or(r.Unit, "count"))
+		dst = fmt.Appendf(dst, "%s\t%s\t%s %s\t%s\t%.4g\t%s\n", day.Format(time.DateOnly), commit, r.Kind, r.Name,
+			r.Subject, r.Value, cmp.Or(r.Unit, "count"))
 	}
 	return dst
 }

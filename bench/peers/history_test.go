@@ -49,7 +49,11 @@ func TestDrifts(t *testing.T) {
 		}
 	}
 	put := func(rookery, postgres, durable float64) []measurement {
-		return []measurement{httpMeasurement("rookery", workload.HTTPPut32, rookery), httpMeasurement("postgres", workload.HTTPPut32, postgres), httpMeasurement("durable", workload.HTTPPut32, durable)}
+		return []measurement{
+			httpMeasurement("rookery", workload.HTTPPut32, rookery),
+			httpMeasurement("postgres", workload.HTTPPut32, postgres),
+			httpMeasurement("durable", workload.HTTPPut32, durable),
+		}
 	}
 	f(put(300, 100, 600), 0.1)                                 // ratios 3 and 0.5, unchanged
 	f(put(300, 125, 600), 0.3)                                 // 2.4 instead of 3

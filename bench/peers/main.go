@@ -93,7 +93,8 @@ func run(args []string) error {
 	case "compare":
 		return compare(args[1:])
 	}
-	return fmt.Errorf("there is no %q; there are engine, postgres, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, serve and compare", args[0])
+	return fmt.Errorf("there is no %q; there are engine, postgres, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, serve and compare",
+		args[0])
 }
 
 func runEngine(args []string) error {

@@ -23,7 +23,9 @@ func runInstalled(subject, program string, args []string, measure func(*workload
 		return err
 	}
 	if _, err := exec.LookPath(program); err != nil {
-		return &missingError{message: fmt.Sprintf("%s is not on PATH: install it, for example the package %s of conda-forge", program, subject)}
+		return &missingError{
+			message: fmt.Sprintf("%s is not on PATH: install it, for example the package %s of conda-forge", program, subject),
+		}
 	}
 	list, err := measure(config)
 	if err != nil {

@@ -53,7 +53,8 @@ func (s *replicaSet) open(dir string, count int) error {
 	var list bson.A
 	for i, address := range addrs {
 		host, port, _ := strings.Cut(address, ":")
-		if err := s.start(fmt.Sprint(dir, "/", i), "mongod", "--dbpath", ".", "--bind_ip", host, "--port", port, "--replSet", "bench", "--wiredTigerCacheSizeGB", "2", "--nounixsocket"); err != nil {
+		if err := s.start(fmt.Sprint(dir, "/", i), "mongod", "--dbpath", ".", "--bind_ip", host, "--port", port,
+			"--replSet", "bench", "--wiredTigerCacheSizeGB", "2", "--nounixsocket"); err != nil {
 			return err
 		}
 		list = append(list, bson.M{"_id": i, "host": address})
@@ -76,7 +77,8 @@ func (s *replicaSet) open(dir string, count int) error {
 }
 
 func (s *replicaSet) collection(w any) *mongo.Collection {
-	return s.client.Database("bench").Collection("orders", options.Collection().SetWriteConcern(&writeconcern.WriteConcern{W: w, Journal: new(true)}))
+	return s.client.Database("bench").Collection("orders",
+		options.Collection().SetWriteConcern(&writeconcern.WriteConcern{W: w, Journal: new(true)}))
 }
 
 func (s *replicaSet) Writer(name string) (func(uint64) error, error) {

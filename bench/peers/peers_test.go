@@ -60,7 +60,9 @@ func TestEngines_StoreFindAndScan(t *testing.T) {
 
 func TestUsableRounds_DropsDisturbedRoundsIfTwoRemain(t *testing.T) {
 	one := func(value, backgroundLoad float64) measurement {
-		return measurement{kind: "engine", backgroundLoad: backgroundLoad, result: workload.Result{Subject: "rookery", Name: workload.Put1, Rounds: []float64{value}}}
+		return measurement{
+			kind: "engine", backgroundLoad: backgroundLoad, result: workload.Result{Subject: "rookery", Name: workload.Put1, Rounds: []float64{value}},
+		}
 	}
 	f := func(all []measurement, want ...float64) {
 		t.Helper()

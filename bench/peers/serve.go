@@ -28,7 +28,9 @@ func serve(args []string) error {
 	if err != nil {
 		return err
 	}
-	s := bareServer{response: []byte(strings.Repeat("x", responseBytes)), buffers: sync.Pool{New: func() any { return new([bodyBytes]byte) }}}
+	s := bareServer{
+		response: []byte(strings.Repeat("x", responseBytes)), buffers: sync.Pool{New: func() any { return new([bodyBytes]byte) }},
+	}
 	if slices.Contains(args, durableFlag) {
 		if s.journal, err = newAppender(dataDir(args)); err != nil {
 			return err

@@ -27,13 +27,15 @@ func (d *backupDatabase) dataFile() string { return filepath.Join(d.dir, "Databa
 func (d *backupDatabase) Dump(folder string) error { return d.backup("Backup", folder) }
 
 func (d *backupDatabase) backup(kind, folder string) error {
-	return d.runOperation("POST", "/admin/backup", fmt.Sprintf(`{"BackupType":%q,"SkipDrill":true,"LocalSettings":{"FolderPath":%q}}`, kind, folder))
+	return d.runOperation("POST", "/admin/backup",
+		fmt.Sprintf(`{"BackupType":%q,"SkipDrill":true,"LocalSettings":{"FolderPath":%q}}`, kind, folder))
 }
 
 // RestoreDump restores a logical backup or a snapshot.
 func (d *backupDatabase) RestoreDump(folder string, count uint64) error {
 	name := "restored-" + filepath.Base(folder)
-	if err := (&httpDatabase{host: d.host}).runOperation("POST", "/admin/restore/database", fmt.Sprintf(`{"DatabaseName":%q,"BackupLocation":%q}`, name, folder)); err != nil {
+	if err := (&httpDatabase{host: d.host}).runOperation("POST", "/admin/restore/database",
+		fmt.Sprintf(`{"DatabaseName":%q,"BackupLocation":%q}`, name, folder)); err != nil {
 		return err
 	}
 	var stats struct{ CountOfDocuments uint64 }
@@ -48,7 +50,8 @@ func (d *backupDatabase) RestoreDump(folder string, count uint64) error {
 
 // startLogShipping defines a continuous backup, and waits for its first snapshot.
 func (d *backupDatabase) startLogShipping(folder string) error {
-	definition := fmt.Sprintf(`{"Name":"log","BackupType":"Snapshot","Continuous":true,"SkipDrill":true,"LocalSettings":{"FolderPath":%q}}`, folder)
+	definition := fmt.Sprintf(`{"Name":"log","BackupType":"Snapshot","Continuous":true,"SkipDrill":true,"LocalSettings":{"FolderPath":%q}}`,
+		folder)
 	if err := d.doJSON("POST", "/admin/periodic-backup", definition, &struct{}{}); err != nil {
 		return err
 	}
@@ -64,6 +67,7 @@ func (d *backupDatabase) awaitShipped(since time.Time) error {
 			}
 		}
 		err := d.doJSON("GET", "/admin/backups", "", &state)
-		return err == nil && len(state.Tasks) == 1 && len(state.Tasks[0].Targets) == 1 && state.Tasks[0].Targets[0].RestorableUntil.After(since)
+		return err == nil && len(state.Tasks) == 1 && len(state.Tasks[0].Targets) == 1 &&
+			state.Tasks[0].Targets[0].RestorableUntil.After(since)
 	})
 }

@@ -102,7 +102,8 @@ func (r *catchUpRound) load() error {
 // existing orders.
 func (r *catchUpRound) hasAll(node int) bool {
 	var stats struct{ CountOfDocuments uint64 }
-	return r.nodes.databaseOn(node, catchUpDatabase).doJSON("GET", "/collections/stats", "", &stats) == nil && stats.CountOfDocuments >= r.count
+	return r.nodes.databaseOn(node, catchUpDatabase).doJSON("GET", "/collections/stats", "", &stats) == nil &&
+		stats.CountOfDocuments >= r.count
 }
 
 // addReplica adds a replica on C with A as its mentor, and calls meanwhile repeatedly until the
@@ -124,7 +125,8 @@ func (r *catchUpRound) addReplica(meanwhile func() error) (time.Duration, error)
 // removeReplica deletes the replica on C.
 func (r *catchUpRound) removeReplica() error {
 	first := r.nodes.databaseOn(0, catchUpDatabase)
-	if err := first.admin("DELETE", "/admin/databases", []byte(`{"DatabaseNames":["`+catchUpDatabase+`"],"HardDelete":true,"FromNodes":["C"]}`)); err != nil {
+	if err := first.admin("DELETE", "/admin/databases",
+		[]byte(`{"DatabaseNames":["`+catchUpDatabase+`"],"HardDelete":true,"FromNodes":["C"]}`)); err != nil {
 		return err
 	}
 	return WaitUntil("node C has deleted its replica", func() bool {

@@ -34,7 +34,8 @@ const (
 
 func clusterWorkloads() []string {
 	return []string{
-		Raft32, Raft256, PutLocal, PutMajority, PutSlowMember, LagMedian, LagP99, FloorMedian, FloorP99, BulkAlone, CatchUp, KillGap, KillErrors, StopGap, StopErrors,
+		Raft32, Raft256, PutLocal, PutMajority, PutSlowMember, LagMedian, LagP99, FloorMedian, FloorP99, BulkAlone,
+		CatchUp, KillGap, KillErrors, StopGap, StopErrors,
 	}
 }
 

@@ -143,7 +143,9 @@ func (r *clusterRound) freezes(n *httpCluster) error {
 
 // measureFailover fails each node in turn while clients use all nodes. It records the longest
 // request and the number of errors.
-func (r *clusterRound) measureFailover(n *httpCluster, gapName, errorsName string, fail func(*process) error, heal func(node int) error) error {
+func (r *clusterRound) measureFailover(
+	n *httpCluster, gapName, errorsName string, fail func(*process) error, heal func(node int) error,
+) error {
 	const clients = 12
 	var stats requestStats
 	for node, p := range n.processes {
@@ -155,7 +157,8 @@ func (r *clusterRound) measureFailover(n *httpCluster, gapName, errorsName strin
 					order := r.next.Add(1)
 					stats.record(func() error { return n.saveOrder(o, order) })
 					stats.record(func() error {
-						_, _, err := goclient.Load[json.RawMessage](context.Background(), n.store.SessionWith(o), fmt.Sprint("orders/", order))
+						_, _, err := goclient.Load[json.RawMessage](context.Background(), n.store.SessionWith(o),
+							fmt.Sprint("orders/", order))
 						return err
 					})
 				}

@@ -59,7 +59,8 @@ func (h *httpCluster) start() (err error) {
 		var response struct {
 			Topology struct{ Members map[string]string }
 		}
-		return (&httpDatabase{host: first.host}).doJSON("GET", "/cluster/topology", "", &response) == nil && len(response.Topology.Members) == 3
+		return (&httpDatabase{host: first.host}).doJSON("GET", "/cluster/topology", "", &response) == nil &&
+			len(response.Topology.Members) == 3
 	}); err != nil {
 		return err
 	}
@@ -89,7 +90,8 @@ func (h *httpCluster) databaseOn(i int, name string) *httpDatabase {
 }
 
 func (d *httpDatabase) createOn(tags string) error {
-	return d.admin("PUT", "/admin/databases?name="+d.name, fmt.Appendf(nil, `{"DatabaseName":%q,"Topology":{"Members":[%s]}}`, d.name, tags))
+	return d.admin("PUT", "/admin/databases?name="+d.name,
+		fmt.Appendf(nil, `{"DatabaseName":%q,"Topology":{"Members":[%s]}}`, d.name, tags))
 }
 
 // connect returns a connection to node i, which is closed together with the cluster.

@@ -146,7 +146,8 @@ var millionWorkloads = []string{HTTPBulk1M, ServerDisk, HTTPGet1M, Restart, HTTP
 func databaseWorkloads() []string {
 	return []string{
 		ServerStart, MemoryIdle, HTTPBulk1, HTTPBulk4, HTTPGet1, HTTPGet32, HTTPGet304, HTTPPut1, HTTPPut32, HTTPPut128,
-		HTTPBatch100, HTTPPatch100, HTTPP99, HTTPStall, MemoryPeak, MemoryAfter, HTTPPatchAll, HTTPIndex, HTTPFind1, HTTPFind32, HTTPGroup, HTTPPutIndexed, HTTPFresh,
+		HTTPBatch100, HTTPPatch100, HTTPP99, HTTPStall, MemoryPeak, MemoryAfter, HTTPPatchAll, HTTPIndex, HTTPFind1,
+		HTTPFind32, HTTPGroup, HTTPPutIndexed, HTTPFresh,
 		HTTPPutRevisions, HTTPBulk1M, ServerDisk, HTTPGet1M, Restart, HTTPIndex1M, HTTPIndexLINQ, HTTPIndexJS, HTTPGroup1M,
 	}
 }

@@ -89,7 +89,8 @@ func newTemplate(r *rand.Rand, size int) []byte {
 		0, r.IntN(5000), r.IntN(100), 1+r.IntN(12), 1+r.IntN(28), r.IntN(500), r.IntN(100))
 	const note, end = `],"Note":"`, `","@metadata":{"@collection":"Orders"}}`
 	for first := true; ; first = false {
-		line := fmt.Sprintf(`{"Product":"products/%d-A","PricePerUnit":%d.%02d,"Quantity":%d}`, r.IntN(2000), r.IntN(100), r.IntN(100), 1+r.IntN(60))
+		line := fmt.Sprintf(`{"Product":"products/%d-A","PricePerUnit":%d.%02d,"Quantity":%d}`, r.IntN(2000),
+			r.IntN(100), r.IntN(100), 1+r.IntN(60))
 		if b.Len()+1+len(line)+len(note)+len(end) > size {
 			break
 		}

@@ -28,7 +28,10 @@ const (
 
 // ETLToRookery returns the workloads that RunETL measures.
 func ETLToRookery() []string {
-	return []string{ETLBulk, ETLRookery, ETLP99Alone, ETLP99Running, ETLP99CatchUp, ETLP99Outage, ETLControl + ETLP99Running, ETLControl + ETLP99CatchUp, ETLControl + ETLP99Outage}
+	return []string{
+		ETLBulk, ETLRookery, ETLP99Alone, ETLP99Running, ETLP99CatchUp, ETLP99Outage, ETLControl + ETLP99Running,
+		ETLControl + ETLP99CatchUp, ETLControl + ETLP99Outage,
+	}
 }
 
 // ETLToPostgres returns the workloads that RunETLToWarehouse measures.
@@ -136,14 +139,16 @@ func (r *etlRound) rate(name string, work func() error) error {
 func (r *etlRound) createTask(kind, connection, script, more string) (remove func() error, _ error) {
 	r.tasks++
 	name := fmt.Sprint("task-", r.tasks)
-	if err := r.source.doJSON("PUT", "/admin/connection-strings", fmt.Sprintf(`{"Name":%q,"Type":%q,%s}`, name, kind, connection), &struct{}{}); err != nil {
+	if err := r.source.doJSON("PUT", "/admin/connection-strings",
+		fmt.Sprintf(`{"Name":%q,"Type":%q,%s}`, name, kind, connection), &struct{}{}); err != nil {
 		return nil, err
 	}
 	var task struct {
 		ID int64 `json:"TaskId"`
 	}
-	err := r.source.doJSON("PUT", "/admin/etl", fmt.Sprintf(`{"Name":%q,"EtlType":%q,"ConnectionStringName":%[1]q,"Transforms":[{"Name":"orders","Collections":["Orders"],"Script":%[3]q}]%s}`,
-		name, kind, script, more), &task)
+	err := r.source.doJSON("PUT", "/admin/etl",
+		fmt.Sprintf(`{"Name":%q,"EtlType":%q,"ConnectionStringName":%[1]q,"Transforms":[{"Name":"orders","Collections":["Orders"],"Script":%[3]q}]%s}`,
+			name, kind, script, more), &task)
 	return func() error {
 		return r.source.admin("DELETE", fmt.Sprintf("%s/admin/tasks?id=%d&type=%sEtl", r.source.base, task.ID, kind), nil)
 	}, err

@@ -92,7 +92,8 @@ func (r *etlRound) copyLines() (lines []byte, _ error) {
 		if err := json.Unmarshal(r.source.orders(nil, i+1), &o); err != nil {
 			return nil, err
 		}
-		lines = fmt.Appendf(lines, "orders/%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", i+1, o.No, o.Company, o.Employee, o.OrderedAt, o.Freight, o.Lines, o.Note)
+		lines = fmt.Appendf(lines, "orders/%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", i+1, o.No, o.Company, o.Employee,
+			o.OrderedAt, o.Freight, o.Lines, o.Note)
 	}
 	return lines, nil
 }

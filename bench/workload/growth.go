@@ -101,7 +101,8 @@ func (r *databaseRound) loadUpTo(size uint64) error {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(os.Stderr, "%d orders, the last ones at %s a second, in %s\n", r.loaded, FormatNumber(rate), time.Since(began).Round(time.Second))
+		fmt.Fprintf(os.Stderr, "%d orders, the last ones at %s a second, in %s\n", r.loaded, FormatNumber(rate),
+			time.Since(began).Round(time.Second))
 	}
 	r.loaded = r.next.Load()
 	return nil

@@ -235,7 +235,8 @@ const groupQuery = "from Orders group by Company select key() as Company, count(
 
 // queryNonStale runs a query that waits for non-stale results.
 func (d *httpDatabase) queryNonStale(query string) error {
-	return d.admin("POST", d.base+"/queries", fmt.Appendf(nil, `{"Query":%q,"WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:10:00"}`, query))
+	return d.admin("POST", d.base+"/queries",
+		fmt.Appendf(nil, `{"Query":%q,"WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:10:00"}`, query))
 }
 
 // localHTTPDatabase is a database on a server that was started for it.

@@ -71,7 +71,9 @@ func (c *httpConn) Patch(orders []uint64) error {
 
 func (c *httpConn) Find(order uint64) error {
 	c.orderBuf = c.db.orders(c.orderBuf[:0], order)
-	c.body = append(append(append(c.body[:0], `{"Query":"from 'Orders' where Company = $p0 limit $p1, $p2","QueryParameters":{"p0":"`...), CompanyOf(c.orderBuf)...), `","p1":0,"p2":25}}`...)
+	c.body = append(append(append(c.body[:0], `{"Query":"from 'Orders' where Company = $p0 limit $p1, $p2","QueryParameters":{"p0":"`...),
+		CompanyOf(c.orderBuf)...),
+		`","p1":0,"p2":25}}`...)
 	return c.expect("POST", c.db.base+"/queries", c.body)
 }
 

@@ -66,7 +66,8 @@ func Print(w io.Writer, list []Result, asJSON bool) error {
 	fmt.Fprintln(table, "subject\tworkload\tmedian\tmin\tmax\tunit\t")
 	for _, r := range list {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t\n",
-			r.Subject, strings.TrimSpace(r.Kind+" "+r.Name), FormatNumber(r.Value), FormatNumber(slices.Min(r.Rounds)), FormatNumber(slices.Max(r.Rounds)), r.Unit)
+			r.Subject, strings.TrimSpace(r.Kind+" "+r.Name), FormatNumber(r.Value), FormatNumber(slices.Min(r.Rounds)),
+			FormatNumber(slices.Max(r.Rounds)), r.Unit)
 	}
 	return table.Flush()
 }

@@ -26,7 +26,11 @@ type process struct {
 
 // startServer starts s.Bin with its data in dir and waits for its address.
 func startServer(s Server, dir string) (*process, error) {
-	args := append([]string{"serve", "--ServerUrl=http://127.0.0.1:0", "--DataDir=" + dir, "--Setup.Mode=None", "--License.Eula.Accepted=true", "--Logs.Mode=None"}, s.Args...)
+	args := append([]string{
+		"serve", "--ServerUrl=http://127.0.0.1:0", "--DataDir=" + dir, "--Setup.Mode=None",
+		"--License.Eula.Accepted=true", "--Logs.Mode=None",
+	},
+		s.Args...)
 	p := &process{cmd: exec.Command(s.Bin, args...), done: make(chan struct{})}
 	p.cmd.Stderr = os.Stderr
 	out, err := p.cmd.StdoutPipe()

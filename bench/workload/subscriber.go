@@ -73,7 +73,9 @@ func (s *subscriber) subscribe(where string) (string, error) {
 	ctx, cancel := newTimeoutContext()
 	defer cancel()
 	s.created++
-	return s.store.Subscriptions().Create(ctx, goclient.Subscription{Name: "orders-" + strconv.Itoa(s.created), Query: "from Orders" + where})
+	return s.store.Subscriptions().Create(ctx, goclient.Subscription{
+		Name: "orders-" + strconv.Itoa(s.created), Query: "from Orders" + where,
+	})
 }
 
 func (s *subscriber) Read(_ uint64, decode bool, each func(no string)) error {

@@ -171,7 +171,9 @@ func (d *httpTexts) Index() error {
 }
 
 func (d *httpTexts) Search(words string) error {
-	return d.conn.expect("POST", d.conn.db.base+"/queries", fmt.Appendf(nil, `{"Query":"from index 'Texts' where search(Text, $w) order by score() limit 10","QueryParameters":{"w":%q}}`, words))
+	return d.conn.expect("POST", d.conn.db.base+"/queries",
+		fmt.Appendf(nil, `{"Query":"from index 'Texts' where search(Text, $w) order by score() limit 10","QueryParameters":{"w":%q}}`,
+			words))
 }
 
 func (d *httpTexts) Close() error {

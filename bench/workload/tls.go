@@ -54,7 +54,8 @@ func RunTLS(c *Config, subject string, s Server) (list []Result, err error) {
 		err = r.load()
 	}
 	for n := 0; n < c.Rounds && err == nil; n++ {
-		err = cmp.Or(r.compare(HTTPGet32, n, r.get), r.handshakes(HandshakeFull, nil), r.handshakes(HandshakeResumed, tls.NewLRUClientSessionCache(1)))
+		err = cmp.Or(r.compare(HTTPGet32, n, r.get), r.handshakes(HandshakeFull, nil),
+			r.handshakes(HandshakeResumed, tls.NewLRUClientSessionCache(1)))
 	}
 	for n := 0; n < c.Rounds && err == nil; n++ { // puts run last, so that they do not slow down the reads
 		err = r.compare(HTTPPut32, n, r.put)

@@ -83,7 +83,8 @@ func run(args []string) error {
 	case "regress":
 		return runRegress(args[1:])
 	}
-	return fmt.Errorf("no measurement is called %q; there are engine, http, text, cluster, catch-up, subscriptions, backups, etl, tls, growth and regress", args[0])
+	return fmt.Errorf("no measurement is called %q; there are engine, http, text, cluster, catch-up, subscriptions, backups, etl, tls, growth and regress",
+		args[0])
 }
 
 func runEngine(args []string) error {

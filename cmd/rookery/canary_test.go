@@ -86,7 +86,9 @@ func (s *securedFixture) start() {
 	out, err := os.OpenFile(filepath.Join(s.dir, "server.log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	clitest.Must(s.t, err)
 	s.t.Cleanup(func() { _ = out.Close() })
-	s.Node, err = launch.Start(launch.Options{Config: cfg, Logs: logbuffer.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelDebug}), slog.LevelDebug)})
+	s.Node, err = launch.Start(launch.Options{
+		Config: cfg, Logs: logbuffer.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelDebug}), slog.LevelDebug),
+	})
 	clitest.Must(s.t, err)
 }
 

@@ -36,7 +36,8 @@ func TestConfiguration_ChangesOnlyGivenValues(t *testing.T) {
 	f := program.ExpectAt(t, clitest.StartSample(t))
 	f(0, "saved", "revision configure", "--keep", "5")
 	f(0, "saved", "revision configure", "--collection", "Owls", "--disable")
-	f(0, `{"Collections":{"Owls":{"Disabled":true}},"Default":{"Disabled":false,"MinimumRevisionsToKeep":5,"PurgeOnDelete":false}}`, "revision configure", "--purge-on-delete=false")
+	f(0, `{"Collections":{"Owls":{"Disabled":true}},"Default":{"Disabled":false,"MinimumRevisionsToKeep":5,"PurgeOnDelete":false}}`,
+		"revision configure", "--purge-on-delete=false")
 	f(0, "deleted", "document delete", "herons/1")
 	f(0, "herons/1", "revision bin")
 	f(1, "is the deletion", "revision restore", "herons/1", "1")

@@ -89,7 +89,9 @@ func TestExamples_AreValidInvocations(t *testing.T) {
 
 func TestManPages_RenderTextLiterally(t *testing.T) {
 	root := &cobra.Command{Use: "rookery", Version: "1"}
-	cmd := &cobra.Command{Use: "get ID…", Short: "Get it", Long: ".csv is\nfine.\n\n  --a=b   a row", Example: `  rookery get 'a\b' -x`, Run: func(*cobra.Command, []string) {}}
+	cmd := &cobra.Command{
+		Use: "get ID…", Short: "Get it", Long: ".csv is\nfine.\n\n  --a=b   a row", Example: `  rookery get 'a\b' -x`, Run: func(*cobra.Command, []string) {},
+	}
 	cmd.Flags().IntP("limit", "l", 7, "at most this `number`")
 	root.AddCommand(cmd)
 	page := manPage(cmd)

@@ -48,10 +48,12 @@ func manName(cmd *cobra.Command) string { return strings.ReplaceAll(cmd.CommandP
 // manPage returns the help of cmd as a man page in roff format.
 func manPage(cmd *cobra.Command) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, ".TH \"%s\" 1 \"\" \"Rookery %s\" \"Rookery Manual\"\n.nh\n.ad l\n", escapeRoff(strings.ToUpper(manName(cmd))), escapeRoff(cmd.Root().Version))
+	fmt.Fprintf(&b, ".TH \"%s\" 1 \"\" \"Rookery %s\" \"Rookery Manual\"\n.nh\n.ad l\n",
+		escapeRoff(strings.ToUpper(manName(cmd))), escapeRoff(cmd.Root().Version))
 	fmt.Fprintf(&b, ".SH NAME\n%s \\- %s\n.SH SYNOPSIS\n", escapeRoff(manName(cmd)), escapeRoff(cmd.Short))
 	if _, arguments, _ := strings.Cut(cmd.Use, " "); arguments != "" || !cmd.HasAvailableSubCommands() {
-		fmt.Fprintf(&b, "\\fB%s\\fR%s\n.br\n", escapeRoff(cmd.CommandPath()), escapeRoff(strings.TrimPrefix(cmd.UseLine(), cmd.CommandPath())))
+		fmt.Fprintf(&b, "\\fB%s\\fR%s\n.br\n", escapeRoff(cmd.CommandPath()),
+			escapeRoff(strings.TrimPrefix(cmd.UseLine(), cmd.CommandPath())))
 	}
 	if cmd.HasAvailableSubCommands() {
 		fmt.Fprintf(&b, "\\fB%s\\fR COMMAND\n", escapeRoff(cmd.CommandPath()))
@@ -158,4 +160,6 @@ func escapeRoff(text string) string {
 	return b.String()
 }
 
-var roffEscapes = map[rune]string{'\\': `\e`, '-': `\-`, '\'': `\(aq`, '"': `\(dq`, '`': `\(ga`, '^': `\(ha`, '~': `\(ti`, '\n': " ", '…': `\&...`}
+var roffEscapes = map[rune]string{
+	'\\': `\e`, '-': `\-`, '\'': `\(aq`, '"': `\(dq`, '`': `\(ga`, '^': `\(ha`, '~': `\(ti`, '\n': " ", '…': `\&...`,
+}

@@ -23,5 +23,6 @@ func Judge(p *Profile, next Payment) (reason string) {
 	if next.Amount <= p.Mean()+deviations*p.Spread() {
 		return ""
 	}
-	return fmt.Sprintf("%.2f in %s, and %s usually pays %.2f, of %d times %d abroad", next.Amount, next.Country, p.Customer, p.Mean(), p.Count, p.Abroad)
+	return fmt.Sprintf("%.2f in %s, and %s usually pays %.2f, of %d times %d abroad", next.Amount, next.Country,
+		p.Customer, p.Mean(), p.Count, p.Abroad)
 }

@@ -55,7 +55,8 @@ func Build(ctx context.Context, store *client.Store, atMost time.Duration) error
 	if err := store.PutIndexes(ctx, Profiles); err != nil {
 		return err
 	}
-	_, err := client.All(client.Query[Profile](ctx, store.Session(), "from index 'Customers/Profiles' limit 1", client.WaitForNonStale(atMost)))
+	_, err := client.All(client.Query[Profile](ctx, store.Session(), "from index 'Customers/Profiles' limit 1",
+		client.WaitForNonStale(atMost)))
 	return err
 }
 

@@ -128,9 +128,13 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 		for w := range workers {
 			running.Go(func() {
 				for random := rand.New(rand.NewPCG(seed, uint64(w))); ctx.Err() == nil; kills.Add(1) {
-					m := &killingTransport{next: node.HTTPClient().Transport, savesLeft: 2 + random.IntN(9), afterSave: random.IntN(2) == 0, killedOn: &killedOn}
+					m := &killingTransport{
+						next: node.HTTPClient().Transport, savesLeft: 2 + random.IntN(9), afterSave: random.IntN(2) == 0, killedOn: &killedOn,
+					}
 					m.ctx, m.kill = context.WithCancel(ctx) //nolint:fatcontext // each worker has its own context
-					store, err := client.Open(ctx, client.Config{URLs: []string{"http://node"}, Database: rookerytest.Database, HTTPClient: &http.Client{Transport: m}})
+					store, err := client.Open(ctx, client.Config{
+						URLs: []string{"http://node"}, Database: rookerytest.Database, HTTPClient: &http.Client{Transport: m},
+					})
 					if err == nil {
 						err = errors.Join(queue.Queue{Store: store, Session: session}.Work(m.ctx), store.Close(ctx))
 					}

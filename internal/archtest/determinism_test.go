@@ -82,7 +82,8 @@ func forbiddenImports(f sourceFile) []string {
 		case imported == "net" || strings.HasPrefix(imported, "net/"):
 			found = append(found, fmt.Sprintf("%s imports %s: these layers must not use the network", f.name, imported))
 		case within(f.pkg, []string{"internal/storage", "internal/base/sortkey"}) && isForbiddenModule(imported):
-			found = append(found, fmt.Sprintf("%s imports %s: storage layers may only use the standard library and %s", f.name, imported, strings.Join(allowedModules, ", ")))
+			found = append(found, fmt.Sprintf("%s imports %s: storage layers may only use the standard library and %s",
+				f.name, imported, strings.Join(allowedModules, ", ")))
 		}
 	}
 	return found

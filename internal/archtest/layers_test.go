@@ -308,8 +308,9 @@ func TestLayers_DetectsViolations(t *testing.T) {
 	}, "internal/server/api/a.go imports internal/dbtest: if that is right, add it to the line of internal/server/api in layers.txt")
 	// The same holds for in-memory file systems and a package's own subpackages.
 	f("internal/server/api:\ninternal/server/api/part:\ninternal/base/vfs:\ninternal/base/vfs/memfs:", map[string]string{
-		"internal/server/api/a.go":       "package api\nimport _ \"" + module + "/internal/base/vfs/memfs\"",
-		"internal/server/api/a_test.go":  "package api_test\nimport (\n_ \"" + module + "/internal/base/vfs/memfs\"\n_ \"" + module + "/internal/server/api/part\"\n)",
+		"internal/server/api/a.go": "package api\nimport _ \"" + module + "/internal/base/vfs/memfs\"",
+		"internal/server/api/a_test.go": "package api_test\nimport (\n_ \"" + module +
+			"/internal/base/vfs/memfs\"\n_ \"" + module + "/internal/server/api/part\"\n)",
 		"internal/server/api/part/p.go":  "package part",
 		"internal/base/vfs/v.go":         "package vfs",
 		"internal/base/vfs/memfs/mem.go": "package memfs",

@@ -170,8 +170,9 @@ func Open(o Options) (*Cluster, error) {
 	}
 	c := &Cluster{
 		options: o, env: env, encryption: o.Encryption, commandBytesMax: o.CommandBytesMax, now: o.Now, rand: o.Rand,
-		proposals: make(chan *raft.Proposal, raft.ProposalBatchMax), calls: make(chan func(), queuedCallsMax), received: make(chan []byte, queuedMessagesMax),
-		done: make(chan struct{}),
+		proposals: make(chan *raft.Proposal, raft.ProposalBatchMax), calls: make(chan func(), queuedCallsMax),
+		received: make(chan []byte, queuedMessagesMax),
+		done:     make(chan struct{}),
 	}
 	c.address.Store(new(string))
 	c.leadership.Store(&leaderState{changed: make(chan struct{})})
@@ -201,7 +202,10 @@ func Open(o Options) (*Cluster, error) {
 // openEnv opens the storage environment of the log. truncated reports whether the journal was
 // corrupt and everything after the corruption was discarded.
 func openEnv(o Options) (env *storage.Env, truncated bool, err error) {
-	envOptions := storage.Options{FS: o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, SlowIOAfter: o.SlowIOAfter, DeleteReserveBytesMax: reservedBytesMax}
+	envOptions := storage.Options{
+		FS: o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, SlowIOAfter: o.SlowIOAfter,
+		DeleteReserveBytesMax: reservedBytesMax,
+	}
 	env, err = storage.Open(envOptions)
 	if o.IgnoreInvalidJournal && storage.IsInvalidJournal(err) {
 		envOptions.IgnoreInvalidJournal, truncated = true, true
@@ -359,7 +363,8 @@ func (c *Cluster) proposeWithRetry(ctx context.Context, p Proposal) (Result, err
 		}
 		_, noLeader := errors.AsType[*raft.NoLeaderError](err)
 		_, uncertain := errors.AsType[*UncertainError](err)
-		if !noLeader && (!uncertain || p.RequestID == "" && !mutation.Is(mutation.RepeatUncertain) || c.IsAlone()) || c.awaitLeaderChange(ctx) != nil {
+		if !noLeader && (!uncertain || p.RequestID == "" && !mutation.Is(mutation.RepeatUncertain) || c.IsAlone()) ||
+			c.awaitLeaderChange(ctx) != nil {
 			if wasUncertain && noLeader {
 				err = lastErr // "nothing was changed" holds only for this attempt
 			}
@@ -411,7 +416,10 @@ func (c *Cluster) submit(ctx context.Context, p Proposal, pp *pendingProposal) (
 	if ctx.Err() != nil {
 		return Result{}, notQueued()
 	}
-	proposal := &raft.Proposal{Data: pp.data, FreesSpace: freesSpace(p.Command), Claim: pp.claim, OnAccepted: func(term uint64, err error) { c.machine.onAccepted(pp, term, err) }}
+	proposal := &raft.Proposal{
+		Data: pp.data, FreesSpace: freesSpace(p.Command), Claim: pp.claim,
+		OnAccepted: func(term uint64, err error) { c.machine.onAccepted(pp, term, err) },
+	}
 	select {
 	case c.proposals <- proposal:
 	case <-c.done:

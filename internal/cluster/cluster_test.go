@@ -302,7 +302,9 @@ func TestOpen_RefusesNewerSnapshots(t *testing.T) {
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
-	env, err := storage.Open(storage.Options{FS: fs, Dir: "System", Now: func() time.Time { return noon }, Rand: rand.New(rand.NewPCG(1, 1)), ManualFlush: true})
+	env, err := storage.Open(storage.Options{
+		FS: fs, Dir: "System", Now: func() time.Time { return noon }, Rand: rand.New(rand.NewPCG(1, 1)), ManualFlush: true,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -53,7 +53,9 @@ func (c *Cluster) Differences() (list []Difference) {
 		common := slices.MaxFunc(nodes, func(a, b nodeSettings) int { return counts[a.settings[key]] - counts[b.settings[key]] })
 		for _, n := range nodes {
 			if value, ok := n.settings[key]; ok && value != common.settings[key] {
-				list = append(list, Difference{Key: key, Node: n.tag, Value: value, OtherNode: common.tag, OtherValue: common.settings[key]})
+				list = append(list, Difference{
+					Key: key, Node: n.tag, Value: value, OtherNode: common.tag, OtherValue: common.settings[key],
+				})
 			}
 		}
 	}

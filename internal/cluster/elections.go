@@ -30,7 +30,10 @@ type Leadership struct {
 // Leadership returns this node's view of the leader.
 func (c *Cluster) Leadership() Leadership {
 	current := c.leadership.Load()
-	return Leadership{Leader: c.tagOf(current.Leader), Term: current.Term, Role: current.Role, Since: current.since, Former: c.tagOf(current.Former), Reason: current.Reason}
+	return Leadership{
+		Leader: c.tagOf(current.Leader), Term: current.Term, Role: current.Role, Since: current.since,
+		Former: c.tagOf(current.Former), Reason: current.Reason,
+	}
 }
 
 // tagOf returns the tag of the node with the given Raft ID, or "" if there is none.
@@ -105,7 +108,8 @@ func (c *Cluster) leadershipChanged(status raft.Status) {
 	e := &c.elections
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if reported := c.leadership.Load(); reported.Leader == 0 && reported.Reason == raft.Stalled && (status.Reason == raft.NewerTerm || status.Reason == raft.NoMajority) {
+	if reported := c.leadership.Load(); reported.Leader == 0 && reported.Reason == raft.Stalled &&
+		(status.Reason == raft.NewerTerm || status.Reason == raft.NoMajority) {
 		status.Reason = raft.Stalled // the loop sees only the consequence of the stall
 	}
 	e.raftStatus, e.stalledTicksLeft = status, 0
@@ -181,6 +185,8 @@ func (c *Cluster) publishLeadershipLocked(status raft.Status) {
 	}
 	e := &c.elections
 	e.seq++
-	change := LeaderChange{Seq: e.seq, At: at.UTC(), Term: status.Term, Leader: leader, Former: c.tagOf(status.Former), Reason: status.Reason}
+	change := LeaderChange{
+		Seq: e.seq, At: at.UTC(), Term: status.Term, Leader: leader, Former: c.tagOf(status.Former), Reason: status.Reason,
+	}
 	e.changes = append(e.changes[max(0, len(e.changes)+1-leaderChangesMax):], change)
 }

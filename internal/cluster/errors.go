@@ -45,7 +45,8 @@ func (e *UncertainError) Kind() fault.Kind { return fault.Of(e.Cause) }
 func (e *UncertainError) Unwrap() error { return e.Cause }
 
 func (e *UncertainError) Error() string {
-	return fmt.Sprintf("the outcome of the cluster command %s is unknown: it may still take effect (%v); look whether it was done before you repeat it", e.Command, e.Cause)
+	return fmt.Sprintf("the outcome of the cluster command %s is unknown: it may still take effect (%v); look whether it was done before you repeat it",
+		e.Command, e.Cause)
 }
 
 // errLostContact is the cause of an *UncertainError on a node that was partitioned or fell far

@@ -39,7 +39,9 @@ func (c *Cluster) openState() (*state.State, error) {
 // joiningState returns the placeholder State of a node that knows only its own identity and the
 // cluster that it has joined.
 func joiningState(id raftstore.Identity, url string) (*state.State, error) {
-	initial, err := state.New(id.ClusterID, state.Node{Tag: id.Tag, URL: url, RaftID: id.RaftID, Role: state.Promotable, Instance: id.Instance})
+	initial, err := state.New(id.ClusterID, state.Node{
+		Tag: id.Tag, URL: url, RaftID: id.RaftID, Role: state.Promotable, Instance: id.Instance,
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -85,7 +85,9 @@ func TestOpen_JoinedNodeWithoutLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	identity := raftstore.Identity{Tag: "D", RaftID: 7, ClusterID: state.NewGUID(rand.New(rand.NewPCG(1, 2))), Instance: "i"}
-	if err := store.Save(raftstore.Batch{Identity: &identity, HardState: &raftpb.HardState{Term: new(uint64(3)), Vote: new(uint64(1)), Commit: new(uint64(0))}}); err != nil {
+	if err := store.Save(raftstore.Batch{
+		Identity: &identity, HardState: &raftpb.HardState{Term: new(uint64(3)), Vote: new(uint64(1)), Commit: new(uint64(0))},
+	}); err != nil {
 		t.Fatal(err)
 	}
 	if err := env.Close(); err != nil {

@@ -37,7 +37,8 @@ func (c *Cluster) startIncarnation(truncated bool) error {
 	}
 	if truncated {
 		id.Runs = nil // votes may be lost, so peers must not take this for the node that cast them
-		c.options.Logger.Error("the end of the Raft log is lost, including entries and votes that this node has acknowledged", "remedy", remedyForCopies(id.Tag))
+		c.options.Logger.Error("the end of the Raft log is lost, including entries and votes that this node has acknowledged",
+			"remedy", remedyForCopies(id.Tag))
 	}
 	id.Starts++
 	id.Runs = append(slices.Clone(id.Runs[max(0, len(id.Runs)+1-incarnationsMax):]), uint32(c.newTicket()))
@@ -117,13 +118,16 @@ func (c *Cluster) refuseOverlap(from transport.Identity, incarnation raftstore.I
 		return copyRefusal(from)
 	}
 	return &transport.RefusedError{
-		Reason: fmt.Sprintf("node %s is connected already, by an earlier start", from.Tag), Remedy: "if it has just been restarted, this passes in a moment",
+		Reason: fmt.Sprintf("node %s is connected already, by an earlier start", from.Tag),
+		Remedy: "if it has just been restarted, this passes in a moment",
 	}
 }
 
 func copyRefusal(from transport.Identity) *transport.RefusedError {
 	return &transport.RefusedError{
-		Reason: fmt.Sprintf("the data directory of node %s is a copy, or was restored from an old one: another start of that node is known here", from.Tag), Copied: true,
+		Reason: fmt.Sprintf("the data directory of node %s is a copy, or was restored from an old one: another start of that node is known here",
+			from.Tag),
+		Copied: true,
 		Remedy: "keep one of them, and stop the other one. " + remedyForCopies(from.Tag),
 	}
 }
@@ -135,7 +139,8 @@ func descendsFrom(from transport.Identity, seen raftstore.Incarnation) bool {
 		return false
 	}
 	ago := from.Starts - seen.Starts
-	return ago >= uint64(len(from.Runs)) && len(from.Runs) >= incarnationsMax || ago < uint64(len(from.Runs)) && from.Runs[len(from.Runs)-1-int(ago)] == seen.Number
+	return ago >= uint64(len(from.Runs)) && len(from.Runs) >= incarnationsMax ||
+		ago < uint64(len(from.Runs)) && from.Runs[len(from.Runs)-1-int(ago)] == seen.Number
 }
 
 // stopIfCopy fails the Raft loop if another node refuses this one as a copy.
@@ -149,7 +154,8 @@ func (r *memberReconciler) stopIfCopy(ctx context.Context) {
 }
 
 func remedyForCopies(tag string) string {
-	return fmt.Sprintf("If the one to keep is refused, run 'rookery cluster remove URL %s' with the URL of another node, and restart it with --join", tag)
+	return fmt.Sprintf("If the one to keep is refused, run 'rookery cluster remove URL %s' with the URL of another node, and restart it with --join",
+		tag)
 }
 
 // overlapGrace is the minimum time for which two incarnations of a node must overlap before the

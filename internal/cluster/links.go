@@ -35,8 +35,10 @@ func (c *Cluster) openEndpoint() {
 	}
 	maps.Copy(services, o.Services)
 	c.endpoint = transport.New(transport.Options{
-		Network: o.Network, Authenticator: o.Authenticator, Logger: o.Logger, Now: o.Now, Rand: c.newRand(), Self: c.localIdentity, Settings: o.Settings, EqualAtJoin: o.EqualAtJoin, HeartbeatIdleTimeout: o.HeartbeatIdleTimeout,
-		Addresses: c.addressesOf, Admit: c.admit, OnHandshakeResponse: c.recordHandshake, Services: services,
+		Network: o.Network, Authenticator: o.Authenticator, Logger: o.Logger, Now: o.Now, Rand: c.newRand(),
+		Self: c.localIdentity, Settings: o.Settings, EqualAtJoin: o.EqualAtJoin,
+		HeartbeatIdleTimeout: o.HeartbeatIdleTimeout,
+		Addresses:            c.addressesOf, Admit: c.admit, OnHandshakeResponse: c.recordHandshake, Services: services,
 		Receive: func(from uint64, message []byte) {
 			c.recordContact(from, message)
 			select {
@@ -116,7 +118,8 @@ func (c *Cluster) localIdentity() transport.Identity {
 	id, s := c.identity.Load(), c.State()
 	node, _ := s.Node(id.Tag)
 	return transport.Identity{
-		ClusterID: s.ClusterID, RaftID: id.RaftID, Tag: id.Tag, Instance: id.Instance, Address: *c.address.Load(), URL: node.URL, Recoveries: s.Recoveries,
+		ClusterID: s.ClusterID, RaftID: id.RaftID, Tag: id.Tag, Instance: id.Instance, Address: *c.address.Load(),
+		URL: node.URL, Recoveries: s.Recoveries,
 		Starts: id.Starts, Runs: id.Runs, Build: c.options.Build, NewestVersion: state.NewestVersion, AllowedVersion: c.options.VersionMax,
 	}
 }

@@ -67,7 +67,8 @@ func (c *Cluster) openLog(ctx context.Context, truncated bool) (err error) {
 	}
 	c.log, err = raft.Open(raft.Options{
 		Store: c.store, Machine: c.machine, Logger: c.options.Logger, Transport: raftLinks, SnapshotSender: sender, Ticks: c.options.Ticks,
-		DurableIndex: c.valueStore.Applied(), CheckpointEvery: c.options.SnapshotEvery, SessionID: c.newTicket(), OnStatusChange: c.leadershipChanged, DiskStalled: c.onTick,
+		DurableIndex: c.valueStore.Applied(), CheckpointEvery: c.options.SnapshotEvery, SessionID: c.newTicket(),
+		OnStatusChange: c.leadershipChanged, DiskStalled: c.onTick,
 	})
 	return err
 }

@@ -207,7 +207,9 @@ func (a *applyBatch) apply(e *raft.Entry) error {
 	// configuration change must be rejected too, or Raft's membership would diverge from the State.
 	e.Rejected = e.IsConfChange && (result.Err != nil || result.Index != e.Index)
 	if a.collect && p.Command != nil {
-		a.commands = append(a.commands, AppliedCommand{ClusterID: a.state.ClusterID, Index: e.Index, Term: e.Term, Ticket: p.Ticket, Command: p.Command, Err: result.Err})
+		a.commands = append(a.commands, AppliedCommand{
+			ClusterID: a.state.ClusterID, Index: e.Index, Term: e.Term, Ticket: p.Ticket, Command: p.Command, Err: result.Err,
+		})
 	}
 	if p.Ticket != 0 {
 		a.results = append(a.results, ticketResult{ticket: p.Ticket, result: result})

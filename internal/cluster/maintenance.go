@@ -55,6 +55,7 @@ func (c *Cluster) checkRebuilt(n NewNode, peer transport.Identity) error {
 	}
 	return &JoinError{
 		Node: url, Reason: fmt.Sprintf("it has the URL of node %s, but not its data", memberTag),
-		Remedy: fmt.Sprintf("if node %s was rebuilt, run 'rookery node replace URL %[1]s' with the URL of another node; otherwise check its data directory", memberTag),
+		Remedy: fmt.Sprintf("if node %s was rebuilt, run 'rookery node replace URL %[1]s' with the URL of another node; otherwise check its data directory",
+			memberTag),
 	}
 }

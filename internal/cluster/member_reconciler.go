@@ -82,7 +82,8 @@ func (r *memberReconciler) reconcileAsLeader(ctx context.Context) {
 				c.options.Logger.Debug("failed to adopt new node", "node", node.Tag, "err", err)
 				r.removeIfRefusing(ctx, node, err)
 			}
-		case m.RecentActive && !m.IsVoter && node.Role == state.Promotable && m.Match+promotionLagMax >= last && m.Match > 0 && c.State().Voters() < votersMax:
+		case m.RecentActive && !m.IsVoter && node.Role == state.Promotable && m.Match+promotionLagMax >= last &&
+			m.Match > 0 && c.State().Voters() < votersMax:
 			promotion := Proposal{Command: state.ChangeRole{Tag: node.Tag, Role: state.Member}}
 			err := r.withTimeout(ctx, memberChangeTimeout, func(ctx context.Context) error {
 				_, err := c.proposeChange(ctx, promotion, raft.AddVoter, m.RaftID)
@@ -132,7 +133,8 @@ func (r *memberReconciler) removeIfRefusing(ctx context.Context, n state.Node, c
 func (c *Cluster) IsForming() bool {
 	st := c.State()
 	self, _ := st.Node(c.Tag())
-	return len(st.Nodes) > 1 && self.Role == state.Member && !slices.ContainsFunc(st.Nodes, func(n state.Node) bool { return n.Tag != self.Tag && n.Role != state.Promotable })
+	return len(st.Nodes) > 1 && self.Role == state.Member &&
+		!slices.ContainsFunc(st.Nodes, func(n state.Node) bool { return n.Tag != self.Tag && n.Role != state.Promotable })
 }
 
 // findPeers performs a handshake with each other node. This announces a new address of this node,

@@ -199,7 +199,9 @@ func (c *Cluster) awaitFollower(ctx context.Context, node state.Node) error {
 			return ctx.Err()
 		}
 	}
-	return &state.InvalidCommandError{Field: "Role", Why: "cannot be raised while node " + node.Tag + " does not follow the leader: start the node, and try again"}
+	return &state.InvalidCommandError{
+		Field: "Role", Why: "cannot be raised while node " + node.Tag + " does not follow the leader: start the node, and try again",
+	}
 }
 
 // proposeChange is Propose for a command that also changes the Raft configuration. Only one
@@ -225,7 +227,9 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 		if err != nil {
 			return Result{}, err
 		}
-		proposal := &raft.Proposal{Data: pp.data, Claim: pp.claim, OnAccepted: func(term uint64, err error) { c.machine.onAccepted(pp, term, err) }}
+		proposal := &raft.Proposal{
+			Data: pp.data, Claim: pp.claim, OnAccepted: func(term uint64, err error) { c.machine.onAccepted(pp, term, err) },
+		}
 		propose := func() {
 			// Another change may have been applied since the wait. On the Raft loop none can come
 			// between the check and the proposal, so two changes that are only safe one at a time
@@ -332,7 +336,8 @@ func (c *Cluster) probeNode(ctx context.Context, address string) (transport.Iden
 			return transport.Identity{}, &JoinError{Node: address, Reason: refused.Reason, Remedy: refused.Remedy}
 		}
 		return transport.Identity{}, &JoinError{
-			Node: address, Reason: fmt.Sprintf("no connection: %v", err), Remedy: "check ServerUrl.Tcp there, and what lies between the nodes",
+			Node: address, Reason: fmt.Sprintf("no connection: %v", err),
+			Remedy: "check ServerUrl.Tcp there, and what lies between the nodes",
 		}
 	}
 	peer := conn.Peer
@@ -421,10 +426,13 @@ func (c *Cluster) join(req joinRequest) (bool, error) {
 		// it was left out of a recovery: it may rejoin, and its databases are moved aside
 	case sameCluster:
 		return false, &JoinError{
-			Reason: "the cluster was recovered there without this node", Remedy: "let this node join that one, or that one join with an empty data directory",
+			Reason: "the cluster was recovered there without this node",
+			Remedy: "let this node join that one, or that one join with an empty data directory",
 		}
 	case len(st.Nodes) > 1:
-		return false, &JoinError{Reason: "it is a node of another cluster, which has others", Remedy: "remove it there first", Forming: c.IsForming()}
+		return false, &JoinError{
+			Reason: "it is a node of another cluster, which has others", Remedy: "remove it there first", Forming: c.IsForming(),
+		}
 	case st.DatabaseCount() > 0:
 		return false, &JoinError{
 			Reason: fmt.Sprintf("it has %d databases, which the cluster knows nothing of", st.DatabaseCount()),

@@ -199,7 +199,9 @@ func TestPropose_RetriesSupersededEntry(t *testing.T) {
 		s.network.Cut(old.address)
 		late := make(chan error, 1)
 		go func() {
-			_, err := old.Propose(t.Context(), cluster.Proposal{Command: values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "late|", Count: 1}}}})
+			_, err := old.Propose(t.Context(), cluster.Proposal{
+				Command: values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "late|", Count: 1}}},
+			})
 			late <- err
 		}()
 		synctest.Wait()

@@ -57,7 +57,9 @@ type commandHeader struct {
 
 // AppendProposal appends the log encoding of p, which is a JSON object, to dst.
 func AppendProposal(dst []byte, p Proposal) ([]byte, error) {
-	h := commandHeader{Type: p.Command.Type(), Version: plainVersion, RequestID: p.RequestID, At: p.At.UTC(), Ticket: p.Ticket, SealedFor: p.SealedFor}
+	h := commandHeader{
+		Type: p.Command.Type(), Version: plainVersion, RequestID: p.RequestID, At: p.At.UTC(), Ticket: p.Ticket, SealedFor: p.SealedFor,
+	}
 	if p.SealedFor != "" {
 		h.Version = sealedVersion
 	}

@@ -31,20 +31,26 @@ var fullSubscription = state.Subscription{ID: 7, Etag: 8, Name: "s", Query: "fro
 	Webhook: &state.Webhook{URL: "https://example.com", SecretName: "new", PreviousSecretName: "old", MaxDocs: 2, Timeout: time.Second},
 }}
 
-var fullBackup = state.Backup{ID: 7, Etag: 8, Name: "b", CreatedAt: noon, ServerWide: true, ByOperator: true, Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s")}
+var fullBackup = state.Backup{
+	ID: 7, Etag: 8, Name: "b", CreatedAt: noon, ServerWide: true, ByOperator: true, Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s"),
+}
 
 var fullConnectionString = state.ConnectionString{
-	ConnectionName: state.ConnectionName{Type: "Sql", Name: "dw"}, Etag: 8, ByOperator: true, ServerWide: true, Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s"),
+	ConnectionName: state.ConnectionName{Type: "Sql", Name: "dw"}, Etag: 8, ByOperator: true, ServerWide: true,
+	Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s"),
 }
 
 var fullOngoingTask = state.OngoingTask{
 	Key: 7, ID: 8, Etag: 9, Kind: state.SQLEtlKind, Name: "e", CreatedAt: noon, ConnectionString: fullConnectionString.ConnectionName, ServerWide: true,
-	Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s"), History: []state.PastDefinition{{Etag: 7, At: noon, Name: "d", ConnectionString: "dw", Definition: json.RawMessage(`{}`)}},
+	Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s"),
+	History: []state.PastDefinition{{Etag: 7, At: noon, Name: "d", ConnectionString: "dw", Definition: json.RawMessage(`{}`)}},
 }
 
 // allCommands has an example of each command, with its fields set to nonzero values.
 var allCommands = []state.Command{
-	state.CreateDatabase{Name: "a", Record: json.RawMessage(`{"x":"<"}`), ReplicationFactor: 1, Encrypted: true, DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3},
+	state.CreateDatabase{
+		Name: "a", Record: json.RawMessage(`{"x":"<"}`), ReplicationFactor: 1, Encrypted: true, DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3,
+	},
 	state.UpdateDatabase{Name: "a", Record: json.RawMessage(`{"Disabled":true}`), Expected: 7},
 	state.DeleteDatabases{Names: []string{"a"}, HardDelete: true, FromNodes: []string{"A"}},
 	state.ConfirmDeletion{Name: "a", DatabaseID: id1, Tag: "A"},
@@ -56,14 +62,18 @@ var allCommands = []state.Command{
 	state.PutIndexes{Name: "a", Static: json.RawMessage(`{"I":{"Name":"I"}}`), Automatic: json.RawMessage(`{"Auto/U/Byn":{}}`), Remove: []string{"J"}},
 	state.PutCode{Name: "a", Kind: state.Analyzers, Put: json.RawMessage(`{"N":{"Code":"{}"}}`), Remove: []string{"M"}},
 	state.SetNodeURL{Tag: "A", URL: "http://x"},
-	state.CreateSubscription{Name: "a", DatabaseID: id1, Subscription: fullSubscription, Paused: true, Assign: state.Assignment{Mentor: "A", Pinned: true}, Progress: []byte("p")},
+	state.CreateSubscription{
+		Name: "a", DatabaseID: id1, Subscription: fullSubscription, Paused: true, Assign: state.Assignment{Mentor: "A", Pinned: true}, Progress: []byte("p"),
+	},
 	state.UpdateSubscription{Name: "a", DatabaseID: id1, Subscription: fullSubscription, Paused: new(false), Assign: &state.Assignment{}, Restart: []byte("p")},
 	state.DeleteSubscription{Name: "a", DatabaseID: id1, ID: 7},
 	state.PutBackup{Name: "a", DatabaseID: id1, Backup: fullBackup, Paused: new(true), Assign: &state.Assignment{Mentor: "A"}},
 	state.DeleteBackup{Name: "a", DatabaseID: id1, ID: 7},
 	state.PutServerWideBackup{Backup: state.ServerWideBackup{Backup: fullBackup, Paused: true, Assign: state.Assignment{Mentor: "A"}, Excluded: []string{"a"}}},
 	state.DeleteServerWideBackup{ID: 7},
-	state.PutOngoingTask{Name: "a", DatabaseID: id1, Task: fullOngoingTask, Paused: new(true), Assign: &state.Assignment{Mentor: "A"}, Copied: true, Progress: []byte("p")},
+	state.PutOngoingTask{
+		Name: "a", DatabaseID: id1, Task: fullOngoingTask, Paused: new(true), Assign: &state.Assignment{Mentor: "A"}, Copied: true, Progress: []byte("p"),
+	},
 	state.DeleteOngoingTask{Name: "a", DatabaseID: id1, Key: 7},
 	state.PutConnectionString{Name: "a", DatabaseID: id1, String: fullConnectionString},
 	state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: fullConnectionString.ConnectionName},
@@ -87,7 +97,10 @@ var allCommands = []state.Command{
 // A build cannot decode the entry that raises the cluster to a version it does not know, so it
 // stops there. A build that knows the version can decode the entry.
 func TestProposal_RaiseVersionStopsOlderBuilds(t *testing.T) {
-	for to, want := range map[int]string{state.ObserverVersion: `"Version":1,`, state.SubscriptionsVersion: `"Version":3,`, state.NewestVersion: fmt.Sprintf(`"Version":%d,`, state.NewestVersion)} {
+	for to, want := range map[int]string{
+		state.ObserverVersion: `"Version":1,`, state.SubscriptionsVersion: `"Version":3,`,
+		state.NewestVersion: fmt.Sprintf(`"Version":%d,`, state.NewestVersion),
+	} {
 		text, err := cluster.AppendProposal(nil, cluster.Proposal{Command: state.RaiseVersion{To: to}})
 		if err == nil {
 			_, err = cluster.DecodeProposal(text)
@@ -160,7 +173,8 @@ func drawCommand(t *rapid.T) state.Command {
 	name := rapid.SampledFrom([]string{"a", "A", "b", "c", "no/pe"}).Draw(t, "name")
 	names := rapid.SliceOfN(rapid.SampledFrom([]string{"a", "B", "c"}), 0, 3).Draw(t, "names")
 	record := json.RawMessage(rapid.SampledFrom([]string{
-		``, `{}`, `{"Disabled":true,"Settings":{"x":"<>"}}`, `{"LockMode":"PreventDeletesIgnore","Z":1,"Y":[2]}`, `{"Client":{"a":1}}`, `[]`, `{"LockMode":"PreventDeletesError"}`,
+		``, `{}`, `{"Disabled":true,"Settings":{"x":"<>"}}`, `{"LockMode":"PreventDeletesIgnore","Z":1,"Y":[2]}`,
+		`{"Client":{"a":1}}`, `[]`, `{"LockMode":"PreventDeletesError"}`,
 	}).Draw(t, "record"))
 	switch rapid.IntRange(0, 10).Draw(t, "command") {
 	case 0, 1:

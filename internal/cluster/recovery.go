@@ -35,7 +35,9 @@ type Recovery struct {
 // The whole log is kept, including a tail that may not be committed, because that tail may contain
 // an acknowledged command.
 func Recover(o Options, commit bool) (Recovery, error) {
-	env, err := storage.Open(storage.Options{FS: o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, ReadOnly: !commit, DeleteReserveBytesMax: reservedBytesMax})
+	env, err := storage.Open(storage.Options{
+		FS: o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, ReadOnly: !commit, DeleteReserveBytesMax: reservedBytesMax,
+	})
 	if err != nil {
 		return Recovery{}, fmt.Errorf("open cluster log: %w", err)
 	}

@@ -57,7 +57,8 @@ func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if plan.Node.Tag != tag || len(plan.Lost) != 2 || plan.Unconfirmed < 2 || cmp.Diff(plan.Gone, []string{"elsewhere"}) != "" || cmp.Diff(plan.Shared, []string{"db"}) != "" {
+		if plan.Node.Tag != tag || len(plan.Lost) != 2 || plan.Unconfirmed < 2 ||
+			cmp.Diff(plan.Gone, []string{"elsewhere"}) != "" || cmp.Diff(plan.Shared, []string{"db"}) != "" {
 			t.Errorf("the plan is %+v", plan)
 		}
 		done, err := cluster.Recover(options(survivor.disk), true)

@@ -241,7 +241,9 @@ func TestSealed_ValueIsBoundToItsKey(t *testing.T) {
 	}
 	read := func(x values.ExchangeWrite) error {
 		t.Helper()
-		if _, err := c.ProposeRaw(t.Context(), cluster.Proposal{SealedFor: d.ID, Command: values.Transaction{Name: "db", Exchanges: []values.ExchangeWrite{x}}}); err != nil {
+		if _, err := c.ProposeRaw(t.Context(), cluster.Proposal{
+			SealedFor: d.ID, Command: values.Transaction{Name: "db", Exchanges: []values.ExchangeWrite{x}},
+		}); err != nil {
 			t.Fatal(err)
 		}
 		return c.ViewValues("db", func(v *values.View) error {

@@ -62,7 +62,8 @@ func TestTransaction_AllOrNothing(t *testing.T) {
 	first := propose(t, c, values.Transaction{
 		Name: "db", Exchanges: []values.ExchangeWrite{{Key: "k", Value: value}}, Documents: []values.DocumentWrite{document("Users/1", 0), document("b", 0)},
 	}).Index
-	want := fmt.Sprintf("k %[1]d {\"Object\":1}\nrvn-atomic/b %[1]d {\"Object\":{\"Id\":\"b\"}}\nrvn-atomic/users/1 %[1]d {\"Object\":{\"Id\":\"Users/1\"}}\n", first)
+	want := fmt.Sprintf("k %[1]d {\"Object\":1}\nrvn-atomic/b %[1]d {\"Object\":{\"Id\":\"b\"}}\nrvn-atomic/users/1 %[1]d {\"Object\":{\"Id\":\"Users/1\"}}\n",
+		first)
 	if got := contents(t, c, "db"); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
@@ -72,7 +73,8 @@ func TestTransaction_AllOrNothing(t *testing.T) {
 	wantConflict(values.Transaction{Exchanges: []values.ExchangeWrite{{Key: "new", Value: value}, {Key: "k", Index: 1}}}, "k")
 
 	second := propose(t, c, values.Transaction{
-		Name: "db", Exchanges: []values.ExchangeWrite{{Key: "k", Index: first}}, Documents: []values.DocumentWrite{{ID: "USERS/1", Guard: first}, {ID: "b", AnyGuard: true}},
+		Name: "db", Exchanges: []values.ExchangeWrite{{Key: "k", Index: first}},
+		Documents: []values.DocumentWrite{{ID: "USERS/1", Guard: first}, {ID: "b", AnyGuard: true}},
 	}).Index
 	if got := contents(t, c, "db"); got != "" {
 		t.Errorf("left: %s", got)

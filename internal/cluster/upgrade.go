@@ -117,12 +117,15 @@ func evaluateUpgrade(version int, builds []NodeBuild) Upgrade {
 	case version == u.NewestVersion:
 		u.State, u.Text = UpgradeDone, fmt.Sprintf("The cluster is at version %d, the newest that its nodes know.", version)
 	case len(builds) == 1 && u.commonVersion > version:
-		u.State, u.Text = UpgradeDone, fmt.Sprintf("This server is alone, and switches to cluster version %d when it first needs to.", u.commonVersion)
+		u.State, u.Text = UpgradeDone, fmt.Sprintf("This server is alone, and switches to cluster version %d when it first needs to.",
+			u.commonVersion)
 	case u.commonVersion > version:
 		u.State = UpgradeReady
-		u.Text = fmt.Sprintf("All nodes can switch from cluster version %d to %d. Run 'rookery cluster upgrade' to switch on the new features; older builds cannot run afterwards.", version, u.commonVersion)
+		u.Text = fmt.Sprintf("All nodes can switch from cluster version %d to %d. Run 'rookery cluster upgrade' to switch on the new features; older builds cannot run afterwards.",
+			version, u.commonVersion)
 	default:
-		u.State, u.Text = UpgradeWaiting, fmt.Sprintf("The cluster stays at version %d, without the features of version %d. %s", version, u.NewestVersion, obstacles(u.Nodes))
+		u.State, u.Text = UpgradeWaiting, fmt.Sprintf("The cluster stays at version %d, without the features of version %d. %s",
+			version, u.NewestVersion, obstacles(u.Nodes))
 	}
 	return u
 }

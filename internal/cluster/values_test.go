@@ -209,7 +209,10 @@ func TestIdentities_GiveEachNumberOnce(t *testing.T) {
 		}
 	}
 	f(values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "Users|", Count: 1}}}, 1)
-	f(values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 3}, {Identity: "orders|", Count: 2}, {Identity: "USERS|", Count: 1}}}, 4, 2, 5)
+	f(values.NextIdentities{
+		Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 3}, {Identity: "orders|", Count: 2}, {Identity: "USERS|", Count: 1}},
+	},
+		4, 2, 5)
 	f(values.SeedIdentity{Name: "db", Identity: "users|", Value: 1990}, 1990)
 	f(values.SeedIdentity{Name: "db", Identity: "users|", Value: 7}, 1990)
 	f(values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}, 1991)

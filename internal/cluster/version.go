@@ -63,12 +63,14 @@ func (c *Cluster) checkNewcomer(peer transport.Identity, address string) error {
 	switch b, version := buildOf(peer), c.State().ClusterVersion(); {
 	case b.NewestVersion < version:
 		return &JoinError{
-			Node: address, Reason: fmt.Sprintf("it runs an older build, which only knows cluster version %d, and the cluster is at version %d", b.NewestVersion, version),
+			Node: address, Reason: fmt.Sprintf("it runs an older build, which only knows cluster version %d, and the cluster is at version %d",
+				b.NewestVersion, version),
 			Remedy: "upgrade that node",
 		}
 	case b.SupportedVersion() < version:
 		return &JoinError{
-			Node: address, Reason: fmt.Sprintf("Cluster.MaximalAllowedClusterVersion is %d there, and the cluster is at version %d", b.AllowedVersion, version),
+			Node: address, Reason: fmt.Sprintf("Cluster.MaximalAllowedClusterVersion is %d there, and the cluster is at version %d",
+				b.AllowedVersion, version),
 			Remedy: "remove that setting",
 		}
 	}
@@ -83,7 +85,8 @@ func checkOutdated(from transport.Identity, version int) *transport.RefusedError
 		return nil
 	}
 	return &transport.RefusedError{
-		Reason: fmt.Sprintf("node %s runs an older build, which only knows cluster version %d, and the cluster is at version %d", from.Tag, supported, version),
+		Reason: fmt.Sprintf("node %s runs an older build, which only knows cluster version %d, and the cluster is at version %d",
+			from.Tag, supported, version),
 		Remedy: "upgrade that node", Outdated: true,
 	}
 }
@@ -98,7 +101,9 @@ type NodeBuild struct {
 }
 
 func buildOf(id transport.Identity) NodeBuild {
-	return NodeBuild{Tag: id.Tag, Build: id.Build, NewestVersion: max(state.FirstVersion, id.NewestVersion), AllowedVersion: id.AllowedVersion}
+	return NodeBuild{
+		Tag: id.Tag, Build: id.Build, NewestVersion: max(state.FirstVersion, id.NewestVersion), AllowedVersion: id.AllowedVersion,
+	}
 }
 
 // SupportedVersion returns the highest cluster version that both the build and the settings of the

@@ -41,7 +41,9 @@ const revisionsKept = 3
 
 // addRevision adds the revision that a write of the document creates.
 func (d *attachedDocument) addRevision() {
-	current := slices.SortedFunc(maps.Values(d.attachments), func(a, b modelAttachment) int { return cmp.Compare(strings.ToLower(a.name), strings.ToLower(b.name)) })
+	current := slices.SortedFunc(maps.Values(d.attachments), func(a, b modelAttachment) int {
+		return cmp.Compare(strings.ToLower(a.name), strings.ToLower(b.name))
+	})
 	d.revisions = append(d.revisions, current)
 	d.revisions = d.revisions[max(0, len(d.revisions)-revisionsKept):]
 }
@@ -102,7 +104,9 @@ func drawContent(t *rapid.T) string {
 
 func (m *attachmentMachine) putDocument(t *rapid.T) {
 	id := drawDocument(t)
-	mustRapid(t, m.db.Do(context.Background(), &database.Put{In: docstore.Put{ID: id, Data: mustDoc(t, `{"@metadata":{"@attachments":[{"Name":"old news"}]}}`)}}))
+	mustRapid(t, m.db.Do(context.Background(), &database.Put{
+		In: docstore.Put{ID: id, Data: mustDoc(t, `{"@metadata":{"@attachments":[{"Name":"old news"}]}}`)},
+	}))
 	m.model[id].exists = true
 	m.model[id].addRevision()
 }

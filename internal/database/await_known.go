@@ -50,5 +50,6 @@ type BehindError struct{ Wanted, Known changevector.Vector }
 func (e *BehindError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *BehindError) Error() string {
-	return fmt.Sprintf("this replica has not received the writes up to %q yet, it is at %q: use another node, or try again later", e.Wanted, e.Known)
+	return fmt.Sprintf("this replica has not received the writes up to %q yet, it is at %q: use another node, or try again later",
+		e.Wanted, e.Known)
 }

@@ -52,7 +52,9 @@ func Compact(ctx context.Context, o Options, report func(CompactionProgress)) (s
 	return result, nil
 }
 
-func compactIn(ctx context.Context, o storage.Options, freeSpace bool, report func(CompactionProgress)) (result storage.CompactionResult, err error) {
+func compactIn(
+	ctx context.Context, o storage.Options, freeSpace bool, report func(CompactionProgress),
+) (result storage.CompactionResult, err error) {
 	c, err := storage.BeginCompaction(o)
 	if err != nil {
 		return result, err

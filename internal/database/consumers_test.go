@@ -94,7 +94,9 @@ func TestFollow_HoldsBackDeletedRanges(t *testing.T) {
 	c, err := db.OpenConsumer(t.Context(), "backup")
 	must(t, err)
 	db.MustPut("users/1", `{}`)
-	db.MustDo(&database.ChangeSeries{In: bundle.SeriesChange{ID: "users/1", Name: "HR", Appends: []timeseries.Entry{{At: 1, Values: []float64{1}}, {At: 2, Values: []float64{1}}}}})
+	db.MustDo(&database.ChangeSeries{
+		In: bundle.SeriesChange{ID: "users/1", Name: "HR", Appends: []timeseries.Entry{{At: 1, Values: []float64{1}}, {At: 2, Values: []float64{1}}}},
+	})
 	db.MustDo(&database.ChangeSeries{In: bundle.SeriesChange{ID: "users/1", Name: "HR", Deletes: []bundle.SeriesRange{{From: 1, To: 1}}}})
 	for _, want := range []int64{1, 0} {
 		_, err := db.CleanTombstones(t.Context(), 1000)

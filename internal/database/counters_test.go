@@ -114,7 +114,8 @@ func TestReplay_ReproducesCounters(t *testing.T) {
 	must(t, db.Do(t.Context(), put("users/1", `{}`)))
 	must(t, db.Do(t.Context(), counterCommand("users/1", counter.Increment, "likes", -3)))
 	must(t, db.Do(t.Context(), &database.Batch{Commands: []database.Command{
-		counterCommand("users/1", counter.Put, "a/b", 1<<40), counterCommand("users/1", counter.Increment, "gone", 3), counterCommand("users/1", counter.Delete, "gone", 0),
+		counterCommand("users/1", counter.Put, "a/b", 1<<40), counterCommand("users/1", counter.Increment, "gone", 3),
+		counterCommand("users/1", counter.Delete, "gone", 0),
 		counterCommand("users/1", counter.Get, "likes", 0),
 	}}))
 	if err := db.Do(t.Context(), counterCommand("users/2", counter.Increment, "likes", 1)); err == nil {

@@ -125,7 +125,9 @@ func (db *DB) Holders() []SnapshotHolder {
 	db.holders.mu.Unlock()
 	db.leases.mu.Lock()
 	for _, l := range db.leases.byToken {
-		list = append(list, SnapshotHolder{What: l.description, Since: l.started, State: l.tx.ID(), HeldBytes: db.env.RetainedBytes(l.tx.JournalOffset())})
+		list = append(list, SnapshotHolder{
+			What: l.description, Since: l.started, State: l.tx.ID(), HeldBytes: db.env.RetainedBytes(l.tx.JournalOffset()),
+		})
 	}
 	db.leases.mu.Unlock()
 	slices.SortFunc(list, func(a, b SnapshotHolder) int { return cmp.Or(cmp.Compare(a.State, b.State), a.Since.Compare(b.Since)) })

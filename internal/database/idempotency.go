@@ -156,5 +156,6 @@ type UnsafeRetryError struct {
 func (e *UnsafeRetryError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *UnsafeRetryError) Error() string {
-	return fmt.Sprintf("write %s may have been applied on node %s, and %s: retry when that node is reachable", e.ID, strings.Join(e.Nodes, " or "), e.Why)
+	return fmt.Sprintf("write %s may have been applied on node %s, and %s: retry when that node is reachable", e.ID,
+		strings.Join(e.Nodes, " or "), e.Why)
 }

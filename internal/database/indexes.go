@@ -17,10 +17,12 @@ const IndexesDirName = "Indexes"
 func (o *Options) indexes(db *DB) index.Options {
 	return index.Options{
 		Database: o.Name, DatabaseID: o.DatabaseID, FS: o.FS, Dir: path.Join(o.Dir, IndexesDirName), Now: o.Now, Logger: o.Logger,
-		Rand: rand.New(rand.NewPCG(o.Rand.Uint64(), o.Rand.Uint64())), Documents: db, Changes: &db.changes, Encryption: o.Encryption, Scripts: o.Scripts, OutputWriter: reduceOutputWriter{db}, Values: o.Values,
+		Rand: rand.New(rand.NewPCG(o.Rand.Uint64(), o.Rand.Uint64())), Documents: db, Changes: &db.changes,
+		Encryption: o.Encryption, Scripts: o.Scripts, OutputWriter: reduceOutputWriter{db}, Values: o.Values,
 		BatchBytesMax: o.BatchBytesMax,
 		Storage: index.StorageOptions{
-			CompressAboveBytes: o.Storage.CompressAboveBytes, SyncEvery: o.Storage.SyncEvery, SlowIOAfter: o.Storage.SlowIOAfter, NoMapping: o.Storage.NoMapping,
+			CompressAboveBytes: o.Storage.CompressAboveBytes, SyncEvery: o.Storage.SyncEvery,
+			SlowIOAfter: o.Storage.SlowIOAfter, NoMapping: o.Storage.NoMapping,
 			MaxUnflushedBytes: o.Storage.MaxUnflushedBytes, ManualFlush: o.Storage.ManualFlush,
 		},
 	}

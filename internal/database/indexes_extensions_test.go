@@ -51,7 +51,9 @@ func nextExtensionCommand(t *testing.T, random *rand.Rand, n int) database.Comma
 		must(t, err)
 		vector, err := changevector.Parse(fmt.Sprintf("B:%d-bbbbbbbbbbbbbbbbbbbbbb", n+1))
 		must(t, err)
-		return &database.AddConflict{In: docstore.Version{Document: docstore.Document{ID: id, Data: body, ChangeVector: vector.String(), LastModified: time.Unix(1e9, 0)}}}
+		return &database.AddConflict{
+			In: docstore.Version{Document: docstore.Document{ID: id, Data: body, ChangeVector: vector.String(), LastModified: time.Unix(1e9, 0)}},
+		}
 	case 3:
 		c, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Users":{"RawPolicy":{"RetentionTime":{"Value":3600,"Unit":"Second"}}}}}`))
 		must(t, err)
@@ -70,7 +72,9 @@ func nextExtensionCommand(t *testing.T, random *rand.Rand, n int) database.Comma
 		in := database.ChangeSeries{}
 		in.In.ID, in.In.Name = id, "HR"
 		for i := range 400 { // several segments
-			in.In.Appends = append(in.In.Appends, timeseries.Entry{At: timeseries.Instant(random.IntN(5000)*60_000 + i), Values: []float64{float64(random.IntN(1000)) / 8}})
+			in.In.Appends = append(in.In.Appends, timeseries.Entry{
+				At: timeseries.Instant(random.IntN(5000)*60_000 + i), Values: []float64{float64(random.IntN(1000)) / 8},
+			})
 		}
 		return &in
 	}
@@ -104,7 +108,8 @@ func TestIndexes_OverPartsMatchDocuments(t *testing.T) {
 		db := reopen(nil)
 		for n := range 120 {
 			err := db.Do(t.Context(), nextExtensionCommand(t, random, n))
-			if err != nil && !isOtherCollection(err) && !strings.Contains(err.Error(), "missing") && !strings.Contains(err.Error(), "conflict") && !strings.Contains(err.Error(), "cannot have counters") {
+			if err != nil && !isOtherCollection(err) && !strings.Contains(err.Error(), "missing") &&
+				!strings.Contains(err.Error(), "conflict") && !strings.Contains(err.Error(), "cannot have counters") {
 				t.Fatal(err)
 			}
 			if n%12 == 11 {

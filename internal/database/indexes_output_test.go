@@ -20,7 +20,8 @@ func TestIndexes_OutputReduceToCollection(t *testing.T) {
 	definition := func(name, from, by, output string) string {
 		return `"` + name + `":{"Name":"` + name + `","OutputReduceToCollection":"` + output + `",
 			"Maps":["from o in docs.` + from + ` select new { Day = o.Day, Month = o.Month, N = o.N }"],
-			"Reduce":"from r in results group r by r.` + by + ` into g select new { Day = g.Max(x => x.Day), Month = g.Max(x => x.Month), N = g.Sum(x => x.N) }"}`
+			"Reduce":"from r in results group r by r.` + by +
+			` into g select new { Day = g.Max(x => x.Day), Month = g.Max(x => x.Month), N = g.Sum(x => x.N) }"}`
 	}
 	must(t, db.Indexes().ApplyDefinitions([]byte("{"+definition("A", "Sales", "Day", "Days")+","+definition("B", "Days", "Month", "Months")+"}"), nil))
 	sale := func(id, text string) {

@@ -159,7 +159,9 @@ func TestPatch_IsRecordedAsItsWrites(t *testing.T) {
 	}
 	for _, cmd := range []database.Command{
 		put("a", `{"v":1}`), patchOf("a", `this.r = Math.random(); this.made = put('x/', {})`), patchOf("a", ``), patchOf("none", `this.v = 1`),
-		&database.Batch{Commands: []database.Command{put("b", `{}`), &database.Batch{Commands: []database.Command{patchOf("b", `this.c = 1; del('a'); put('a', {z: 1})`)}}}},
+		&database.Batch{
+			Commands: []database.Command{put("b", `{}`), &database.Batch{Commands: []database.Command{patchOf("b", `this.c = 1; del('a'); put('a', {z: 1})`)}}},
+		},
 	} {
 		if err := db.Do(t.Context(), cmd); err != nil {
 			t.Fatal(err)

@@ -85,7 +85,10 @@ func (c *Restore) find(tx storage.Tx, store *bundle.Store) (docstore.Document, e
 	given, _ := c.In.Put.Data.Root().Path("@metadata.@collection")
 	switch collection := cmp.Or(given.Str(), docstore.EmptyCollection); {
 	case c.KeepOthers && existing.ID != c.In.Put.ID: // in the source of the import, these are two different keys
-		return existing, &docstore.InvalidIDError{ID: c.In.Put.ID, Why: "IDs are case-insensitive, and " + strconv.Quote(existing.ID) + " already exists; take the IDs from another field"}
+		return existing, &docstore.InvalidIDError{
+			ID: c.In.Put.ID, Why: "IDs are case-insensitive, and " + strconv.Quote(existing.ID) +
+				" already exists; take the IDs from another field",
+		}
 	case strings.EqualFold(existing.Collection, collection):
 		c.Found = FoundOther
 	case c.KeepOthers && existing.Collection != docstore.EmptyCollection:

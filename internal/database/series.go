@@ -122,7 +122,9 @@ func decodeChangeSeries(f *fieldReader) (Command, error) {
 }
 
 func seriesRange(src []byte) bundle.SeriesRange {
-	return bundle.SeriesRange{From: timeseries.Instant(binary.BigEndian.Uint64(src)), To: timeseries.Instant(binary.BigEndian.Uint64(src[8:]))}
+	return bundle.SeriesRange{
+		From: timeseries.Instant(binary.BigEndian.Uint64(src)), To: timeseries.Instant(binary.BigEndian.Uint64(src[8:])),
+	}
 }
 
 // decodeCopySeries decodes a recorded CopySeries.

@@ -36,7 +36,9 @@ func nextSeriesCommand(t *testing.T, random *rand.Rand) database.Command {
 		from := at()
 		in.Deletes = []bundle.SeriesRange{{From: from, To: from + 600*60_000}}
 	case 4:
-		return &database.CopySeries{In: bundle.SeriesCopy{ID: id, Name: "HR", TargetID: "users/1", TargetName: "copy", Range: bundle.SeriesRange{From: at(), To: at()}}}
+		return &database.CopySeries{
+			In: bundle.SeriesCopy{ID: id, Name: "HR", TargetID: "users/1", TargetName: "copy", Range: bundle.SeriesRange{From: at(), To: at()}},
+		}
 	case 5:
 		c, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Users":{"Policies":[{"Name":"P","AggregationTime":{"Value":600,"Unit":"Second"},"RetentionTime":{"Unit":"None"}}]}}}`))
 		must(t, err)

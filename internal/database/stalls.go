@@ -62,7 +62,8 @@ func (db *DB) recordStall(run BatchRun, throttled bool) {
 	trace := stallTrace{throttled: throttled, documentsIO: db.env.IO().During(run.Start, end), collected: collectedBetween(run.Start, end)}
 	for _, env := range db.Environments()[1:] {
 		spent := env.IO.During(run.Start, end)
-		if busy := spent[iometrics.JournalWrite] + spent[iometrics.JournalFill] + spent[iometrics.DataWrite] + spent[iometrics.Sync]; busy > trace.indexBusy {
+		if busy := spent[iometrics.JournalWrite] + spent[iometrics.JournalFill] + spent[iometrics.DataWrite] +
+			spent[iometrics.Sync]; busy > trace.indexBusy {
 			trace.index, trace.indexBusy = env.Name, busy
 		}
 	}

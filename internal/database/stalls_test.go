@@ -51,7 +51,8 @@ func TestStalls_ReportTheirCause(t *testing.T) {
 		f(database.CauseFlush, slow(30*time.Millisecond), put("c", `{}`), db.Env().Flush)
 		f(database.CauseSync, slow(40*time.Millisecond), put("d", `{}`), db.Env().Sync)
 		slow(0)
-		f(database.CauseProcessor, 50*time.Millisecond, &writeThenFail{id: "e", fail: func() error { <-time.After(50 * time.Millisecond); return nil }}, nothing)
+		f(database.CauseProcessor, 50*time.Millisecond,
+			&writeThenFail{id: "e", fail: func() error { <-time.After(50 * time.Millisecond); return nil }}, nothing)
 
 		slow(15 * time.Millisecond)
 		for range 20 {

@@ -66,7 +66,9 @@ func BenchmarkProject(b *testing.B) {
 		{"fields=3", "from Orders as o where id() = 'orders/9' select o.Company, o.Freight, o.ShipTo.City as City"},
 		{"object=plain", "from Orders as o where id() = 'orders/9' select { Company: o.Company, Freight: o.Freight, City: o.ShipTo.City }"},
 		{"object=engine", "from Orders as o where id() = 'orders/9' select { Company: o.Company, Freight: o.Freight, City: o.ShipTo.City + '' }"},
-		{"object=total", "from Orders as o where id() = 'orders/9' select { Company: o.Company, Total: o.Lines.reduce((t, l) => t + l.PricePerUnit * l.Quantity, 0) }"},
+		{
+			"object=total", "from Orders as o where id() = 'orders/9' select { Company: o.Company, Total: o.Lines.reduce((t, l) => t + l.PricePerUnit * l.Quantity, 0) }",
+		},
 		{"fields=3/array=1", "from Orders as o where id() = 'orders/9' select o.Company, o.Freight, o.Lines[].ProductName as Names"},
 	} {
 		b.Run(q.name, func(b *testing.B) {

@@ -20,7 +20,8 @@ type SorterError struct {
 func (e *SorterError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *SorterError) Error() string {
-	return fmt.Sprintf("%s: sorter '%s' does not exist; create it, or order by a field as string, long, double or alphaNumeric", e.LineColumn(), e.Name)
+	return fmt.Sprintf("%s: sorter '%s' does not exist; create it, or order by a field as string, long, double or alphaNumeric",
+		e.LineColumn(), e.Name)
 }
 
 // ParameterError reports a query parameter that has no value, or whose value is invalid where it is

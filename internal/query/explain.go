@@ -51,7 +51,9 @@ func (r *Result) scoreClauses(found *inverted.Result, q inverted.Query) (all []s
 // explain returns the explanation of a row's score: the total first, then the contribution of each
 // clause.
 func (r *Result) explain(row *Row) ([]string, error) {
-	lines := []string{fmt.Sprintf("%v = relevance score for %s (BM25, multiplied by boosts)", row.Score, formatCondition(r.plan.lookup.query))}
+	lines := []string{
+		fmt.Sprintf("%v = relevance score for %s (BM25, multiplied by boosts)", row.Score, formatCondition(r.plan.lookup.query)),
+	}
 	if len(r.clauses) < 2 {
 		return lines, nil
 	}

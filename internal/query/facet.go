@@ -70,7 +70,10 @@ func (t *translator) facets(f *rql.Facet, alias string) []summary {
 }
 
 func (t *translator) newFacet(o options, at rql.Pos) *facet {
-	f := &facet{order: o.text("TermSortMode", "ValueAsc"), start: o.integer("Start", 0), pageSize: o.integer("PageSize", allRows), includeRemaining: o.boolean("IncludeRemainingTerms")}
+	f := &facet{
+		order: o.text("TermSortMode", "ValueAsc"), start: o.integer("Start", 0),
+		pageSize: o.integer("PageSize", allRows), includeRemaining: o.boolean("IncludeRemainingTerms"),
+	}
 	if !slices.Contains([]string{"ValueAsc", "ValueDesc", "CountAsc", "CountDesc"}, f.order) {
 		t.reject(at, fmt.Sprintf("TermSortMode is %q", f.order), "it can be ValueAsc, ValueDesc, CountAsc or CountDesc")
 	}

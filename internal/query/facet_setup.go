@@ -58,7 +58,8 @@ func nestedOptions(o options) options {
 func (t *translator) addRangeText(to *facet, text string, f *rql.Facet) {
 	q, err := rql.Parse("from Documents where " + text)
 	if err != nil {
-		t.reject(f.Setup.Position(), fmt.Sprintf("the range %q of this document cannot be read", text), "write it like Price between 10 and 20")
+		t.reject(f.Setup.Position(), fmt.Sprintf("the range %q of this document cannot be read", text),
+			"write it like Price between 10 and 20")
 		return
 	}
 	to.ranges = append(to.ranges, facetRange{text: text, query: t.condition(q.Where)})

@@ -98,7 +98,8 @@ func (t *translator) groupField(p *rql.Path) string {
 	if strings.EqualFold(path, "count") {
 		return t.require(index.RequiredField{Kind: index.Count})
 	}
-	t.reject(p.Pos, fmt.Sprintf("%s is neither a group by key nor an aggregate", p.Text()), "with group by, you can use its keys, count() and sum(field)")
+	t.reject(p.Pos, fmt.Sprintf("%s is neither a group by key nor an aggregate", p.Text()),
+		"with group by, you can use its keys, count() and sum(field)")
 	return ""
 }
 

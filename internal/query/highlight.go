@@ -32,7 +32,9 @@ type highlight struct {
 
 // These are the default highlight tags that clients expect. Each distinct term gets its own color.
 var (
-	highlightColors = []string{"yellow", "lawngreen", "aquamarine", "magenta", "palegreen", "coral", "wheat", "khaki", "lime", "deepskyblue"}
+	highlightColors = []string{
+		"yellow", "lawngreen", "aquamarine", "magenta", "palegreen", "coral", "wheat", "khaki", "lime", "deepskyblue",
+	}
 	highlightEndTag = []string{"</b>"}
 )
 

@@ -59,7 +59,8 @@ func (b *planner) planIncludes(items []rql.Include) *includePlan {
 			b.readsCompareExchange = true
 		case *rql.IncludeRevisions:
 			in.revisions = append(in.revisions, b.includeRevisions(x)...)
-			in.requireDocument(slices.ContainsFunc(in.revisions, func(r revisionInclude) bool { return r.before != "" }), x.Pos, "revisions() with a date")
+			in.requireDocument(slices.ContainsFunc(in.revisions, func(r revisionInclude) bool { return r.before != "" }),
+				x.Pos, "revisions() with a date")
 		default:
 			b.planSearchExtra(item)
 		}
@@ -72,7 +73,8 @@ func (b *planner) planIncludes(items []rql.Include) *includePlan {
 func (in *includePlan) requireDocument(ofRow bool, at rql.Pos, what string) {
 	if ofRow && in.groupErr == nil {
 		in.groupErr = &InvalidError{
-			Pos: at, What: what + " cannot be included: the results are groups, not documents", Instead: "name a field that refers to a document: counters(Company, 'likes')",
+			Pos: at, What: what + " cannot be included: the results are groups, not documents",
+			Instead: "name a field that refers to a document: counters(Company, 'likes')",
 		}
 	}
 }

@@ -132,7 +132,8 @@ func (b *planner) unit(v rql.Value) rql.TimeUnit {
 			return u
 		}
 	}
-	b.reject(v.Position(), "unknown unit of time "+rql.FormatValue(v), "the units are Millisecond, Second, Minute, Hour, Day, Month, Quarter and Year")
+	b.reject(v.Position(), "unknown unit of time "+rql.FormatValue(v),
+		"the units are Millisecond, Second, Minute, Hour, Day, Month, Quarter and Year")
 	return 0
 }
 
@@ -230,7 +231,8 @@ func (b *planner) includeRevisions(x *rql.IncludeRevisions) []revisionInclude {
 			case strings.Contains(text, ":"):
 				list = append(list, revisionInclude{changeVector: text})
 			case text == "" || text[0]-'0' <= 9:
-				b.reject(arg.Position(), quoted(text)+" is neither a date nor a change vector, nor a path to one", "write a date as '2024-03-01T10:00:00Z'")
+				b.reject(arg.Position(), quoted(text)+" is neither a date nor a change vector, nor a path to one",
+					"write a date as '2024-03-01T10:00:00Z'")
 			default:
 				path := &rql.Path{Pos: arg.Position(), Segments: []rql.Segment{{Name: text, Quoted: true}}}
 				list = append(list, revisionInclude{path: b.optionalField(path)})

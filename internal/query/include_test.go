@@ -62,7 +62,8 @@ func TestIncludes_Documents(t *testing.T) {
 	f("from Orders as o select { who: o.Company } include who", "companies/1", "companies/2")
 	f("from Orders as o select o.Company as who include who limit 1", "companies/1")
 	f("declare function f(o) { include(o.Company); return { a: 1 } } from Orders as o select f(o)", "companies/1", "companies/2")
-	f("declare function f(o) { o.Lines.forEach(l => include(l.Product)); return 1 } from Orders as o where id() = 'orders/1' select f(o) as n", "products/1", "products/2")
+	f("declare function f(o) { o.Lines.forEach(l => include(l.Product)); return 1 } from Orders as o where id() = 'orders/1' select f(o) as n",
+		"products/1", "products/2")
 }
 
 func TestIncludes_Extensions(t *testing.T) {

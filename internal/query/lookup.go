@@ -28,7 +28,9 @@ type lookup struct {
 func (b *planner) planLookup(q *rql.Query) *lookup {
 	t := &translator{planner: b, groups: b.groupAliases(q)}
 	b.lookup = t
-	t.namesAutoIndex = q.From.Kind == rql.Index && strings.HasPrefix(strings.ToLower(q.From.Name), strings.ToLower(index.AutoPrefix)) && !strings.Contains(q.From.Name, "ReducedBy")
+	t.namesAutoIndex = q.From.Kind == rql.Index &&
+		strings.HasPrefix(strings.ToLower(q.From.Name), strings.ToLower(index.AutoPrefix)) &&
+		!strings.Contains(q.From.Name, "ReducedBy")
 	if q.From.Kind != rql.Index {
 		t.requirements = &index.Requirements{Collection: q.From.Name}
 		t.planGroups(q.GroupBy, q.Select)
@@ -36,7 +38,8 @@ func (b *planner) planLookup(q *rql.Query) *lookup {
 			b.group = t
 		}
 	} else if len(q.GroupBy) > 0 {
-		b.reject(q.GroupBy[0].Path.Pos, "group by does not work on an index", "group in the reduce of the index, or query the collection: from Orders group by Company")
+		b.reject(q.GroupBy[0].Path.Pos, "group by does not work on an index",
+			"group in the reduce of the index, or query the collection: from Orders group by Company")
 	}
 	l := &lookup{query: inverted.All{}, requirements: t.requirements}
 	if q.Where != nil {
@@ -95,7 +98,8 @@ func (t *translator) comparisonKind() index.FieldKind {
 // checkBuiltIn rejects functions that the query declares, because an index cannot evaluate them.
 func (t *translator) checkBuiltIn(c *rql.Call) {
 	if t.declared(c) != nil {
-		t.reject(c.Pos, fmt.Sprintf("the function %s() is not supported in index queries", c.Name), "use it in a filter clause, or compute its value in an index")
+		t.reject(c.Pos, fmt.Sprintf("the function %s() is not supported in index queries", c.Name),
+			"use it in a filter clause, or compute its value in an index")
 	}
 }
 
@@ -103,7 +107,8 @@ func (t *translator) checkBuiltIn(c *rql.Call) {
 func (t *translator) checkID(c *rql.Call) {
 	switch {
 	case !t.isID(c):
-		t.reject(c.Args[0].Position(), fmt.Sprintf("%s is not the alias of from", rql.FormatValue(c.Args[0])), "id() is the id of the document itself")
+		t.reject(c.Args[0].Position(), fmt.Sprintf("%s is not the alias of from", rql.FormatValue(c.Args[0])),
+			"id() is the id of the document itself")
 	case t.grouped():
 		t.reject(c.Pos, "group by results have no ID", "each result combines several documents")
 	}

@@ -102,7 +102,8 @@ func TestNewPlan_Spatial(t *testing.T) {
 		t.Helper()
 		plans("from Shops where "+where, "", "an index for Shops by "+wantField+": "+want)
 	}
-	f("spatial.within(spatial.point(Lat, Lng), spatial.circle(20, 47.6, -122.3, 'Miles'))", "spatial.point(Lat|Lng)", "spatial.point(Lat|Lng) within 20 around 47.6 -122.3 (miles)")
+	f("spatial.within(spatial.point(Lat, Lng), spatial.circle(20, 47.6, -122.3, 'Miles'))", "spatial.point(Lat|Lng)",
+		"spatial.point(Lat|Lng) within 20 around 47.6 -122.3 (miles)")
 	f("spatial.disjoint(spatial.wkt(Area), spatial.wkt('2 2 4 5'), 0.1)", "spatial.wkt(Area)", "spatial.wkt(Area) disjoint from ENVELOPE(2,4,5,2)")
 	plans("from index Shops where spatial.contains(Area, spatial.point(1, 2))", "", "index Shops: Area contains 0 around 1 2")
 }
@@ -114,7 +115,8 @@ func TestNewPlan_Orders(t *testing.T) {
 		plans("from Orders order by "+order, params, "an index for Orders"+wantFields+": all, by "+want)
 	}
 	f("Total", "", " by Total", "Total")
-	f("Total as long desc, Name, Name as alphaNumeric, Total as double", "", " by Total and Name", "Total as long desc, then Name, then Name as alphaNumeric, then Total as double")
+	f("Total as long desc, Name, Name as alphaNumeric, Total as double", "", " by Total and Name",
+		"Total as long desc, then Name, then Name as alphaNumeric, then Total as double")
 	f("score() desc, id()", "", "", "score desc, then id")
 	f("random($s)", `{"s":"x"}`, "", `chance "x"`)
 	f("random()", "", "", `chance ""`)
@@ -137,7 +139,8 @@ func TestNewPlan_Groups(t *testing.T) {
 		"an index for Orders by Count and sum(Lines[].Q) and sum(Total) in groups of Company: Count in (5, …], by Count as double desc, then sum(Total) as long")
 	f("from Orders as o group by o.Company, array(Lines[].Product) where Company = 'x' and N = 2 order by Total select sum(o.Total), count() as N", "",
 		`an index for Orders by sum(Total) and Count in groups of Company and array(Lines[].Product): (Company = "x" and Count = 2), by sum(Total) as double`)
-	f("from Orders group by array(Tags) where key() = $k order by Count", `{"k":["a"]}`, `an index for Orders by Count in groups of array(Tags): array(Tags) = ["a"], by Count as double`)
+	f("from Orders group by array(Tags) where key() = $k order by Count", `{"k":["a"]}`,
+		`an index for Orders by Count in groups of array(Tags): array(Tags) = ["a"], by Count as double`)
 }
 
 // A query that names its index uses the field names of that index, and needs no auto-index.
@@ -157,8 +160,10 @@ func TestNewPlan_Invalid(t *testing.T) {
 			t.Errorf("%s\n got %v (%T)\nwant %s", text, err, err, want)
 		}
 	}
-	f("from Orders where A = B", "", "line 1, column 23: a condition compares a field with a value, and B is a field; put strings in quotes; to compare two fields, use a filter clause, or compute the comparison in an index")
-	f("from Orders update { this.x = 1 }", "", "line 1, column 20: a query cannot change documents; to run the update clause, send the query with PATCH instead of POST")
+	f("from Orders where A = B", "",
+		"line 1, column 23: a condition compares a field with a value, and B is a field; put strings in quotes; to compare two fields, use a filter clause, or compute the comparison in an index")
+	f("from Orders update { this.x = 1 }", "",
+		"line 1, column 20: a query cannot change documents; to run the update clause, send the query with PATCH instead of POST")
 	f("from Orders where 5 < A", "", "line 1, column 19: a condition starts with a field, not with 5; swap the two sides")
 	f("from Orders as o where o = 5", "", "line 1, column 24: o is the whole document; name one of its fields: o.Name")
 	f("from Orders as o where id(x) = 'a'", "", "line 1, column 27: x is not the alias of from; id() is the id of the document itself")
@@ -171,17 +176,23 @@ func TestNewPlan_Invalid(t *testing.T) {
 	f("from Orders where lucene(A, 'a)')", "", "line 1, column 29: the text of lucene() cannot be read: there is a ) too many"+lucene)
 	f("from Orders where lucene(A, '\"a')", "", "line 1, column 29: the text of lucene() cannot be read: a quote is not closed"+lucene)
 	f("from Orders where lucene(A, '[a b]')", "", "line 1, column 29: the text of lucene() cannot be read: a range is written [a TO b]"+lucene)
-	f("from Orders where regex(A, '(')", "", "line 1, column 28: invalid pattern: missing closing ): `(`; its syntax is that of RE2, without look-around and references back")
+	f("from Orders where regex(A, '(')", "",
+		"line 1, column 28: invalid pattern: missing closing ): `(`; its syntax is that of RE2, without look-around and references back")
 	f("from Orders where boost(A = 1, 'x')", "", "line 1, column 32: found 'x', expected a factor from 0")
 	f("from Orders where fuzzy(A = 'x', 2)", "", "line 1, column 34: found 2, expected a similarity from 0 to 1")
 	f("from Orders where count() > 5", "", "line 1, column 19: count() requires a group by clause; add group by, or use the field names of a map-reduce index")
-	f("from Orders group by A where B = 1", "", "line 1, column 30: B is neither a group by key nor an aggregate; with group by, you can use its keys, count() and sum(field)")
-	f("from Orders group by A, B order by key()", "", "line 1, column 36: key() of several keys has no order and no value to compare with; name one of the keys")
+	f("from Orders group by A where B = 1", "",
+		"line 1, column 30: B is neither a group by key nor an aggregate; with group by, you can use its keys, count() and sum(field)")
+	f("from Orders group by A, B order by key()", "",
+		"line 1, column 36: key() of several keys has no order and no value to compare with; name one of the keys")
 	f("from Orders group by A where id() = 'x'", "", "line 1, column 30: group by results have no ID; each result combines several documents")
 	f("from Orders where A = now().Century", "", "line 1, column 23: \"Century\" is no part of a date; write now().Year, Month, Day or Date")
 	f("from Orders order by id() as long", "", "line 1, column 22: IDs are always sorted as strings; leave out the type")
-	f("from Orders order by spatial.distance(Place, spatial.point(1, 2))", "", "line 1, column 39: Place is not a spatial field; write spatial.point(latitude, longitude) or spatial.wkt(field), or query an index with a spatial field")
+	f("from Orders order by spatial.distance(Place, spatial.point(1, 2))", "",
+		"line 1, column 39: Place is not a spatial field; write spatial.point(latitude, longitude) or spatial.wkt(field), or query an index with a spatial field")
 	f("from Orders order by spatial.distance(spatial.wkt(P), spatial.point(91, 2))", "", "line 1, column 69: found 91, expected a latitude from -90 to 90")
-	f("from Orders where spatial.within(spatial.wkt(P), spatial.wkt('POINT'))", "", "line 1, column 62: invalid shape: shape, character 6: want (; write it like POINT(lng lat) or POLYGON((…))")
-	f("from Orders where spatial.within(spatial.wkt(P), spatial.circle(1, 2, 3, 'feet'))", "", "line 1, column 74: \"feet\" is no unit; the units are 'Kilometers' and 'Miles'")
+	f("from Orders where spatial.within(spatial.wkt(P), spatial.wkt('POINT'))", "",
+		"line 1, column 62: invalid shape: shape, character 6: want (; write it like POINT(lng lat) or POLYGON((…))")
+	f("from Orders where spatial.within(spatial.wkt(P), spatial.circle(1, 2, 3, 'feet'))", "",
+		"line 1, column 74: \"feet\" is no unit; the units are 'Kilometers' and 'Miles'")
 }

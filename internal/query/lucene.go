@@ -34,7 +34,8 @@ func (t *translator) lucene(field string, c *rql.Match) inverted.Query {
 }
 
 func (p *luceneParser) reject(what string) {
-	p.t.reject(p.at, "the text of lucene() cannot be read: "+what, "its syntax is that of Lucene; search(), startsWith() and fuzzy() do the same in words")
+	p.t.reject(p.at, "the text of lucene() cannot be read: "+what,
+		"its syntax is that of Lucene; search(), startsWith() and fuzzy() do the same in words")
 	p.text = ""
 }
 

@@ -30,7 +30,9 @@ type Match struct {
 
 // Begin starts a batch that reads from tx.
 func (m *Matcher) Begin(ctx context.Context, tx storage.Tx, db Database) *MatchBatch {
-	return &MatchBatch{matcher: m, cond: m.cond, r: Result{plan: &m.plan, ctx: ctx, tx: tx, db: db, store: db.Store.Documents(), background: true}}
+	return &MatchBatch{
+		matcher: m, cond: m.cond, r: Result{plan: &m.plan, ctx: ctx, tx: tx, db: db, store: db.Store.Documents(), background: true},
+	}
 }
 
 // Resume continues the batch in a later snapshot.

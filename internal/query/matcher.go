@@ -93,7 +93,10 @@ func (b *planner) planKey(text string) (*field, error) {
 		f.steps = f.steps[1:]
 	}
 	if f.source > 0 || len(f.steps) == 0 {
-		err := &InvalidError{Pos: path.Pos, What: "the ordering key must be a field of the document itself", Instead: "write a path such as Customer or ShipTo.City"}
+		err := &InvalidError{
+			Pos: path.Pos, What: "the ordering key must be a field of the document itself",
+			Instead: "write a path such as Customer or ShipTo.City",
+		}
 		return nil, fmt.Errorf("option OrderBy: %w", rql.WithExcerpt(err, text))
 	}
 	return &f, nil
@@ -142,7 +145,8 @@ func (m *Matcher) Key(doc *docstore.Document) string {
 // isDocumentError reports whether err is specific to one document: it would recur for that document
 // but not for others. Errors of the server and of the query are not.
 func isDocumentError(err error) bool {
-	return isA[*script.ScriptError](err) || isA[*script.LimitError](err) || isA[*script.ResultError](err) || isA[*script.EngineError](err) ||
+	return isA[*script.ScriptError](err) || isA[*script.LimitError](err) || isA[*script.ResultError](err) ||
+		isA[*script.EngineError](err) ||
 		!isA[*script.ParseError](err) && !isA[*ScriptsMissingError](err) && isRejection(err)
 }
 

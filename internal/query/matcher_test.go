@@ -210,7 +210,8 @@ func TestMatcher_ScriptErrorAffectsOneDocument(t *testing.T) {
 		declared := "declare function f(d) {\n if (d.Age == 17) { " + body + " }\n for (let i = 0; i < 4000; i++); return { a: 1 } } from Users as d "
 		for _, text := range []string{declared + "where f(d) include Boss", declared + "select f(d)"} {
 			b := d.match(t, d.matcher(t, text))
-			if len(b.ids) != 3 || b.exceptions[0] != "" || !strings.Contains(b.exceptions[1], want) || b.exceptions[2] != "" || withoutMetadata(t, b.items[1]) != "{}" {
+			if len(b.ids) != 3 || b.exceptions[0] != "" || !strings.Contains(b.exceptions[1], want) ||
+				b.exceptions[2] != "" || withoutMetadata(t, b.items[1]) != "{}" {
 				t.Errorf("%s: items %q, exceptions %q", text, b.items, b.exceptions)
 			}
 		}
@@ -272,7 +273,8 @@ func TestMatcher_IncludesCountersAndSeries(t *testing.T) {
 			return err
 		}
 		c, _, err := d.store.Counter(tx, "people/1", "likes")
-		likes = fmt.Sprintf(`{"DocumentId":"people/1","CounterName":"likes","TotalValue":3,"Etag":%d,"ChangeVector":%q,"CounterValues":null}`, c.Etag, c.ChangeVector)
+		likes = fmt.Sprintf(`{"DocumentId":"people/1","CounterName":"likes","TotalValue":3,"Etag":%d,"ChangeVector":%q,"CounterValues":null}`,
+			c.Etag, c.ChangeVector)
 		return err
 	})
 	f := func(include, counters, names, series string) {
@@ -282,7 +284,8 @@ func TestMatcher_IncludesCountersAndSeries(t *testing.T) {
 			t.Errorf("%s\n%s", include, diff)
 		}
 	}
-	f("counters('likes'),counters('dislikes')", `{"people/1":[`+likes+`,null],"people/2":[null,null]}`, `{"people/1":["likes","dislikes"],"people/2":["likes","dislikes"]}`, "")
+	f("counters('likes'),counters('dislikes')", `{"people/1":[`+likes+`,null],"people/2":[null,null]}`,
+		`{"people/1":["likes","dislikes"],"people/2":["likes","dislikes"]}`, "")
 	f("counters()", `{"people/1":[`+likes+`],"people/2":[]}`, `{"people/1":[],"people/2":[]}`, "")
 	f("counters(doc.Doctor, 'likes')", `{"people/2":[null]}`, `{"people/2":["likes"]}`, "")
 
@@ -291,7 +294,8 @@ func TestMatcher_IncludesCountersAndSeries(t *testing.T) {
 		return `{"people/1":{"HeartRate":[` + entry + `"From":"2024-03-01T` + from + `:00.0000000Z","To":null,"TotalResults":1}]}`
 	}
 	f("timeseries('@all_timeseries', last(1))", "", "", last("12:10")+"}")
-	f("timeseries('HeartRate', last(600, 'Second'))", "", "", last("12:00")+`,"people/2":{"HeartRate":[{"Entries":[],"From":null,"To":null,"TotalResults":0}]}}`)
+	f("timeseries('HeartRate', last(600, 'Second'))", "", "",
+		last("12:00")+`,"people/2":{"HeartRate":[{"Entries":[],"From":null,"To":null,"TotalResults":0}]}}`)
 	f("timeseries('@all_timeseries', '2024-03-01T12:01:00.0000000Z', null)", "", "", last("12:01")+"}")
 }
 
@@ -350,7 +354,10 @@ func TestMatcher_Revisions(t *testing.T) {
 	}
 	all := run("as doc").items
 	text := func(i int) string { return string(history[i].AppendJSON(nil)) }
-	for i, want := range []string{text(1) + `,"Previous":null`, text(2) + `,"Previous":` + text(1), text(3) + `,"Previous":` + text(2), `null,"Previous":` + text(3), text(5) + `,"Previous":null`} {
+	for i, want := range []string{
+		text(1) + `,"Previous":null`, text(2) + `,"Previous":` + text(1), text(3) + `,"Previous":` + text(2),
+		`null,"Previous":` + text(3), text(5) + `,"Previous":null`,
+	} {
 		if got := withoutMetadata(t, all[i]); got != `{"Current":`+want+`}` {
 			t.Errorf("item %d is %s", i, got)
 		}
@@ -365,7 +372,8 @@ func TestMatcher_Revisions(t *testing.T) {
 	f("as d where d.Previous != null && d.Current.Age > d.Previous.Age", all[1])
 	f("where Previous.Age != Current.Age", all[0], all[1], all[3], all[4])
 	f("where Current = null", all[3])
-	f("as d where id(d.Previous) == id(d) && getMetadata(d.Previous)['@change-vector'] < getMetadata(d)['@change-vector'] && load(id(d)).Age == 31", all[1:4]...)
+	f("as d where id(d.Previous) == id(d) && getMetadata(d.Previous)['@change-vector'] < getMetadata(d)['@change-vector'] && load(id(d)).Age == 31",
+		all[1:4]...)
 	if got := withoutMetadata(t, run("as d select { From: d.Previous.Age, To: d.Current.Age }").items[1]); got != `{"From":1,"To":2}` {
 		t.Errorf("projected %s", got)
 	}
@@ -375,7 +383,9 @@ func TestMatcher_Revisions(t *testing.T) {
 }
 
 func TestAppendDeleted(t *testing.T) {
-	got := query.AppendDeleted(nil, &docstore.Tombstone{ID: `a"b`, Collection: "Users", ChangeVector: "A:1-x", DeletedAt: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)})
+	got := query.AppendDeleted(nil, &docstore.Tombstone{
+		ID: `a"b`, Collection: "Users", ChangeVector: "A:1-x", DeletedAt: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC),
+	})
 	const want = `{"@metadata":{"@collection":"Users","@change-vector":"A:1-x","@id":"a\"b","@last-modified":"2030-01-02T03:04:05.0000000Z","@deleted":true}}`
 	if string(got) != want {
 		t.Errorf("got %s", got)
@@ -454,7 +464,8 @@ func TestNewMatcher_RejectsInvalidQueries(t *testing.T) {
 		}
 	}
 	for _, text := range []string{
-		"from Users where " + strings.Repeat("Done or ", 65) + "true", "from Users where " + strings.Repeat("(", 200), "from Users" + strings.Repeat(" ", 256<<10),
+		"from Users where " + strings.Repeat("Done or ", 65) + "true", "from Users where " + strings.Repeat("(", 200),
+		"from Users" + strings.Repeat(" ", 256<<10),
 	} {
 		if _, err := query.NewMatcher(text, query.MatcherOptions{}); fault.Of(err) != fault.TooLarge {
 			t.Errorf("%.40s: %v", text, err)

@@ -50,7 +50,11 @@ func equalOrMissing(left *rql.Path, right rql.Value) rql.Condition {
 		return &rql.Or{Pos: at, Terms: []rql.Condition{equal, &rql.Not{Pos: at, Term: &rql.Exists{Pos: at, Field: left}}}}
 	case *rql.Path:
 		null := &rql.NullLit{Pos: at}
-		return &rql.Or{Pos: at, Terms: []rql.Condition{equal, &rql.And{Pos: at, Terms: []rql.Condition{equalOrMissing(left, null), equalOrMissing(right, null)}}}}
+		return &rql.Or{
+			Pos: at, Terms: []rql.Condition{
+				equal, &rql.And{Pos: at, Terms: []rql.Condition{equalOrMissing(left, null), equalOrMissing(right, null)}},
+			},
+		}
 	}
 	return equal
 }

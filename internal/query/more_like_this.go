@@ -40,8 +40,9 @@ func (t *translator) moreLikeThis(c *rql.MoreLikeThis) inverted.Query {
 	}
 	m := moreLikeThisQuery{
 		termFreqMin: o.integer("MinimumTermFrequency", 2), docFreqMin: o.integer("MinimumDocumentFrequency", 5),
-		docFreqMax: o.integer("MaximumDocumentFrequency", math.MaxInt), docFreqPercentMax: o.integer("MaximumDocumentFrequencyPercentage", 100),
-		lengthMin: o.integer("MinimumWordLength", 0), lengthMax: cmp.Or(o.integer("MaximumWordLength", 0), math.MaxInt),
+		docFreqMax:        o.integer("MaximumDocumentFrequency", math.MaxInt),
+		docFreqPercentMax: o.integer("MaximumDocumentFrequencyPercentage", 100),
+		lengthMin:         o.integer("MinimumWordLength", 0), lengthMax: cmp.Or(o.integer("MaximumWordLength", 0), math.MaxInt),
 		termsMax: o.integer("MaximumQueryTerms", 25), stopWordsID: o.text("StopWordsDocumentId", ""), pos: c.Pos,
 	}
 	if o.boolean("Boost") {
@@ -54,7 +55,8 @@ func (t *translator) moreLikeThis(c *rql.MoreLikeThis) inverted.Query {
 		m.fields = append(m.fields, field)
 	}
 	if t.requirements != nil && len(m.fields) == 0 {
-		t.reject(c.Pos, "moreLikeThis does not know which fields to compare", `name them in the options, {"Fields": ["Title", "Body"]}, or query an index`)
+		t.reject(c.Pos, "moreLikeThis does not know which fields to compare",
+			`name them in the options, {"Fields": ["Title", "Body"]}, or query an index`)
 	}
 	if c.Document == nil {
 		m.base = t.condition(c.Term)
@@ -148,7 +150,10 @@ func (r *Result) rewriteMoreLikeThis(m *moreLikeThisQuery) (inverted.Query, erro
 		}
 		for _, w := range words {
 			if m.accepts(&w, reader.RowCount()) && !stop[w.Text] {
-				terms = append(terms, weightedTerm{field, w.Text, f.Options.Indexing == entry.Search, float64(w.TermFreq) * math.Log(1+float64(reader.RowCount())/float64(w.DocFreq))})
+				terms = append(terms, weightedTerm{
+					field, w.Text, f.Options.Indexing == entry.Search,
+					float64(w.TermFreq) * math.Log(1+float64(reader.RowCount())/float64(w.DocFreq)),
+				})
 			}
 		}
 	}
@@ -178,7 +183,8 @@ func (r *Result) rewriteMoreLikeThis(m *moreLikeThisQuery) (inverted.Query, erro
 // number of rows in the index.
 func (m *moreLikeThisQuery) accepts(w *inverted.TermStats, rowCount int) bool {
 	length := utf8.RuneCountInString(w.Text)
-	return w.TermFreq >= m.termFreqMin && w.DocFreq >= max(m.docFreqMin, 1) && w.DocFreq <= m.docFreqMax && w.DocFreq*100 <= rowCount*m.docFreqPercentMax &&
+	return w.TermFreq >= m.termFreqMin && w.DocFreq >= max(m.docFreqMin, 1) && w.DocFreq <= m.docFreqMax &&
+		w.DocFreq*100 <= rowCount*m.docFreqPercentMax &&
 		length >= m.lengthMin && length <= m.lengthMax
 }
 

@@ -132,7 +132,8 @@ func (b *planner) rejectUnsupported(q *rql.Query) {
 
 func (b *planner) planFrom(f *rql.From, p *Plan) {
 	if f.Filter != nil {
-		b.reject(f.Filter.Position(), "parentheses after the collection are only for subscriptions", "in a query, put conditions after where")
+		b.reject(f.Filter.Position(), "parentheses after the collection are only for subscriptions",
+			"in a query, put conditions after where")
 	}
 	p.allDocs = f.Kind == rql.AllDocs
 	if f.Kind == rql.Index {
@@ -144,7 +145,8 @@ func (b *planner) planFrom(f *rql.From, p *Plan) {
 
 // needsIndex reports whether the document store cannot evaluate q without an index.
 func (b *planner) needsIndex(q *rql.Query) bool {
-	return q.From.Kind == rql.Index || len(q.GroupBy) > 0 || q.Where != nil && !b.isStoreCondition(q.Where) || !b.isStoreOrder(q.OrderBy) || hasSummaries(q.Select)
+	return q.From.Kind == rql.Index || len(q.GroupBy) > 0 || q.Where != nil && !b.isStoreCondition(q.Where) ||
+		!b.isStoreOrder(q.OrderBy) || hasSummaries(q.Select)
 }
 
 // isStoreOrder reports whether the document store can produce the order: either none, or by ID.

@@ -99,7 +99,8 @@ func formatSearchCondition(q inverted.Query) string {
 		if shape == "" {
 			shape = fmt.Sprintf("%v around %v %v", q.Radius, q.Latitude, q.Longitude)
 		}
-		return q.Field + [...]string{" within ", " contains ", " intersects ", " disjoint from "}[q.Relation] + shape + [...]string{"", " (km)", " (miles)"}[q.Unit]
+		return q.Field + [...]string{" within ", " contains ", " intersects ", " disjoint from "}[q.Relation] + shape +
+			[...]string{"", " (km)", " (miles)"}[q.Unit]
 	case phraseQuery:
 		return fmt.Sprintf("%s has the phrase %q", q.field, q.text)
 	case moreLikeThisQuery:

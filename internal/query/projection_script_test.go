@@ -14,14 +14,18 @@ func TestSelect_JavaScript(t *testing.T) {
 		if !declared {
 			head, rest = "", text
 		}
-		d.wantRows(t, head+" from Orders as o where id() = 'orders/1' "+rest, `{"p":"x","min":5,"unused":1,"c":"companies/1","ps":["products/1",null,"products/2"]}`, want)
+		d.wantRows(t, head+" from Orders as o where id() = 'orders/1' "+rest,
+			`{"p":"x","min":5,"unused":1,"c":"companies/1","ps":["products/1",null,"products/2"]}`, want)
 	}
 	// Plain fields take the fast path and everything else runs in the engine. A missing value is
 	// null in both.
-	one("select { Company: o.Company, 'a b': o.ShipTo.City, Gone: o.Gone.At.All, Lines: o.Lines.Product }", `{"Company":"companies/1","a b":"London","Gone":null,"Lines":null}`)
-	one("select { Company: o.Company, Gone: o.Gone.At.All, Big: o.Big, n: o.Lines.length }", `{"Company":"companies/1","Gone":null,"Big":9007199254740993,"n":3}`)
+	one("select { Company: o.Company, 'a b': o.ShipTo.City, Gone: o.Gone.At.All, Lines: o.Lines.Product }",
+		`{"Company":"companies/1","a b":"London","Gone":null,"Lines":null}`)
+	one("select { Company: o.Company, Gone: o.Gone.At.All, Big: o.Big, n: o.Lines.length }",
+		`{"Company":"companies/1","Gone":null,"Big":9007199254740993,"n":3}`)
 	one("select { Total: o.Lines.filter(l => l.Product).map(l => l.Quantity).reduce((a, b) => a + b, 0), p: $p }", `{"Total":15,"p":"x"}`)
-	one("load $c as c, $ps as ps[] select { c: c.Contact.Name, ps: ps.map(p => p.Name), same: c.Name }", `{"c":"Thomas","ps":["Chai","Tofu"],"same":"Around the Horn"}`)
+	one("load $c as c, $ps as ps[] select { c: c.Contact.Name, ps: ps.map(p => p.Name), same: c.Name }",
+		`{"c":"Thomas","ps":["Chai","Tofu"],"same":"Around the Horn"}`)
 	one("load $c as c, $ps as p select c.Name, p.Name as P", `{"Name":"Around the Horn","P":"Chai"}`)
 	one("load o.Company as c, o.Lines[].Product as ps[] select { c: c.Contact.Name.toUpperCase(), ps: ps.map(p => p.Name), i: [id(o), id(c), id(ps[0])] }",
 		`{"c":"THOMAS","ps":["Chai","Tofu"],"i":["orders/1","companies/1","products/1"]}`)
@@ -34,13 +38,15 @@ func TestSelect_JavaScript(t *testing.T) {
 		`{"a":"1,234,567.89","b":"32.4","c":"007","d":"Sat 9 Mar 2024, 10:00","e":"2024y01"}`)
 	// Declared functions: inside an object, as columns, and as the whole row.
 	one("declare function f(x, n) { return x.Lines.filter(l => l.Quantity > n).length } from select { a: f(o, 2) }", `{"a":2}`)
-	one("declare function f(x, n) { return x.Lines.filter(l => l.Quantity > n).length } from select f(o, $min) as a, o.Freight, f(o, 100)", `{"a":1,"Freight":32.380,"f":0}`)
+	one("declare function f(x, n) { return x.Lines.filter(l => l.Quantity > n).length } from select f(o, $min) as a, o.Freight, f(o, 100)",
+		`{"a":1,"Freight":32.380,"f":0}`)
 	one("declare function f(x, $min) { return x.Lines.filter(l => l.Quantity > $min).length } from select f(o, 2)", `{"f":2}`)
 	one("declare function g(x) { return { y: h(x.Freight) } } declare function h(n) { return n * 2 } from select g(o)", `{"y":64.76}`)
 	one("declare function g(x) { return { y: 1 } } from select g(o) as z", `{"z":{"y":1}}`)
 	one("declare function g(x) { return x.Freight } from select g(o)", `{"g":32.38}`)
 	one("declare function g(x) { } from select g(o)", `{"g":null}`)
-	d.wantRows(t, "declare function late(o) { return o.ShippedAt > '2024' } from Orders as o filter late(o) and Freight > 3 select o.Freight as f", "", `{"f":32.380}`)
+	d.wantRows(t, "declare function late(o) { return o.ShippedAt > '2024' } from Orders as o filter late(o) and Freight > 3 select o.Freight as f",
+		"", `{"f":32.380}`)
 	d.wantRows(t, "declare function n(o, x) { return (o.Lines || []).length + x } from Orders as o filter not n(o, 1) >= 4 and (n(o, 0) = 0 or n(o, 1) = $three) select id() as i",
 		`{"three":3}`, `{"i":"orders/2"}`, `{"i":"orders/3"}`)
 	d.wantRows(t, "from Orders as o load o.Company as c select distinct { l: c.City === 'London' }", "", `{"l":true}`, `{"l":false}`)
@@ -83,7 +89,9 @@ func TestSelect_ScriptsShareStepBudget(t *testing.T) {
 	d := newShop(t)
 	f := func(rounds, want string) {
 		t.Helper()
-		rows, err := d.queryJSON(t, "declare function count(o) { const most = "+rounds+"; let n = 0; while (n < most) n++; return n } from Orders as o select { n: count(o) }", "")
+		rows, err := d.queryJSON(t,
+			"declare function count(o) { const most = "+rounds+"; let n = 0; while (n < most) n++; return n } from Orders as o select { n: count(o) }",
+			"")
 		if got := fmt.Sprint(len(rows), " rows, ", err); !strings.HasPrefix(got, want) {
 			t.Errorf("%s rounds: got %s, want %s", rounds, got, want)
 		}

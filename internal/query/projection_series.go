@@ -29,7 +29,8 @@ type SeriesTooLongError struct {
 func (e *SeriesTooLongError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *SeriesTooLongError) Error() string {
-	return fmt.Sprintf("time series %q of %s has more than %d entries for one row: use a shorter range, or group by a time interval", e.Name, e.Document, e.Max)
+	return fmt.Sprintf("time series %q of %s has more than %d entries for one row: use a shorter range, or group by a time interval",
+		e.Name, e.Document, e.Max)
 }
 
 // appendSeries appends the result of a time series query for the current row. args holds the

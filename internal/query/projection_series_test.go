@@ -67,8 +67,9 @@ func TestSelect_TimeSeries(t *testing.T) {
 	f("from HeartRate where Value in (61, 64) group by 30 min with interpolation(linear) select first()", `{"Results":[`+
 		bucket("10:00", "10:30", "null", `[1,1],"First":[61,1]`)+`,`+bucket("10:30", "11:00", "null", `[0,0],"First":[62.5,2.5]`)+`,`+
 		bucket("11:00", "11:30", "null", `[1,1],"First":[64,4]`)+`],"Count":2}`)
-	f("from HeartRate load Tag as w group by 1 month, w.Model select last()", `{"Results":[{"From":"2024-03-01T00:00:00.0000000Z","To":"2024-04-01T00:00:00.0000000Z",`+
-		`"Key":"new","Count":[4,4],"Last":[67,7]},{"From":"2024-03-01T00:00:00.0000000Z","To":"2024-04-01T00:00:00.0000000Z","Key":"old","Count":[4,4],"Last":[66,6]}],"Count":8}`)
+	f("from HeartRate load Tag as w group by 1 month, w.Model select last()",
+		`{"Results":[{"From":"2024-03-01T00:00:00.0000000Z","To":"2024-04-01T00:00:00.0000000Z",`+
+			`"Key":"new","Count":[4,4],"Last":[67,7]},{"From":"2024-03-01T00:00:00.0000000Z","To":"2024-04-01T00:00:00.0000000Z","Key":"old","Count":[4,4],"Last":[66,6]}],"Count":8}`)
 }
 
 func TestSelect_DeclaredTimeSeries(t *testing.T) {
@@ -79,7 +80,8 @@ func TestSelect_DeclaredTimeSeries(t *testing.T) {
 	// Without an alias, the result is the row itself.
 	d.wantRows(t, most+"from People as p where id() = 'people/1' select most(p)", "", one)
 	// Called from JavaScript, and with the ID of another document.
-	d.wantRows(t, most+"from People as p where id() = 'people/2' select { m: most('people/1').Results[0].Max[0], none: most(p).Count }", "", `{"m":67,"none":0}`)
+	d.wantRows(t, most+"from People as p where id() = 'people/2' select { m: most('people/1').Results[0].Max[0], none: most(p).Count }",
+		"", `{"m":67,"none":0}`)
 	d.wantRows(t, "declare timeseries part(p, from, to) { from p.HeartRate between from and to } from People as p where id() = 'people/1' "+
 		"select { n: part(p, '2024-03-01T12:00:00', null).Count }", "", `{"n":1}`)
 	d.wantRows(t, "from People as p where id() = 'people/1' select { n: timeseries(p, 'HeartRate').get().filter(e => e.Value > 65).map(e => e.Tag) }", "",
@@ -112,6 +114,7 @@ func TestSelect_RejectsInvalidTimeSeries(t *testing.T) {
 	f("from X where Value > 'a'", "line 1, column 52: values of a time series are compared with numbers, not with 'a'")
 	f("from X between 'now' and null", "line 1, column 46: 'now' is no date; write one as '2024-03-01T10:00:00Z'")
 	f("from q.X", `line 1, column 36: "q" is no alias here; write from HeartRate, or put an alias of from or load before it; names with dots stand in quotes`)
-	f("from X group by 1h, Colour", "line 1, column 51: entries cannot be grouped by Colour; group by the tag, or by a member of its document after load Tag as …")
+	f("from X group by 1h, Colour",
+		"line 1, column 51: entries cannot be grouped by Colour; group by the tag, or by a member of its document after load Tag as …")
 	f("from X offset 'soon'", `line 1, column 45: "soon" is no offset of time; write hours and minutes: '03:00'`)
 }

@@ -194,7 +194,8 @@ func TestSelect_Metadata(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := row.Metadata
-	if rows, err := d.queryJSON(t, "from Orders where id() = 'orders/1' select @metadata, Freight", ""); err != nil || !strings.HasPrefix(rows[0], `{"Freight":32.380,"@metadata":{`) ||
+	if rows, err := d.queryJSON(t, "from Orders where id() = 'orders/1' select @metadata, Freight", ""); err != nil ||
+		!strings.HasPrefix(rows[0], `{"Freight":32.380,"@metadata":{`) ||
 		!strings.Contains(rows[0], `,"seen":true}}`) {
 		t.Errorf("got %s, %v", rows, err)
 	}

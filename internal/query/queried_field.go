@@ -36,7 +36,10 @@ func (x *Index) checkFields(all []queriedField) (hints []schema.Hint, err error)
 			return nil, fmt.Errorf("look for field %s: %w", f.name, err)
 		}
 		if found != nil && found.Options.Indexing == entry.No {
-			return nil, &InvalidError{Pos: f.Pos, What: fmt.Sprintf("index %s only stores field %s", x.Name, f.name), Instead: "it can be selected, but not searched or ordered by: its Indexing is No"}
+			return nil, &InvalidError{
+				Pos: f.Pos, What: fmt.Sprintf("index %s only stores field %s", x.Name, f.name),
+				Instead: "it can be selected, but not searched or ordered by: its Indexing is No",
+			}
 		}
 		if found != nil || slices.Contains(x.Fields, f.name) {
 			continue
@@ -44,7 +47,8 @@ func (x *Index) checkFields(all []queriedField) (hints []schema.Hint, err error)
 		suggestion := spelling.Suggest(f.name, x.Fields...)
 		if f.optional {
 			if len(hints) < schema.HintsMax {
-				hints = append(hints, schema.NewHint(schema.UnknownField, f.name, suggestion, fmt.Sprintf("The index %s has no field %q.", x.Name, f.name)))
+				hints = append(hints, schema.NewHint(schema.UnknownField, f.name, suggestion,
+					fmt.Sprintf("The index %s has no field %q.", x.Name, f.name)))
 			}
 			continue
 		}

@@ -32,7 +32,8 @@ func (t *translator) rangeQuery(field string, b bounds) inverted.Query {
 	case r.Low == nil && r.High == nil: // an unbounded range only requires that the field exists
 		return exists(field)
 	case r.Low != nil && r.High != nil && r.Low.Kind() != r.High.Kind():
-		t.reject(b.high.Position(), "a range cannot begin with a "+kindName(r.Low)+" and end with a "+kindName(r.High), "give both bounds in one kind")
+		t.reject(b.high.Position(), "a range cannot begin with a "+kindName(r.Low)+" and end with a "+kindName(r.High),
+			"give both bounds in one kind")
 	}
 	return r
 }

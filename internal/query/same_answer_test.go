@@ -90,7 +90,8 @@ func (fi *indexFixture) open(t rapid.TB) {
 func allFields() []index.RequiredField {
 	var all []index.RequiredField
 	for _, path := range querytest.Paths() {
-		all = append(all, index.RequiredField{Path: path}, index.RequiredField{Kind: index.Exact, Path: path}, index.RequiredField{Kind: index.Search, Path: path, Positions: true})
+		all = append(all, index.RequiredField{Path: path}, index.RequiredField{Kind: index.Exact, Path: path},
+			index.RequiredField{Kind: index.Search, Path: path, Positions: true})
 	}
 	return all
 }

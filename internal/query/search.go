@@ -64,7 +64,9 @@ func (r *Result) search() (*inverted.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, err := r.db.Index.Reader.Search(r.ctx, inverted.Request{Query: q, Order: r.withRandomSeeds(order), KeepDuplicates: r.keepsDuplicates(), ExpectedHits: r.expectedHits()})
+	found, err := r.db.Index.Reader.Search(r.ctx, inverted.Request{
+		Query: q, Order: r.withRandomSeeds(order), KeepDuplicates: r.keepsDuplicates(), ExpectedHits: r.expectedHits(),
+	})
 	if err != nil {
 		return nil, r.wrapIndexError(err)
 	}

@@ -97,7 +97,8 @@ func (b *planner) seriesSource(p *rql.Path, params []string, s *seriesPlan) {
 		s.from.source = f.source
 		return
 	}
-	b.reject(p.Pos, quoted(owner)+" is no alias here", "write from HeartRate, or put an alias of from or load before it; names with dots stand in quotes")
+	b.reject(p.Pos, quoted(owner)+" is no alias here",
+		"write from HeartRate, or put an alias of from or load before it; names with dots stand in quotes")
 }
 
 func (b *planner) seriesBound(v rql.Value, params []string, fallback timeseries.Instant) seriesBound {
@@ -183,7 +184,8 @@ func (b *planner) seriesGroup(t *rql.TimeSeries, s *seriesPlan) {
 			s.groupBy = append(s.groupBy, step{n.Name, n.Array})
 		}
 	default:
-		b.reject(g.By.Pos, "entries cannot be grouped by "+g.By.Text(), "group by the tag, or by a member of its document after load Tag as …")
+		b.reject(g.By.Pos, "entries cannot be grouped by "+g.By.Text(),
+			"group by the tag, or by a member of its document after load Tag as …")
 	}
 }
 

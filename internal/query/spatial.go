@@ -84,7 +84,8 @@ func (t *translator) spatialField(v rql.Value) string {
 	switch v := v.(type) {
 	case *rql.Path:
 		if t.requirements != nil {
-			t.reject(v.Pos, fmt.Sprintf("%s is not a spatial field", v.Text()), "write spatial.point(latitude, longitude) or spatial.wkt(field), or query an index with a spatial field")
+			t.reject(v.Pos, fmt.Sprintf("%s is not a spatial field", v.Text()),
+				"write spatial.point(latitude, longitude) or spatial.wkt(field), or query an index with a spatial field")
 		}
 		return t.includePath(v)
 	case *rql.Call:

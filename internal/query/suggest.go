@@ -37,7 +37,8 @@ func (t *translator) suggestion(c *rql.Call, alias string) summary {
 		o = t.options(c.Args[2])
 	}
 	s.fuzzy = inverted.FuzzyOptions{
-		SimilarityMin: o.number("Accuracy", 0.5), ResultsMax: o.integer("PageSize", 15), ByFrequency: strings.EqualFold(o.text("SortMode", ""), "Popularity"),
+		SimilarityMin: o.number("Accuracy", 0.5), ResultsMax: o.integer("PageSize", 15),
+		ByFrequency: strings.EqualFold(o.text("SortMode", ""), "Popularity"),
 	}
 	switch strings.ToLower(o.text("Distance", "")) {
 	case "", "none", "default", "levenshtein":
@@ -57,7 +58,8 @@ func (s *suggestion) appendJSON(dst []byte, r *Result, _ *inverted.Result) ([]by
 		return dst, err
 	} else if s.namedIndex && f != nil && !f.Options.Suggestions {
 		return dst, &InvalidError{
-			Pos: s.at, What: fmt.Sprintf("the field %s of index %s has no suggestions", s.field, r.IndexName), Instead: "set Suggestions for it in the definition",
+			Pos: s.at, What: fmt.Sprintf("the field %s of index %s has no suggestions", s.field, r.IndexName),
+			Instead: "set Suggestions for it in the definition",
 		}
 	}
 	dst = jsondoc.AppendString(append(dst, `{"Name":`...), s.name)

@@ -37,7 +37,8 @@ func TestRun_Facets(t *testing.T) {
 	const none = `"Sum":null,"Min":null,"Max":null,"Average":null}`
 	const end = `],"RemainingTerms":[],"RemainingTermsCount":0,"RemainingHits":0}`
 	f("from Shops select facet(city)", "",
-		`{"Name":"city","Values":[{"Name":null,"Range":"NULL","Count":1,`+none+`,{"Name":null,"Range":"bonn","Count":1,`+none+`,{"Name":null,"Range":"ulm","Count":2,`+none+end)
+		`{"Name":"city","Values":[{"Name":null,"Range":"NULL","Count":1,`+none+`,{"Name":null,"Range":"bonn","Count":1,`+
+			none+`,{"Name":null,"Range":"ulm","Count":2,`+none+end)
 	f("from Shops where size > 5 order by size select facet(city, sum(size), avg(size), max(n) as Last, $o) as Towns",
 		`{"o":{"termSortMode":"CountDesc","pageSize":1,"includeRemainingTerms":true,"Start":null}}`,
 		`{"Name":"Towns","Values":[{"Name":"size","Range":"ulm","Count":2,"Sum":19.5,"Min":null,"Max":null,"Average":9.75},`+

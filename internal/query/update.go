@@ -73,7 +73,8 @@ func (b *planner) loadExpression(item rql.LoadItem) string {
 	}
 	from := "this"
 	segments := item.Path.Segments
-	if name := segments[0].Name; len(segments) > 1 && (name == b.alias || slices.ContainsFunc(b.loads, func(l loadItem) bool { return l.alias == name })) {
+	if name := segments[0].Name; len(segments) > 1 &&
+		(name == b.alias || slices.ContainsFunc(b.loads, func(l loadItem) bool { return l.alias == name })) {
 		from, segments = name, segments[1:]
 	}
 	path := &rql.Path{Pos: item.Path.Pos, Segments: segments}

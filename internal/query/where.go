@@ -193,7 +193,8 @@ func (t *translator) pattern(text string, at rql.Pos) string {
 		t.reject(at, fmt.Sprintf("the pattern has more than %d bytes", condition.PatternBytesMax), "")
 	}
 	if _, err := regexp.Compile(text); err != nil {
-		t.reject(at, "invalid pattern: "+strings.TrimPrefix(err.Error(), "error parsing regexp: "), "its syntax is that of RE2, without look-around and references back")
+		t.reject(at, "invalid pattern: "+strings.TrimPrefix(err.Error(), "error parsing regexp: "),
+			"its syntax is that of RE2, without look-around and references back")
 	}
 	if t.exact {
 		return text

@@ -33,7 +33,9 @@ func (s *Server) AuditLog() *audit.Log { return s.audit }
 // cluster state, because an anchor would mark the state of an unsecured cluster as secured.
 func (s *Server) openAudit(ctx context.Context, o Options) (err error) {
 	c := s.config.Audit
-	options := audit.Options{FS: s.fs, Dir: path.Join(s.config.DataDir, AuditDirName), KeepFor: c.KeepFor, KeepBytes: c.KeepBytes, Now: s.now, Logger: s.log}
+	options := audit.Options{
+		FS: s.fs, Dir: path.Join(s.config.DataDir, AuditDirName), KeepFor: c.KeepFor, KeepBytes: c.KeepBytes, Now: s.now, Logger: s.log,
+	}
 	if c.Dir != "" {
 		options.FS, options.Dir = o.FS, filepath.ToSlash(c.Dir)
 	}

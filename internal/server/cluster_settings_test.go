@@ -154,7 +154,8 @@ func TestSettings_MismatchAtJoin(t *testing.T) {
 	}
 	// Settings that concern only one node, or whose mismatch shows up as errors anyway, are not
 	// compared. Different spellings of one value count as equal.
-	f("--Storage.SlowIoInMs=7 --Logs.Mode=None --PublicServerUrl=http://b:9 --Security.AllowedHosts=b --License=secret --Cluster.OperationTimeoutInSec=015", "", "")
+	f("--Storage.SlowIoInMs=7 --Logs.Mode=None --PublicServerUrl=http://b:9 --Security.AllowedHosts=b --License=secret --Cluster.OperationTimeoutInSec=015",
+		"", "")
 	f("--Cluster.ElectionTimeoutInMs=60000", "Cluster.ElectionTimeoutInMs is 300 on node A (http://a) and 60000 on the joining node (http://b)", "")
 	f("--Cluster.OperationTimeoutInSec=5", "", "Cluster.OperationTimeoutInSec is 5 on node B and 15 on node A")
 	f("--Patching.MaxStepsForScript=9", "", "Patching.MaxStepsForScript is 9 on node B and 10000 on node A")
@@ -238,7 +239,8 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 		c.restart()
 		<-time.After(3 * time.Second)
 		for _, n := range all { // repeating the upgrade changes nothing
-			if u, err := n.Membership().FinishUpgrade(t.Context(), ""); err != nil || u.State != cluster.UpgradeDone || u.ClusterVersion != state.NewestVersion {
+			if u, err := n.Membership().FinishUpgrade(t.Context(), ""); err != nil || u.State != cluster.UpgradeDone ||
+				u.ClusterVersion != state.NewestVersion {
 				t.Errorf("node %s: %+v, error %v", n.host, u, err)
 			}
 		}
@@ -260,7 +262,8 @@ func TestClusterVersion_RefusesAMemberWithAnOlderBuild(t *testing.T) {
 		port := all[2].network.Join("c")
 		defer port.Close()
 		older := transport.New(transport.Options{
-			Network: port, Logger: slog.New(slog.DiscardHandler), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 1)), Self: func() transport.Identity { return self },
+			Network: port, Logger: slog.New(slog.DiscardHandler), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 1)),
+			Self: func() transport.Identity { return self },
 		})
 		defer older.Close()
 		const want = "node C runs an older build, which only knows cluster version 1"

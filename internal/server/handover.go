@@ -50,7 +50,8 @@ func (r *localReplica) handOver(ctx context.Context, s *Server) error {
 		return err
 	}
 	links := replication.New(replication.Options{
-		DB: db, Tag: s.NodeTag(), Now: s.now, Logger: s.log, Keys: r.ExternalKeys(), Dial: s.cluster.Dial, Reachable: s.cluster.NextHandshake, OnCaughtUp: func(replication.Member) {},
+		DB: db, Tag: s.NodeTag(), Now: s.now, Logger: s.log, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,
+		Reachable: s.cluster.NextHandshake, OnCaughtUp: func(replication.Member) {},
 		HandsOver: true,
 	})
 	r.handover.Store(&linkedDB{db, links})

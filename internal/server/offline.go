@@ -32,7 +32,9 @@ type offlineWork struct {
 // If work cannot start, runOffline returns a *state.DatabaseMissingError, a *state.RestoringError,
 // a *replica.ServerClosedError, or the reason of other offline work that is running on the
 // database.
-func (s *Server) runOffline(ctx context.Context, name string, reason error, work func(ctx context.Context, o database.Options) error) error {
+func (s *Server) runOffline(
+	ctx context.Context, name string, reason error, work func(ctx context.Context, o database.Options) error,
+) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	w := &offlineWork{name: name, reason: reason, cancel: cancel, done: make(chan error, 1)}

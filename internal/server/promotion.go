@@ -52,7 +52,9 @@ type catchUpProgress struct {
 
 // status returns the progress as it is reported to the leader at the given time.
 func (p *catchUpProgress) status(now time.Time) gossip.CatchUp {
-	return gossip.CatchUp{ID: p.id, Stamp: p.stamp, Data: now.Sub(p.dataAsOf) < catchUpLagMax, Indexes: now.Sub(p.indexesAsOf) < catchUpLagMax}
+	return gossip.CatchUp{
+		ID: p.id, Stamp: p.stamp, Data: now.Sub(p.dataAsOf) < catchUpLagMax, Indexes: now.Sub(p.indexesAsOf) < catchUpLagMax,
+	}
 }
 
 // runCatchUpChecks periodically runs checkCaughtUp for each promotable and rehab on this node,
@@ -211,7 +213,8 @@ func (r *localReplica) promoteWithoutObserver(s *Server, from replication.Member
 		return
 	}
 	record, tag := r.Latest(), s.NodeTag()
-	if !slices.Contains(record.Topology.Promotables, tag) || !slices.Contains(record.Topology.Members, from.Tag) || !r.promoting.CompareAndSwap(false, true) {
+	if !slices.Contains(record.Topology.Promotables, tag) || !slices.Contains(record.Topology.Members, from.Tag) ||
+		!r.promoting.CompareAndSwap(false, true) {
 		return
 	}
 	s.replicaWork.Go(func() {

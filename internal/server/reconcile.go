@@ -27,7 +27,9 @@ func (s *Server) reconcile(ctx context.Context) {
 // awaitTrigger waits until there is a reason to reconcile again: the cluster state has changed
 // since applied, a replica that failed can be retried, or offline work was requested or has ended.
 // It returns the requested offline work, if any. The boolean result is false if ctx has ended.
-func (s *Server) awaitTrigger(ctx context.Context, applied *state.State, changed <-chan struct{}, retry <-chan time.Time) (*offlineWork, bool) {
+func (s *Server) awaitTrigger(
+	ctx context.Context, applied *state.State, changed <-chan struct{}, retry <-chan time.Time,
+) (*offlineWork, bool) {
 	for {
 		select {
 		case <-changed:

@@ -251,8 +251,10 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 	}
 	r.DB = db
 	r.Links = replication.New(replication.Options{
-		DB: db, Tag: s.cluster.Tag(), Now: s.now, Logger: s.log, Keys: r.ExternalKeys(), Dial: s.cluster.Dial, Reachable: s.cluster.NextHandshake, HeldTombstonesMax: s.config.HeldTombstonesMax, OnCaughtUp: func(from replication.Member) { r.synced.add(from.Tag); r.promoteWithoutObserver(s, from) },
-		Pacer: s.pacer, Mentoring: func(tag string) replication.Mentoring { return r.mentoring(s, tag) },
+		DB: db, Tag: s.cluster.Tag(), Now: s.now, Logger: s.log, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,
+		Reachable: s.cluster.NextHandshake, HeldTombstonesMax: s.config.HeldTombstonesMax,
+		OnCaughtUp: func(from replication.Member) { r.synced.add(from.Tag); r.promoteWithoutObserver(s, from) },
+		Pacer:      s.pacer, Mentoring: func(tag string) replication.Mentoring { return r.mentoring(s, tag) },
 		Epochs: r.epochOptions(s), IsExcluded: func() bool { return s.cluster.Excluded() != nil },
 	})
 	r.clusterTx = s.clusterTx.NewReplica(&r.Replica)
@@ -297,7 +299,8 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 	}
 	node, _ := s.cluster.State().Node(s.cluster.Tag())
 	return database.Options{
-		Name: record.Name, Dir: s.layout.database(record.Name), FS: s.fs, NodeTag: s.cluster.Tag(), DatabaseID: record.ReplicaID(node), GroupID: record.ID,
+		Name: record.Name, Dir: s.layout.database(record.Name), FS: s.fs, NodeTag: s.cluster.Tag(),
+		DatabaseID: record.ReplicaID(node), GroupID: record.ID,
 		Now: s.now, Rand: s.newRand(), Logger: s.log, Encryption: encryption, BatchBytesMax: int(s.profile.BatchBytesMax),
 		Values: executor.ValuesOf(s.cluster, record.Name, record.ID), Scripts: s.scripts, ScriptLimits: script.Limits{
 			Steps: c.Patching.StepsMax, Time: c.Patching.TimeMax, MemoryBytes: c.Patching.MemoryBytesMax,

@@ -20,7 +20,8 @@ func secretFromFile(dir, name string) (redact.Value, error) {
 		return redact.Value{}, err
 	}
 	if !fs.ValidPath(name) || strings.Contains("/"+name, "/.") {
-		return redact.Value{}, errcode.NoSecretFile.Errorf("secret %q cannot be a file: no part of its name may be empty or start with a dot", name)
+		return redact.Value{}, errcode.NoSecretFile.Errorf("secret %q cannot be a file: no part of its name may be empty or start with a dot",
+			name)
 	}
 	text, err := readSecretFile(dir, name)
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {

@@ -35,7 +35,9 @@ func TestSecret_ComesFromAFileInTheDirectory(t *testing.T) {
 			t.Errorf("%s is %q (%v), want %q", name, got.Reveal(), err, want)
 		}
 	}
-	for _, name := range []string{"../outside", "shop/../../outside", "/plain", `..\outside`, "link", "..data/mounted", "shop", "empty", "large", "missing", ""} {
+	for _, name := range []string{
+		"../outside", "shop/../../outside", "/plain", `..\outside`, "link", "..data/mounted", "shop", "empty", "large", "missing", "",
+	} {
 		if got, err := s.Secret(name); err == nil || strings.Contains(err.Error(), top) {
 			t.Errorf("%q is %.20q, with the error %v", name, got.Reveal(), err)
 		}

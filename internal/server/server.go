@@ -157,7 +157,8 @@ type Server struct {
 func Open(o Options) (*Server, error) {
 	s := &Server{
 		config: o.Config, fs: o.FS, now: o.Now, log: o.Logger, version: o.Version, startedAt: o.Now(), rand: o.Rand,
-		layout: layout{root: o.Config.DataDir}, profile: profileOf(o), sizes: o.Sizes, loadSlots: make(chan struct{}, o.Config.ConcurrentLoads),
+		layout: layout{root: o.Config.DataDir}, profile: profileOf(o), sizes: o.Sizes,
+		loadSlots:       make(chan struct{}, o.Config.ConcurrentLoads),
 		offlineRequests: make(chan *offlineWork), reconcileWakeup: make(chan struct{}, 1), servicesReady: make(chan struct{}),
 	}
 	if o.Config.RunInMemory {
@@ -198,7 +199,8 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	compared, equalAtJoin := s.config.ComparedSettings()
 	var err error
 	s.cluster, err = cluster.Open(cluster.Options{
-		FS: s.fs, Dir: s.layout.system(), Now: s.now, Rand: s.newRand(), Logger: s.log, Ticks: s.ticker.C, NodeURL: o.URL, Network: network, Authenticator: authenticator, Services: s.peerServices(),
+		FS: s.fs, Dir: s.layout.system(), Now: s.now, Rand: s.newRand(), Logger: s.log, Ticks: s.ticker.C,
+		NodeURL: o.URL, Network: network, Authenticator: authenticator, Services: s.peerServices(),
 		Settings: compared, EqualAtJoin: equalAtJoin, Build: s.version, VersionMax: s.config.Cluster.VersionMax,
 		HeartbeatIdleTimeout: heartbeatIdleElections * s.config.Cluster.ElectionTimeout,
 		CommandBytesMax:      s.config.Cluster.CommandBytesMax, IgnoreInvalidJournal: s.config.Storage.IgnoreInvalidJournal,

@@ -103,7 +103,8 @@ func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := statusOf(t, b.Server, "S0")
-		if len(got.OwnerStatus.Workers) != 1 || got.Status.Progress.Processed != 2 || got.Status.Lag.Items != 1 || got.Status.DisplayPosition() == "" || got.Status.Progress.ConnectedAt.IsZero() {
+		if len(got.OwnerStatus.Workers) != 1 || got.Status.Progress.Processed != 2 || got.Status.Lag.Items != 1 ||
+			got.Status.DisplayPosition() == "" || got.Status.Progress.ConnectedAt.IsZero() {
 			t.Errorf("node B reports %+v with the lag %+v", got, got.Status.Lag)
 		}
 		if err := b.Subscriptions().DropWorkers(t.Context(), "db", taskconfig.Ref{Name: "s0"}, "w"); err != nil {

@@ -110,7 +110,9 @@ func (s *Server) ChangeTask(ctx context.Context, requestID, database, name strin
 	if to := change.Assign; to != nil && to.Mentor != "" && !r.Latest().Topology.Has(to.Mentor) {
 		return cluster.Result{}, &state.NodeMissingError{Tag: to.Mentor, Database: r.Record.Name}
 	}
-	cmd := state.ChangeTask{Name: r.Record.Name, DatabaseID: r.Record.ID, Task: t.Task.TaskName, Paused: change.Paused, Assign: change.Assign}
+	cmd := state.ChangeTask{
+		Name: r.Record.Name, DatabaseID: r.Record.ID, Task: t.Task.TaskName, Paused: change.Paused, Assign: change.Assign,
+	}
 	if change.RestartFrom != "" {
 		if cmd.Restart, err = r.Jobs.Restart(t, change.RestartFrom); err != nil {
 			return cluster.Result{}, err

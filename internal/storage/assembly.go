@@ -67,7 +67,8 @@ func (a *Assembly) createFiles() error {
 }
 
 func (a *Assembly) removeFiles() (err error) {
-	for _, name := range append([]string{dataName + newSuffix, headerNames[0], headerNames[1], journalDirName, holdsName}, imageNames[:]...) {
+	for _, name := range append([]string{dataName + newSuffix, headerNames[0], headerNames[1], journalDirName, holdsName},
+		imageNames[:]...) {
 		err = errors.Join(err, a.opts.FS.RemoveAll(a.opts.path(name)))
 	}
 	return err

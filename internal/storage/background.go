@@ -157,5 +157,6 @@ func (e *Env) warnDeferred(what string, err error) {
 		return
 	}
 	e.background.lastWarning.Store(now)
-	e.opts.Logger.Warn("background write failed and will be retried", "what", what, "dir", e.opts.Dir, "kind", fault.Of(err).String(), "err", err)
+	e.opts.Logger.Warn("background write failed and will be retried", "what", what, "dir", e.opts.Dir,
+		"kind", fault.Of(err).String(), "err", err)
 }

@@ -256,7 +256,8 @@ func (c *Compaction) Swap() (CompactionResult, error) {
 	}
 	c.swapStarted = true
 	if unshipped > 0 {
-		c.opts.Logger.Warn("compaction removed log that was not backed up yet; the next full backup covers it", "dir", c.opts.Dir, "commits", unshipped)
+		c.opts.Logger.Warn("compaction removed log that was not backed up yet; the next full backup covers it",
+			"dir", c.opts.Dir, "commits", unshipped)
 	}
 	if err := finishSwap(&c.opts, marker); err != nil {
 		return CompactionResult{}, fmt.Errorf("%w; the next open goes on with it", asDiskFull(err))

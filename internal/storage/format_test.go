@@ -79,7 +79,8 @@ func TestFormat_AgreesWithTheDocuments(t *testing.T) {
 		row(magicOff, 8, "magic"), row(versionOff, 4, "version"), row(pageSizeOff, 4, "bytes"), row(envOff, 16, "id"),
 		row(sequenceOff, 8, "sequence"), row(txOff, 8, "transaction"), row(nextPageOff, 8, "next"),
 		row(journalOff, 8, "journal"), row(offsetOff, 8, "offset"), row(hashOff, 8, "hash"),
-		row(catalogOff, btree.StateBytes, "state"), row(timeOff, 8, "time"), row(algorithmOff, 1, "algorithm"), row(headerMACOff, 16, "mac"), row(checksumOff, 8, "checksum"),
+		row(catalogOff, btree.StateBytes, "state"), row(timeOff, 8, "time"), row(algorithmOff, 1, "algorithm"),
+		row(headerMACOff, 16, "mac"), row(checksumOff, 8, "checksum"),
 	})
 }
 

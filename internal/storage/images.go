@@ -297,7 +297,9 @@ func (s *imageStore) readBatch(f vfs.File, off, size int64) (imageBatch, error) 
 	if batch.bytes > 0 { // the batch is valid in the current format, so only its magic is corrupt
 		return imageBatch{}, nil
 	}
-	return imageBatch{}, &NewerFormatError{Dir: s.opts.Dir, Part: "file of images", Found: uint32(magic>>56 - '0'), Readable: uint32(imagesVersion - '0')}
+	return imageBatch{}, &NewerFormatError{
+		Dir: s.opts.Dir, Part: "file of images", Found: uint32(magic>>56 - '0'), Readable: uint32(imagesVersion - '0'),
+	}
 }
 
 // readBatchBody reads and decodes the whole batch whose header is head.

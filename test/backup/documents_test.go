@@ -54,12 +54,14 @@ func TestRestoreDocuments(t *testing.T) {
 				preview := decode[struct {
 					Total     int
 					Documents []struct{ Backup, Current *named }
-				}](t, n.ok("POST", documentsPath, withProperties(source, object{"Ids": []string{"users/1", "users/2", "users/9"}, "Into": "Shop", "Preview": true})))
+				}](t, n.ok("POST", documentsPath,
+					withProperties(source, object{"Ids": []string{"users/1", "users/2", "users/9"}, "Into": "Shop", "Preview": true})))
 				const want = `{"Total":2,"Documents":[{"Backup":{"Name":"Ada"},"Current":null},{"Backup":{"Name":"Grace"},"Current":{"Name":"Later"}},{"Backup":null,"Current":null}]}`
 				if got, _ := json.Marshal(preview); string(got) != want {
 					t.Errorf("preview %s", got)
 				}
-				wantContains(t, n.ok("POST", documentsPath, withProperties(source, object{"Collection": "users", "Preview": true})), `"Total":2`, "Ada", "Grace")
+				wantContains(t, n.ok("POST", documentsPath, withProperties(source, object{"Collection": "users", "Preview": true})),
+					`"Total":2`, "Ada", "Grace")
 
 				run := func(more object) string {
 					more["Into"] = "Shop"
@@ -104,7 +106,8 @@ func TestRestoreDocuments_FromAPointInTheLog(t *testing.T) {
 	s.change()
 	n.ok("PUT", "/databases/Shop/docs?id=note", object{"Text": "mistake"})
 	awaitShipped(uint64(n.db("Shop").Env().LastCommit().Tx))
-	wantContains(t, n.ok("POST", documentsPath, withProperties(source, object{"Transaction": point.Tx, "Preview": true})), `"Backup":{"Text":"wanted"`, `"Current":{"Text":"mistake"`)
+	wantContains(t, n.ok("POST", documentsPath, withProperties(source, object{"Transaction": point.Tx, "Preview": true})),
+		`"Backup":{"Text":"wanted"`, `"Current":{"Text":"mistake"`)
 	result := decode[restoreResult](t, n.awaitCompleted("", n.ok("POST", documentsPath, withProperties(source, object{"PointInTime": point.Time}))))
 	if !result.Time.Equal(point.Time) || result.Transaction < uint64(point.Tx) {
 		t.Errorf("got %+v, want %+v", result, point)

@@ -30,7 +30,8 @@ func TestRetention_KeepsBackupThatARestoreReads(t *testing.T) {
 			n.awaitCompleted("", started)
 			backuptest.Equal(t, n.contents("Copy"), want)
 			s.backUp(false)
-			if left := n.points(object{"BackupLocation": s.folder}).Databases[0].Backups; len(left) > 2 || left[0].FileName == decode[restoreResult](t, n.awaitCompleted("", started)).LastFileName {
+			if left := n.points(object{"BackupLocation": s.folder}).Databases[0].Backups; len(left) > 2 ||
+				left[0].FileName == decode[restoreResult](t, n.awaitCompleted("", started)).LastFileName {
 				t.Errorf("after the restore there are still %+v", left)
 			}
 		})
@@ -44,7 +45,10 @@ func TestSchedule_IsUnprotectedWhileOwnerIsDown(t *testing.T) {
 	b, _ := startSecuredNode(t, &clockOffset, first)
 	first.AwaitVoters(2)
 	a.create("shop", 2, nil)
-	a.schedule("shop", object{"BackupType": "Snapshot", "Continuous": true, "SkipDrill": true, "MentorNode": "B", "PinToMentorNode": true, "LocalSettings": object{"FolderPath": t.TempDir()}})
+	a.schedule("shop", object{
+		"BackupType": "Snapshot", "Continuous": true, "SkipDrill": true, "MentorNode": "B", "PinToMentorNode": true,
+		"LocalSettings": object{"FolderPath": t.TempDir()},
+	})
 	await(t, "A knows of the first backup", func() bool {
 		state := a.Server.Cluster().State()
 		d, _ := state.Database("shop")
@@ -85,11 +89,15 @@ func TestRestore_IndexWithCustomAnalyzer(t *testing.T) {
 			t.Parallel()
 			n, folder := startNode(t), t.TempDir()
 			n.create("shop", 1, nil)
-			n.ok("PUT", "/databases/shop/admin/analyzers", `{"Analyzers":[{"Name":"Words","Code":"{\"Tokenizer\":\"Whitespace\",\"Filters\":[\"LowerCase\"]}"}]}`)
-			n.ok("PUT", "/databases/shop/admin/indexes", `{"Indexes":[{"Name":"ByText","Maps":["map('Notes', n => ({Text: n.Text}))"],"Fields":{"Text":{"Indexing":"Search","Analyzer":"Words"}}}]}`)
+			n.ok("PUT", "/databases/shop/admin/analyzers",
+				`{"Analyzers":[{"Name":"Words","Code":"{\"Tokenizer\":\"Whitespace\",\"Filters\":[\"LowerCase\"]}"}]}`)
+			n.ok("PUT", "/databases/shop/admin/indexes",
+				`{"Indexes":[{"Name":"ByText","Maps":["map('Notes', n => ({Text: n.Text}))"],"Fields":{"Text":{"Indexing":"Search","Analyzer":"Words"}}}]}`)
 			search := func(database string, want int) {
 				t.Helper()
-				query := object{"Query": "from index ByText where search(Text, 'a-b')", "WaitForNonStaleResults": true, "WaitForNonStaleResultsTimeout": "00:01:00"}
+				query := object{
+					"Query": "from index ByText where search(Text, 'a-b')", "WaitForNonStaleResults": true, "WaitForNonStaleResultsTimeout": "00:01:00",
+				}
 				if got := decode[struct{ TotalResults int }](t, n.ok("POST", "/databases/"+database+"/queries", query)).TotalResults; got != want {
 					t.Errorf("%s has %d results, want %d", database, got, want)
 				}

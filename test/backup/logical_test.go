@@ -22,7 +22,9 @@ func TestRestore_SubscriptionsResumeFromTheirPositions(t *testing.T) {
 		for _, kind := range []string{"Backup", "Snapshot"} {
 			folder, copied := t.TempDir(), shop+"-"+kind
 			key := object{"EncryptionMode": "UseProvidedKey", "Key": "c3Vic2NyaXB0aW9ucy1nby1vbi0zMi1ieXRlcy1rZXk="}
-			n.awaitCompleted(shop, n.ok("POST", "/databases/"+shop+"/admin/backup", object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}, "BackupEncryptionSettings": key}))
+			n.awaitCompleted(shop, n.ok("POST", "/databases/"+shop+"/admin/backup", object{
+				"BackupType": kind, "LocalSettings": object{"FolderPath": folder}, "BackupEncryptionSettings": key,
+			}))
 			n.restore(copied, folder, object{"BackupEncryptionSettings": key})
 			n.ok("POST", "/databases/"+copied+"/admin/restore/resume-tasks", nil)
 			put(copied, 6)

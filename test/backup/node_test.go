@@ -52,7 +52,9 @@ func startNode(t testing.TB, settings ...string) *testNode {
 func startNodeOn(t testing.TB, disk vfs.FS, dir string, settings ...string) *testNode {
 	t.Helper()
 	skipIfShort(t)
-	cfg, _, err := config.Parse(append([]string{"--DataDir=" + dir, "--ServerUrl=http://127.0.0.1:0", "--Security.UnsecuredEncryption.Allowed=true"}, settings...), nil, nil)
+	cfg, _, err := config.Parse(append([]string{"--DataDir=" + dir, "--ServerUrl=http://127.0.0.1:0", "--Security.UnsecuredEncryption.Allowed=true"},
+		settings...),
+		nil, nil)
 	must(t, err)
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	must(t, err)

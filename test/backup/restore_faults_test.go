@@ -133,7 +133,9 @@ func TestRestore_ValidatesBeforeWriting(t *testing.T) {
 	f(strict, http.StatusBadRequest, nil, "unless Encrypted is false")
 	small := startNodeOn(t, smallDisk{vfs.OS()}, t.TempDir(), "--Backup.LocalRootPath="+root)
 	f(small, http.StatusInternalServerError, nil, "DiskFullException", "are free")
-	n.restore("Official", "shop", object{"EncryptionKey": key, "BackupEncryptionSettings": object{"EncryptionMode": "UseDatabaseKey"}, "ShardRestoreSettings": nil})
+	n.restore("Official", "shop", object{
+		"EncryptionKey": key, "BackupEncryptionSettings": object{"EncryptionMode": "UseDatabaseKey"}, "ShardRestoreSettings": nil,
+	})
 }
 
 // smallDisk is a file system that reports only 1 MiB of free space.
@@ -177,7 +179,8 @@ func TestRestore_IsCanceledOrDeleted(t *testing.T) {
 				n.wantRefused(http.StatusServiceUnavailable, "GET", "/databases/Copy/docs?startsWith=word", nil, "is being restored")
 				n.wantRefused(http.StatusServiceUnavailable, "PUT", "/databases/Copy/cmpxchg?key=a&index=0", object{"Object": 1}, "is being restored")
 				n.wantRefused(http.StatusConflict, "POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
-				wantContains(t, string(n.awaitOperation("", n.ok("POST", "/admin/compact", object{"DatabaseName": "Copy", "Documents": true})).Result), "is being restored")
+				wantContains(t, string(n.awaitOperation("", n.ok("POST", "/admin/compact", object{"DatabaseName": "Copy", "Documents": true})).Result),
+					"is being restored")
 				if how == "cancel" {
 					n.ok("POST", fmt.Sprint("/admin/operations/kill?id=", id), nil)
 				} else {

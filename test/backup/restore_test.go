@@ -263,15 +263,20 @@ func TestRestore_ToATransactionOrATime(t *testing.T) {
 		if got.Transaction == uint64(point.Tx) { // otherwise the clock is too coarse to distinguish two commits
 			backuptest.Equal(t, backuptest.ExactDigest(t, n.db(name)), want)
 		}
-		wantContains(t, n.ok("GET", "/admin/databases?name="+name, nil), `"DatabaseState":"Normal"`, fmt.Sprintf(`"Transaction":%d`, got.Transaction), got.Timeline)
+		wantContains(t, n.ok("GET", "/admin/databases?name="+name, nil), `"DatabaseState":"Normal"`,
+			fmt.Sprintf(`"Transaction":%d`, got.Transaction), got.Timeline)
 	}
-	n.ok("POST", "/databases/ByTx/admin/periodic-backup", object{"Name": "next", "BackupType": "Snapshot", "Continuous": true, "LocalSettings": object{"FolderPath": s.folder}})
+	n.ok("POST", "/databases/ByTx/admin/periodic-backup", object{
+		"Name": "next", "BackupType": "Snapshot", "Continuous": true, "LocalSettings": object{"FolderPath": s.folder},
+	})
 	await(t, "the timeline of the restored database names its parent", func() bool {
 		parent := fmt.Sprintf(`"Transaction":%d}}`, point.Tx)
 		_, lines, _ := strings.Cut(n.ok("POST", "/admin/restore/points", object{"BackupLocation": s.folder, "SourceDatabase": "ByTx"}), `"Parent":{`)
 		return strings.Contains(lines, parent)
 	})
-	n.wantRefused(http.StatusNotFound, "POST", restoreRoute, restoreRequest("Late", s.folder, object{"SourceDatabase": "Shop", "Transaction": end + 1000}), "nearest earlier restore point")
+	n.wantRefused(http.StatusNotFound, "POST", restoreRoute,
+		restoreRequest("Late", s.folder, object{"SourceDatabase": "Shop", "Transaction": end + 1000}),
+		"nearest earlier restore point")
 }
 
 func TestRestore_ExportsWithoutManifests(t *testing.T) {
@@ -281,7 +286,9 @@ func TestRestore_ExportsWithoutManifests(t *testing.T) {
 	n.create("Old", 1, decode[object](t, backuptest.Record))
 	export := func(name string) string {
 		name = filepath.Join(folder, name)
-		must(t, os.WriteFile(name, []byte(n.ok("POST", "/databases/Old/smuggler/export", `{"OperateOnTypes":"Documents,Tombstones,Indexes,DatabaseRecord,Identities"}`)), 0o600))
+		must(t, os.WriteFile(name,
+			[]byte(n.ok("POST", "/databases/Old/smuggler/export", `{"OperateOnTypes":"Documents,Tombstones,Indexes,DatabaseRecord,Identities"}`)),
+			0o600))
 		return name
 	}
 	n.ok("PUT", "/databases/Old/docs?id=gone", object{})

@@ -115,7 +115,9 @@ func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 	a.create("shop", 3, nil)
 	logs, minutes := t.TempDir(), t.TempDir()
 	continuous := a.schedule("shop", object{"BackupType": "Snapshot", "Continuous": true, "MentorNode": "C", "LocalSettings": object{"FolderPath": logs}})
-	minutely := b.schedule("shop", object{"FullBackupFrequency": "* * * * *", "SkipDrill": true, "MentorNode": "C", "LocalSettings": object{"FolderPath": minutes}})
+	minutely := b.schedule("shop", object{
+		"FullBackupFrequency": "* * * * *", "SkipDrill": true, "MentorNode": "C", "LocalSettings": object{"FolderPath": minutes},
+	})
 	await(t, "C has made a full backup", func() bool { s := a.taskState("shop", continuous); return s.LastFull != nil && s.Owner == "C" })
 	a.ok("PUT", "/databases/shop/docs?id=before", "{}")
 
@@ -162,7 +164,10 @@ func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
 	a, b := nodes[0], nodes[1]
 	a.create("shop", 2, nil)
 	slow := func() uint64 {
-		return a.schedule("shop", object{"BackupType": "Snapshot", "FullBackupFrequency": rareSchedule, "MaxBytesPerSec": 1, "MentorNode": "B", "PinToMentorNode": true, "LocalSettings": object{"FolderPath": t.TempDir()}})
+		return a.schedule("shop", object{
+			"BackupType": "Snapshot", "FullBackupFrequency": rareSchedule, "MaxBytesPerSec": 1, "MentorNode": "B",
+			"PinToMentorNode": true, "LocalSettings": object{"FolderPath": t.TempDir()},
+		})
 	}
 	isPastPhase := func(id uint64, phase string) func() bool {
 		return func() bool { r := a.taskState("shop", id).Running; return r != nil && r.Progress.Phase != phase }
@@ -192,10 +197,13 @@ func TestSchedule_ConfinesDatabaseAdministrators(t *testing.T) {
 	t.Parallel()
 	const put, secret = "/databases/shop/admin/periodic-backup", "canary-of-the-schedule"
 	for _, root := range []string{"", t.TempDir()} {
-		n, secured := startSecuredNode(t, new(atomic.Int64), nil, "--Backup.LocalRootPath="+root, "--Backup.AllowedPrograms=credentials", "--Storage.CompressTxAboveSizeInKb=1024")
+		n, secured := startSecuredNode(t, new(atomic.Int64), nil, "--Backup.LocalRootPath="+root,
+			"--Backup.AllowedPrograms=credentials", "--Storage.CompressTxAboveSizeInKb=1024")
 		n.create("shop", 1, nil)
 		n.create("other", 1, nil)
-		admin := secured.Register(nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute)), access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"shop": access.Admin}})
+		admin := secured.Register(nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute)), access.Grant{
+			Clearance: access.ValidUser, Databases: map[string]access.Level{"shop": access.Admin},
+		})
 		with := func(properties string) string {
 			return `{"FullBackupFrequency":"` + rareSchedule + `",` + properties + "}"
 		}
@@ -233,7 +241,8 @@ func TestSchedule_ConfinesDatabaseAdministrators(t *testing.T) {
 		n.awaitCompleted("shop", secured.Want(admin, http.StatusOK, "POST", fmt.Sprint("/databases/shop/admin/backup/database?taskId=", id), ""))
 		audit := n.ok("GET", "/admin/audit", nil)
 		wantContains(t, audit, "periodic-backup", "Target=")
-		wantNoSecret(t, secret, filepath.Dir(n.dir), redacted, audit, n.log(), n.ok("GET", "/admin/databases?name=shop", nil), n.ok("GET", "/admin/cluster/log", nil))
+		wantNoSecret(t, secret, filepath.Dir(n.dir), redacted, audit, n.log(),
+			n.ok("GET", "/admin/databases?name=shop", nil), n.ok("GET", "/admin/cluster/log", nil))
 	}
 }
 
@@ -246,12 +255,16 @@ func TestSchedule_EncryptsBackupOfEncryptedDatabaseByDefault(t *testing.T) {
 	for _, settings := range []object{nil, {}, {"EncryptionMode": "None"}} {
 		folder := t.TempDir()
 		id := n.schedule("vault", object{
-			"FullBackupFrequency": rareSchedule, "BackupEncryptionSettings": settings, "LocalSettings": object{"FolderPath": folder}, "SftpSettings": object{"Disabled": true, "Password": secret},
+			"FullBackupFrequency": rareSchedule, "BackupEncryptionSettings": settings,
+			"LocalSettings": object{"FolderPath": folder},
+			"SftpSettings":  object{"Disabled": true, "Password": secret},
 		})
 		if result := n.awaitCompleted("vault", n.runNow("vault", id)); strings.Contains(result, "ravendb-encrypted") != (len(settings) == 0) {
 			t.Errorf("with %v the backup is %s", settings, result)
 		}
-		n.awaitCompleted("", n.ok("POST", "/admin/restore/database", object{"DatabaseName": fmt.Sprint("copy", id), "FromTask": object{"Database": "vault", "TaskId": id}}))
+		n.awaitCompleted("", n.ok("POST", "/admin/restore/database", object{
+			"DatabaseName": fmt.Sprint("copy", id), "FromTask": object{"Database": "vault", "TaskId": id},
+		}))
 	}
 	wantNoSecret(t, secret, n.dir)
 }

@@ -96,7 +96,9 @@ func prepare(t *testing.T, c *nodes.Cluster) {
 		t.Helper()
 		c.WaitUntil(request, func() error { return c.Do(t.Context(), 0, request, body, nil) })
 	}
-	do("PUT /admin/databases?raft-request-id=moving&name="+movingDB, nodes.Object{"DatabaseName": movingDB, "Topology": nodes.Object{"Members": []string{"A", "B"}}})
+	do("PUT /admin/databases?raft-request-id=moving&name="+movingDB, nodes.Object{
+		"DatabaseName": movingDB, "Topology": nodes.Object{"Members": []string{"A", "B"}},
+	})
 	do("POST /admin/databases/dynamic-node-distribution?enabled=true&name="+movingDB, nil)
 	for _, db := range databases {
 		do("POST /databases/"+db+"/admin/expiration/config", nodes.Object{"Disabled": false, "DeleteFrequencyInSec": 1})

@@ -40,7 +40,8 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 				return fmt.Errorf("node %s of %v: %w", tag, members, err)
 			}
 			if i > 0 && next.digest != got.digest {
-				return fmt.Errorf("node %s has %d documents with digest %s, node %s has %d with %s", members[i-1], len(got.documents), got.digest, tag, len(next.documents), next.digest)
+				return fmt.Errorf("node %s has %d documents with digest %s, node %s has %d with %s", members[i-1],
+					len(got.documents), got.digest, tag, len(next.documents), next.digest)
 			}
 			got = next
 		}
@@ -55,7 +56,8 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 			t.Errorf("too little happened: node %s has acknowledged no increment", nodes.Tag(w.node))
 		}
 	}
-	t.Logf("%s: digest %s on %v; %d acknowledged documents, %d acknowledged deletes, counters %v", db, got.digest, members, counts[stored], counts[deleted], got.counters)
+	t.Logf("%s: digest %s on %v; %d acknowledged documents, %d acknowledged deletes, counters %v", db, got.digest,
+		members, counts[stored], counts[deleted], got.counters)
 	if counts[stored] == 0 || counts[deleted] == 0 {
 		t.Error("too little happened: no write or no delete was acknowledged")
 	}
@@ -129,7 +131,8 @@ func (r replicaContents) check(writers []*writer) error {
 			}
 		}
 		if n := r.counters[nodes.Tag(w.node)]; n < w.ackedIncrements || n > w.ackedIncrements+w.unackedIncrements {
-			problems = append(problems, fmt.Sprintf("counter %s is %d after %d acknowledged increments and %d others", nodes.Tag(w.node), n, w.ackedIncrements, w.unackedIncrements))
+			problems = append(problems,
+				fmt.Sprintf("counter %s is %d after %d acknowledged increments and %d others", nodes.Tag(w.node), n, w.ackedIncrements, w.unackedIncrements))
 		}
 	}
 	for id := range r.documents {

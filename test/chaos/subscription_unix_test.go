@@ -70,7 +70,8 @@ func TestSubscriptionKills(t *testing.T) {
 		defer l.mu.Unlock()
 		slices.Sort(gaps)
 		t.Logf("%d kills: the next batch after %v (p50), %v (p90), %v (worst)", len(gaps), gaps[len(gaps)/2], gaps[len(gaps)*9/10], gaps[len(gaps)-1])
-		t.Logf("%d documents written, %d missed, %d repeated before confirmation, %d repeated after it", len(l.written), len(l.missed()), l.repeated, len(l.repeatedAfterConfirm))
+		t.Logf("%d documents written, %d missed, %d repeated before confirmation, %d repeated after it", len(l.written),
+			len(l.missed()), l.repeated, len(l.repeatedAfterConfirm))
 		if len(l.repeatedAfterConfirm) > 0 {
 			t.Errorf("confirmed documents were delivered again: %q", l.repeatedAfterConfirm[:min(len(l.repeatedAfterConfirm), 20)])
 		}
@@ -190,7 +191,9 @@ func (l *deliveryLog) killOwner(t *testing.T, c *nodes.Cluster, owner string) ti
 	for node := range nodes.Count {
 		c.WaitUntil("all replicas are connected", func() error {
 			probe := nodes.Batch(nodes.Put("probes/"+nodes.Tag(node), nodes.Object{}))
-			return c.Do(t.Context(), node, "POST bulk_docs?numberOfReplicasToWaitFor=2&waitForReplicasTimeout=00:00:05&throwOnTimeoutInWaitForReplicas=true", probe, nil)
+			return c.Do(t.Context(), node,
+				"POST bulk_docs?numberOfReplicasToWaitFor=2&waitForReplicasTimeout=00:00:05&throwOnTimeoutInWaitForReplicas=true",
+				probe, nil)
 		})
 	}
 	return gap

@@ -62,14 +62,19 @@ func (w *writer) run(ctx context.Context) {
 			}
 			last.ID = ""
 		case n%10 == 6:
-			increment := nodes.Object{"DocumentId": countersID, "Operations": []nodes.Object{{"Type": "Increment", "CounterName": nodes.Tag(w.node), "Delta": 1}}}
+			increment := nodes.Object{
+				"DocumentId": countersID, "Operations": []nodes.Object{{"Type": "Increment", "CounterName": nodes.Tag(w.node), "Delta": 1}},
+			}
 			if w.send(ctx, nodes.Object{"Type": "Counters", "Id": countersID, "Counters": increment}, nil) {
 				w.ackedIncrements++
 			} else {
 				w.unackedIncrements++
 			}
 		case n%10 == 9:
-			w.send(ctx, nodes.Put(expiringPrefix+id, nodes.Object{"@metadata": nodes.Object{"@expires": time.Now().Add(2 * time.Second).UTC().Format(time.RFC3339)}}), nil)
+			w.send(ctx, nodes.Put(expiringPrefix+id, nodes.Object{
+				"@metadata": nodes.Object{"@expires": time.Now().Add(2 * time.Second).UTC().Format(time.RFC3339)},
+			}),
+				nil)
 		default:
 			var response struct {
 				Results []struct {

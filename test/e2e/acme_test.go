@@ -50,7 +50,8 @@ func TestPebble_CommandWritesAFileForTheServer(t *testing.T) {
 
 func TestPebble_ServerOrdersOnce(t *testing.T) {
 	p, dir := acmetest.Start(t), t.TempDir()
-	args := append(p.Arguments("db.test"), "--ServerUrl=https://127.0.0.1:0", "--Security.Certificate.Dns.Exec=", "--Security.Certificate.LetsEncrypt.HttpAddress="+p.HTTPAddress)
+	args := append(p.Arguments("db.test"), "--ServerUrl=https://127.0.0.1:0", "--Security.Certificate.Dns.Exec=",
+		"--Security.Certificate.LetsEncrypt.HttpAddress="+p.HTTPAddress)
 	for range 2 {
 		s := startServer(t, dir, args...)
 		awaitTrustedCertificate(t, p, s, "db.test")

@@ -90,7 +90,8 @@ func TestCluster_StatusOnEveryNode(t *testing.T) {
 		return behind == 2 && !got.Nodes[0].Responds && len(got.Events) > 0 && strings.Contains(fmt.Sprint(got.Events), "Node A does not respond")
 	})
 
-	if code, out := runToEnd(t, "cluster", "status", others[1].url, "-o", "table"); code != 0 || !strings.Contains(out, "Away for ") || !strings.Contains(out, "10 changes, ") {
+	if code, out := runToEnd(t, "cluster", "status", others[1].url, "-o", "table"); code != 0 ||
+		!strings.Contains(out, "Away for ") || !strings.Contains(out, "10 changes, ") {
 		t.Errorf("status without A: exit code %d\n%s", code, out)
 	}
 

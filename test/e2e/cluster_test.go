@@ -261,7 +261,8 @@ func TestCluster_RemovedReplicaHandsOverItsWrites(t *testing.T) {
 		b.must(t, "PUT", fmt.Sprint("/databases/Two/docs?id=docs/", i), `{}`)
 	}
 	c.servers = c.servers[1:]
-	deleted := c.servers[1].must(t, "DELETE", "/admin/databases", `{"DatabaseNames":["Two"],"HardDelete":true,"FromNodes":["B"],"TimeToWaitForConfirmation":500}`)
+	deleted := c.servers[1].must(t, "DELETE", "/admin/databases",
+		`{"DatabaseNames":["Two"],"HardDelete":true,"FromNodes":["B"],"TimeToWaitForConfirmation":500}`)
 	if got := string(deleted.field(t, "PendingDeletes")); got != `["B"]` {
 		t.Errorf("pending deletes while no replica can receive B's writes: %s", got)
 	}

@@ -99,7 +99,8 @@ func (s exampleScript) run(t *testing.T) {
 	t.Helper()
 	dir := t.TempDir()
 	url, spare := s.setUp(t, dir)
-	replacer := strings.NewReplacer("--ServerUrl=http://127.0.0.1:8080", "--ServerUrl=http://127.0.0.1:0", "rookery demo", "rookery demo --url http://127.0.0.1:0",
+	replacer := strings.NewReplacer("--ServerUrl=http://127.0.0.1:8080", "--ServerUrl=http://127.0.0.1:0",
+		"rookery demo", "rookery demo --url http://127.0.0.1:0",
 		"http://127.0.0.1:8080", url, "https://localhost:8080", url, "http://127.0.0.1:8081", spare, " /backups", " "+dir+"/backups")
 	script := "U=" + url + " D=" + url + "/Northwind\n" + setupScripts[s.path] + "\nset -x\n"
 lines:

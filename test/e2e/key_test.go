@@ -228,7 +228,8 @@ func TestKey_RotateExternalMasterKey(t *testing.T) {
 	s = startServer(t, dir, named)
 	wantSecret(t, s, "Secret")
 	stop(t, s)
-	if code, _, stderr := runWith(t, "", []string{"ROOKERY_MASTER_KEY=" + old}, "key", "print", "Secret", "--yes-show", data); code == 0 || !strings.Contains(stderr, "wrapped under master key") {
+	if code, _, stderr := runWith(t, "", []string{"ROOKERY_MASTER_KEY=" + old}, "key", "print", "Secret", "--yes-show",
+		data); code == 0 || !strings.Contains(stderr, "wrapped under master key") {
 		t.Errorf("the old master key: %d %s", code, stderr)
 	}
 }

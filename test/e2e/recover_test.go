@@ -21,8 +21,12 @@ func TestCluster_RecoversFromTheLossOfItsMajority(t *testing.T) {
 		s.kill()
 	}
 	code, out := runToEnd(t, "cluster", "recover", c.dirs[2])
-	for _, want := range []string{"node C, last decision: term ", "nodes that leave the cluster: A http://127.0.0.1:", ", B http://127.0.0.1:", "are lost: There\n", "others only: Kills\n", "nothing was changed"} {
-		if code != 0 || !strings.Contains(strings.ReplaceAll(strings.ReplaceAll(out, "which are lost", "are lost"), "the other nodes only", "others only"), want) {
+	for _, want := range []string{
+		"node C, last decision: term ", "nodes that leave the cluster: A http://127.0.0.1:", ", B http://127.0.0.1:",
+		"are lost: There\n", "others only: Kills\n", "nothing was changed",
+	} {
+		if code != 0 || !strings.Contains(strings.ReplaceAll(strings.ReplaceAll(out, "which are lost", "are lost"), "the other nodes only", "others only"),
+			want) {
 			t.Errorf("exit code %d, no %q in\n%s", code, want, out)
 		}
 	}

@@ -54,7 +54,8 @@ func fillAndKillServer(t *testing.T, dir string) map[string]string {
 		if i%50 == 7 {
 			size = 30_000 // spans several pages
 		}
-		s.must(t, "PUT", "/databases/Wreck/docs?id="+id, fmt.Sprintf(`{"N":%d,"Text":%q,"@metadata":{"@collection":"Docs"}}`, i, strings.Repeat("salvage ", size)))
+		s.must(t, "PUT", "/databases/Wreck/docs?id="+id,
+			fmt.Sprintf(`{"N":%d,"Text":%q,"@metadata":{"@collection":"Docs"}}`, i, strings.Repeat("salvage ", size)))
 		if i%10 == 3 {
 			s.must(t, "DELETE", "/databases/Wreck/docs?id="+id, "")
 			continue

@@ -190,7 +190,8 @@ func testRoundTrip(t *testing.T, connectionString nodes.Object, queue string) {
 	connectionString["Name"], connectionString["Type"] = "broker", "Queue"
 	must(t, c.Do(t.Context(), 0, "PUT admin/connection-strings", connectionString, nil))
 	must(t, c.Do(t.Context(), 0, "PUT admin/etl", nodes.Object{
-		"Name": "out", "EtlType": "Queue", "BrokerType": connectionString["BrokerType"], "ConnectionStringName": "broker", "Queues": []nodes.Object{{"Name": queue, "SendDeletes": true}},
+		"Name": "out", "EtlType": "Queue", "BrokerType": connectionString["BrokerType"],
+		"ConnectionStringName": "broker", "Queues": []nodes.Object{{"Name": queue, "SendDeletes": true}},
 		"Transforms": []nodes.Object{{"Name": "t", "Collections": []string{"Orders"}, "Script": "loadTo('" + queue + "', { N: this.Value })"}},
 	}, nil))
 	script := `if ($message.Tombstone || this.Id) put('deleted', { Value: 1 }); else put('sum', { Value: (load('sum')?.Value ?? 0) + this.N })`
@@ -198,7 +199,8 @@ func testRoundTrip(t *testing.T, connectionString nodes.Object, queue string) {
 		"Name": "in", "ConnectionStringName": "broker", "Scripts": []nodes.Object{{"Queues": []string{queue}, "Script": script, "Tombstones": true}},
 	}, nil))
 	put := func(value int) {
-		must(t, c.Do(t.Context(), 0, fmt.Sprint("PUT docs?id=orders/", value), nodes.Object{"Value": value, "@metadata": nodes.Object{"@collection": "Orders"}}, nil))
+		must(t, c.Do(t.Context(), 0, fmt.Sprint("PUT docs?id=orders/", value),
+			nodes.Object{"Value": value, "@metadata": nodes.Object{"@collection": "Orders"}}, nil))
 	}
 	put(1)
 	put(10)

@@ -28,7 +28,9 @@ var openSearch = &outside.Server{
 		conda := filepath.Join(os.Getenv("ROOKERY_ETL"), "conda")
 		runToEnd(t, exec.Command("cp", "-R", conda+"/libexec/opensearch", dir+"/server"))
 		runToEnd(t, exec.Command("cp", "-RL", conda+"/lib/jvm", dir+"/jvm"))
-		must(t, os.WriteFile(dir+"/server/config/jvm.options", []byte("-Xms512m\n-Xmx512m\n-XX:TieredStopAtLevel=1\n--add-modules=jdk.incubator.vector\n-javaagent:agent/opensearch-agent.jar\n"), 0o644))
+		must(t, os.WriteFile(dir+"/server/config/jvm.options",
+			[]byte("-Xms512m\n-Xmx512m\n-XX:TieredStopAtLevel=1\n--add-modules=jdk.incubator.vector\n-javaagent:agent/opensearch-agent.jar\n"),
+			0o644))
 		for _, folder := range []string{"plugins", "logs", "extensions"} {
 			must(t, os.MkdirAll(dir+"/server/"+folder, 0o755))
 		}
@@ -120,7 +122,10 @@ func (x searchIndex) check(want string) error {
 }
 
 func TestElasticsearch_ReplacesAndRepeats(t *testing.T) {
-	for name, mapping := range map[string]string{"new": "", "without the field": `{}`, "with a text field": `{"mappings":{"properties":{"DocumentId":{"type":"text","fields":{"keyword":{"type":"keyword"}}}}}}`} {
+	for name, mapping := range map[string]string{
+		"new": "", "without the field": `{}`,
+		"with a text field": `{"mappings":{"properties":{"DocumentId":{"type":"text","fields":{"keyword":{"type":"keyword"}}}}}}`,
+	} {
 		t.Run(name, func(t *testing.T) {
 			x := newSearchIndex(t)
 			if mapping != "" {
@@ -156,7 +161,8 @@ func TestElasticsearch_RefusesOneDocument(t *testing.T) {
 	d := x.owner()
 	must(t, send(t, d, load.Checkpoint{}, x.change("orders/1", "1"), x.change("orders/2", "2", "3")))
 	err := send(t, d, load.Checkpoint{}, x.change("orders/1", `"much"`), x.change("orders/2", "4"))
-	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || !refused.Loaded || len(refused.Changes) != 1 || !strings.Contains(fmt.Sprint(refused.Changes[0]), "[Total]") {
+	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || !refused.Loaded || len(refused.Changes) != 1 ||
+		!strings.Contains(fmt.Sprint(refused.Changes[0]), "[Total]") {
 		t.Errorf("got %v, want the first document refused for its Total", err)
 	}
 	must(t, x.check("orders/1=1 orders/2=4"))
@@ -180,7 +186,8 @@ func TestElasticsearch_ResumesAfterLostResponseAndOutage(t *testing.T) {
 func TestElasticsearch_SurvivesKilledOwner(t *testing.T) {
 	x, c := newSearchIndex(t), startNodes(t)
 	c.WaitUntil("the connection string is put", func() error {
-		return c.Do(t.Context(), 0, "PUT admin/connection-strings", nodes.Object{"Name": "dw", "Type": "ElasticSearch", "Nodes": []string{"http://" + x.proxy.Address}}, nil)
+		return c.Do(t.Context(), 0, "PUT admin/connection-strings",
+			nodes.Object{"Name": "dw", "Type": "ElasticSearch", "Nodes": []string{"http://" + x.proxy.Address}}, nil)
 	})
 	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 0, 1, 2), sqlOrderPut("orders/2", 0, 3)), nil))
 	must(t, c.Do(t.Context(), 0, "PUT admin/etl", nodes.Object{"Name": "dw", "ConnectionStringName": "dw", "Transforms": []nodes.Object{
@@ -190,6 +197,7 @@ func TestElasticsearch_SurvivesKilledOwner(t *testing.T) {
 
 	owner := sqlTaskOwner(t, c)
 	c.Kill(owner)
-	must(t, c.Do(t.Context(), (owner+1)%nodes.Count, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 0, 4), nodes.Object{"Type": "DELETE", "Id": "orders/2"}), nil))
+	must(t, c.Do(t.Context(), (owner+1)%nodes.Count, "POST bulk_docs",
+		nodes.Batch(sqlOrderPut("orders/1", 0, 4), nodes.Object{"Type": "DELETE", "Id": "orders/2"}), nil))
 	outside.Await(t, "another node takes over", func() error { return x.check("orders/1=4") })
 }

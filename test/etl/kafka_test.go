@@ -40,7 +40,9 @@ func startKafka(t *testing.T, more ...kfake.Opt) *kfake.Cluster {
 // kafkaOptions returns destination options for broker. options are entries of ConnectionOptions,
 // written as name=value.
 func kafkaOptions(broker *kfake.Cluster, options ...string) load.Options {
-	o := load.Options{Node: testNode(), Task: "task", Source: "/databases/db/etl/out", Targets: []string{"t"}, Transform: etldef.Transform{Script: "loadTo('t', this)"}}
+	o := load.Options{
+		Node: testNode(), Task: "task", Source: "/databases/db/etl/out", Targets: []string{"t"}, Transform: etldef.Transform{Script: "loadTo('t', this)"},
+	}
 	o.Definition.Transforms = []etldef.Transform{o.Transform}
 	o.Connection.Kafka = &connection.KafkaSettings{BootstrapServers: broker.ListenAddrs()[0], ConnectionOptions: map[string]string{}}
 	for _, option := range options {
@@ -103,8 +105,10 @@ func TestKafka_RefusedBatchIsInvisible(t *testing.T) {
 	o := kafkaOptions(broker)
 	o.Targets = append(o.Targets, "absent")
 	d := beginDestination(t, kafka.NewDestination, o)
-	_ = wantRefused(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`), brokerChange(t, 2, "small", `{"a":"`+strings.Repeat("x", 2000)+`"}`)), "max.message.bytes")
-	if r := wantRefused(t, send(t, d, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`), brokerChange(t, 4, "computed", `{}`)), "does not exist"); len(r.Changes) != 1 || r.Changes[1] == nil {
+	_ = wantRefused(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`), brokerChange(t, 2, "small", `{"a":"`+strings.Repeat("x", 2000)+`"}`)),
+		"max.message.bytes")
+	if r := wantRefused(t, send(t, d, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`), brokerChange(t, 4, "computed", `{}`)),
+		"does not exist"); len(r.Changes) != 1 || r.Changes[1] == nil {
 		t.Errorf("got %+v", r)
 	}
 	wantUnavailable(t, send(t, d, load.Checkpoint{}, brokerChange(t, 5, "absent", `{}`)), `topic "absent" does not exist`)
@@ -196,12 +200,16 @@ func TestKafka_ConsumerFailsWhenItsOffsetIsOutOfRange(t *testing.T) {
 
 func TestKafka_Check(t *testing.T) {
 	settings, certificate := brokerTLS()
-	mayRead := kfake.ACL{Resource: kmsg.ACLResourceTypeTopic, Name: "t", Pattern: kmsg.ACLResourcePatternTypeLiteral, Operation: kmsg.ACLOperationRead, Allow: true}
+	mayRead := kfake.ACL{
+		Resource: kmsg.ACLResourceTypeTopic, Name: "t", Pattern: kmsg.ACLResourcePatternTypeLiteral, Operation: kmsg.ACLOperationRead, Allow: true,
+	}
 	broker := startKafka(t, kfake.TLS(settings), kfake.EnableSASL(), kfake.EnableACLs(),
-		kfake.Superuser("SCRAM-SHA-512", "all", "hunter2"), kfake.Superuser("SCRAM-SHA-256", "too", "hunter2"), kfake.User("PLAIN", "reader", "hunter2", mayRead))
+		kfake.Superuser("SCRAM-SHA-512", "all", "hunter2"), kfake.Superuser("SCRAM-SHA-256", "too", "hunter2"),
+		kfake.User("PLAIN", "reader", "hunter2", mayRead))
 	authority := "ssl.ca.pem=" + string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}))
 	as := func(mechanism, user string, more ...string) load.Options {
-		return kafkaOptions(broker, append([]string{"security.protocol=SASL_SSL", "sasl.mechanism=" + mechanism, "sasl.username=" + user, "sasl.password=hunter2"}, more...)...)
+		return kafkaOptions(broker,
+			append([]string{"security.protocol=SASL_SSL", "sasl.mechanism=" + mechanism, "sasl.username=" + user, "sasl.password=hunter2"}, more...)...)
 	}
 	f := func(o load.Options, want ...string) {
 		t.Helper()

@@ -21,7 +21,8 @@ func currentSales(t *testing.T, dir string) (string, error) {
 	page, err := os.ReadFile("../../docs/etl-parquet.md")
 	must(t, err)
 	query := regexp.MustCompile("(?s)```sql\n(.*?)```").FindSubmatch(page)[1]
-	out, err := program(t, "duckdb", []string{"HOME=" + t.TempDir()}, "-csv", "-noheader", "-c", "SET autoinstall_known_extensions = false; "+strings.ReplaceAll(string(query), "/data/lake", dir)).CombinedOutput()
+	out, err := program(t, "duckdb", []string{"HOME=" + t.TempDir()}, "-csv", "-noheader", "-c",
+		"SET autoinstall_known_extensions = false; "+strings.ReplaceAll(string(query), "/data/lake", dir)).CombinedOutput()
 	return strings.Join(strings.Fields(string(out)), " "), err
 }
 
@@ -57,13 +58,19 @@ func TestParquet_ThroughNodes(t *testing.T) {
 	t.Parallel()
 	c, dir := startNodes(t), t.TempDir()
 	c.WaitUntil("the connection string is put", func() error {
-		return c.Do(t.Context(), 0, "PUT admin/connection-strings", nodes.Object{"Name": "lake", "Type": "Olap", "LocalSettings": nodes.Object{"FolderPath": dir}}, nil)
+		return c.Do(t.Context(), 0, "PUT admin/connection-strings",
+			nodes.Object{"Name": "lake", "Type": "Olap", "LocalSettings": nodes.Object{"FolderPath": dir}}, nil)
 	})
 	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 1997, 1, 2), sqlOrderPut("orders/2", 1998, 3)), nil))
 	must(t, c.Do(t.Context(), 0, "PUT admin/etl", nodes.Object{
 		"Name": "sales", "ConnectionStringName": "lake", "RunFrequency": "* * * * *", "MentorNode": nodes.Tag(0),
 		"OlapTables": []nodes.Object{{"TableName": "Sales", "Columns": nodes.Object{"Freight": "double"}}},
-		"Transforms": []nodes.Object{{"Name": "orders", "Collections": []string{"Orders"}, "Script": "for (const Freight of this.Values) loadToSales(partitionBy(['year', this.Value]), { Company: 'a', Freight })"}},
+		"Transforms": []nodes.Object{
+			{
+				"Name": "orders", "Collections": []string{"Orders"},
+				"Script": "for (const Freight of this.Values) loadToSales(partitionBy(['year', this.Value]), { Company: 'a', Freight })",
+			},
+		},
 	}, nil))
 	await := func(want string) {
 		t.Helper()

@@ -50,7 +50,8 @@ var rabbitServer = outside.Server{Name: "RabbitMQ", Signal: syscall.SIGTERM, Com
 		"HOME=" + dir, "ERL_INETRC=" + dir + "/inetrc", "ERL_EPMD_ADDRESS=127.0.0.1", "ERL_EPMD_PORT=" + epmdPort, "RABBITMQ_NODENAME=test@localhost",
 		"RABBITMQ_NODE_IP_ADDRESS=127.0.0.1", "RABBITMQ_NODE_PORT=" + port, "RABBITMQ_DIST_PORT=" + distPort,
 		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=+sbwt none -kernel inet_dist_use_interface {127,0,0,1}", "RABBITMQ_CONF_ENV_FILE=" + dir + "/none",
-		"RABBITMQ_CONFIG_FILE=" + dir + "/rabbitmq.conf", "RABBITMQ_MNESIA_BASE=" + dir, "RABBITMQ_LOG_BASE=" + dir, "RABBITMQ_ENABLED_PLUGINS_FILE=" + dir + "/plugins",
+		"RABBITMQ_CONFIG_FILE=" + dir + "/rabbitmq.conf", "RABBITMQ_MNESIA_BASE=" + dir, "RABBITMQ_LOG_BASE=" + dir,
+		"RABBITMQ_ENABLED_PLUGINS_FILE=" + dir + "/plugins",
 	}))
 }}
 
@@ -94,7 +95,8 @@ func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
 		must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, name, `{"a":1}`)))
 	}
 	got, ok, err := ch.Get(name, true)
-	if must(t, err); !ok || string(got.Body) != `{"a":1}` || got.DeliveryMode != amqp.Persistent || got.MessageId != "A:1" || got.Headers["cloudEvents_partitionkey"] != "orders/1" {
+	if must(t, err); !ok || string(got.Body) != `{"a":1}` || got.DeliveryMode != amqp.Persistent ||
+		got.MessageId != "A:1" || got.Headers["cloudEvents_partitionkey"] != "orders/1" {
 		t.Fatalf("got %+v", got)
 	}
 	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{}`)))
@@ -205,7 +207,8 @@ func TestRabbitMQ_RefusesUndeliverableMessages(t *testing.T) {
 		t.Errorf("%d are refused, loaded: %t", len(r.Changes), r.Loaded)
 	}
 	large := `{"a":"` + strings.Repeat("x", 100_000) + `"}`
-	if r := wantRefused(t, send(t, d, load.Checkpoint{}, routed(2, exchange, "good", large), routed(3, exchange, "good", `{}`)), "takes 100000"); r.Loaded || len(r.Changes) != 1 || r.Changes[0] == nil {
+	if r := wantRefused(t, send(t, d, load.Checkpoint{}, routed(2, exchange, "good", large), routed(3, exchange, "good", `{}`)),
+		"takes 100000"); r.Loaded || len(r.Changes) != 1 || r.Changes[0] == nil {
 		t.Errorf("got %+v", r)
 	}
 	_ = wantRefused(t, send(t, d, load.Checkpoint{}, routed(4, "computed", "", `{}`)), `exchange "computed" does not exist`)
@@ -260,7 +263,9 @@ func TestRabbitMQ_Check(t *testing.T) {
 		t.Errorf("the check has left a message: %v", err)
 	}
 
-	c, err := rabbitmq.NewConsumer(consume.Options{Connection: rabbitOptions("amqp://none:hunter2@" + address).Connection, Queues: []string{name}, Node: testNode()})
+	c, err := rabbitmq.NewConsumer(consume.Options{
+		Connection: rabbitOptions("amqp://none:hunter2@" + address).Connection, Queues: []string{name}, Node: testNode(),
+	})
 	must(t, err)
 	defer c.Close()
 	wantUnavailable(t, c.Open(t.Context(), nil), "give it the read permission")

@@ -70,7 +70,8 @@ func TestSQL_Connects(t *testing.T) {
 		f := func(o load.Options, text, wantError string) {
 			t.Helper()
 			o.Connection.ConnectionString = text
-			if r := db.open(o).Check(t.Context()); r.Reachable != (wantError == "") || !strings.Contains(r.Error, wantError) || r.Reachable && r.Guarantee != load.ExactlyOnce {
+			if r := db.open(o).Check(t.Context()); r.Reachable != (wantError == "") ||
+				!strings.Contains(r.Error, wantError) || r.Reachable && r.Guarantee != load.ExactlyOnce {
 				t.Errorf("%s: got %+v, want the error %q", text, r, wantError)
 			}
 		}
@@ -78,7 +79,8 @@ func TestSQL_Connects(t *testing.T) {
 		certificate, _ := sqlIdentity()
 		other, _ := newSQLIdentity()
 		f(o, base, "")
-		f(o, (&url.URL{Scheme: s.either("postgres", "mysql"), User: url.UserPassword(db.name, sqlPassword), Host: db.proxy.Address, Path: db.name}).String(), "")
+		f(o, (&url.URL{Scheme: s.either("postgres", "mysql"), User: url.UserPassword(db.name, sqlPassword), Host: db.proxy.Address, Path: db.name}).String(),
+			"")
 		f(o, base+";Password=", s.either("password authentication failed", "Access denied"))
 		f(o, base+";SSL Mode="+s.either("Require", "Required"), "")
 		f(o, base+";SSL Mode=VerifyFull", "certificate")

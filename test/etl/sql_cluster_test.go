@@ -81,7 +81,9 @@ func defineSQLTask(t *testing.T, c *nodes.Cluster, db *sqlDatabase) {
 	t.Helper()
 	// retried, because the request needs the newest cluster version
 	c.WaitUntil("the connection string is put", func() error {
-		return c.Do(t.Context(), 0, "PUT admin/connection-strings", nodes.Object{"Name": "dw", "Type": "Sql", "FactoryName": db.factory, "ConnectionString": db.connectionString()}, nil)
+		return c.Do(t.Context(), 0, "PUT admin/connection-strings",
+			nodes.Object{"Name": "dw", "Type": "Sql", "FactoryName": db.factory, "ConnectionString": db.connectionString()},
+			nil)
 	})
 	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/0", 1), sqlOrderPut("bad/1", -1), sqlOrderPut("orders/1", 1)), nil))
 	must(t, c.Do(t.Context(), 0, "PUT admin/etl", nodes.Object{
@@ -108,7 +110,9 @@ func startSQLWrites(t *testing.T, c *nodes.Cluster) (stop func()) {
 			if random.IntN(5) == 0 {
 				change = nodes.Object{"Type": "DELETE", "Id": id}
 			}
-			_ = c.Do(t.Context(), node, "POST bulk_docs", nodes.Batch(change, sqlOrderPut(fmt.Sprint("once/a", i), i), sqlOrderPut(fmt.Sprint("once/b", i), i)), nil)
+			_ = c.Do(t.Context(), node, "POST bulk_docs",
+				nodes.Batch(change, sqlOrderPut(fmt.Sprint("once/a", i), i), sqlOrderPut(fmt.Sprint("once/b", i), i)),
+				nil)
 		}
 	})
 	stop = func() {
@@ -169,7 +173,8 @@ func compareSQLRows(ctx context.Context, c *nodes.Cluster, db *sqlDatabase) erro
 			for i < min(len(got), len(want)) && got[i] == want[i] {
 				i++
 			}
-			return fmt.Errorf("%d rows, and node %s wants %d; they first differ at %q and %q", len(got), nodes.Tag(node), len(want), got[i:min(i+3, len(got))], want[i:min(i+3, len(want))])
+			return fmt.Errorf("%d rows, and node %s wants %d; they first differ at %q and %q", len(got), nodes.Tag(node),
+				len(want), got[i:min(i+3, len(got))], want[i:min(i+3, len(want))])
 		}
 	}
 	return nil

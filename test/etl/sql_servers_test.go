@@ -80,7 +80,8 @@ func writeServerFile(t *testing.T, dir, name, text string) {
 
 func postgresPrepare(t *testing.T, dir string) {
 	t.Helper()
-	runToEnd(t, outside.Unprivileged(t, dir, program(t, "initdb", nil, "-D", "data", "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync", "-A", "trust")))
+	runToEnd(t, outside.Unprivileged(t, dir,
+		program(t, "initdb", nil, "-D", "data", "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync", "-A", "trust")))
 	certificate, key := sqlIdentity()
 	writeServerFile(t, dir, "data/server.crt", certificate)
 	writeServerFile(t, dir, "data/server.key", key)
@@ -89,7 +90,8 @@ func postgresPrepare(t *testing.T, dir string) {
 
 func postgresCommand(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
-	return outside.Unprivileged(t, dir, program(t, "postgres", nil, "-D", "data", "-h", "127.0.0.1", "-p", port, "-k", "", "-F", "-l", "-c", "TimeZone=Asia/Tokyo"))
+	return outside.Unprivileged(t, dir,
+		program(t, "postgres", nil, "-D", "data", "-h", "127.0.0.1", "-p", port, "-k", "", "-F", "-l", "-c", "TimeZone=Asia/Tokyo"))
 }
 
 func postgresAdmin(t *testing.T, address, database string) func(string) ([]string, error) {
@@ -127,7 +129,8 @@ func formatSQLRow(values [][]byte) string {
 
 func mariaPrepare(t *testing.T, dir string) {
 	t.Helper()
-	runToEnd(t, outside.Unprivileged(t, dir, program(t, "mariadb-install-db", nil, "--no-defaults", "--datadir="+dir+"/data", "--auth-root-authentication-method=normal", "--skip-test-db")))
+	runToEnd(t, outside.Unprivileged(t, dir,
+		program(t, "mariadb-install-db", nil, "--no-defaults", "--datadir="+dir+"/data", "--auth-root-authentication-method=normal", "--skip-test-db")))
 	certificate, key := sqlIdentity()
 	writeServerFile(t, dir, "server.crt", certificate)
 	writeServerFile(t, dir, "server.key", key)
@@ -138,7 +141,8 @@ func mariaCommand(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
 	return outside.Unprivileged(t, dir, program(t, "mariadbd", nil, "--no-defaults", "--datadir="+dir+"/data", "--bind-address=127.0.0.1", "--port="+port,
 		"--socket="+dir+"/socket", "--skip-name-resolve", "--ssl-cert="+dir+"/server.crt", "--ssl-key="+dir+"/server.key", "--character-set-server=utf8mb4",
-		"--innodb-flush-log-at-trx-commit=0", "--max-allowed-packet=4M", "--max-connect-errors=100000", "--sql-mode=NO_BACKSLASH_ESCAPES", "--default-time-zone=+09:00"))
+		"--innodb-flush-log-at-trx-commit=0", "--max-allowed-packet=4M", "--max-connect-errors=100000",
+		"--sql-mode=NO_BACKSLASH_ESCAPES", "--default-time-zone=+09:00"))
 }
 
 func mariaAdmin(t *testing.T, address, database string) func(string) ([]string, error) {
@@ -202,7 +206,8 @@ func (s *sqlServer) withTables(t *testing.T, schema string) *sqlDatabase {
 	t.Helper()
 	db := s.newDatabase(t)
 	db.run(schema)
-	db.run(db.either("GRANT ALL ON SCHEMA public TO NAME; GRANT ALL ON ALL TABLES IN SCHEMA public TO NAME; GRANT ALL ON ALL SEQUENCES IN SCHEMA public TO NAME", "GRANT ALL ON NAME.* TO NAME"))
+	db.run(db.either("GRANT ALL ON SCHEMA public TO NAME; GRANT ALL ON ALL TABLES IN SCHEMA public TO NAME; GRANT ALL ON ALL SEQUENCES IN SCHEMA public TO NAME",
+		"GRANT ALL ON NAME.* TO NAME"))
 	return db
 }
 

@@ -82,7 +82,11 @@ func newCluster(t *testing.T) *testCluster {
 }
 
 func (c *testCluster) start(host string) *server.Server {
-	cfg, _, err := config.Parse(append([]string{"--DataDir=data", "--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true"}, c.settings...), nil, nil)
+	cfg, _, err := config.Parse(append([]string{
+		"--DataDir=data", "--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true",
+	},
+		c.settings...),
+		nil, nil)
 	must(c.t, err)
 	port, log := c.links.Join(host), slog.New(slog.DiscardHandler)
 	m := c.nodes[host]

@@ -173,7 +173,8 @@ func TestObserver_ReplacesALostNode(t *testing.T) {
 		c.awaitGroup("CB")
 		c.awaitGroup("C ~B")
 		c.wantContains("a", "/topology?name=shop", `"ClusterTag":"C","ServerRole":"Member"},{`, `"ClusterTag":"B","ServerRole":"Rehab"`)
-		c.wantContains("a", "/admin/databases?name=shop", `"Rehabs":["B"]`, `"DemotionReasons":{"B":"it has not responded for `, `"DynamicNodesDistribution":true`)
+		c.wantContains("a", "/admin/databases?name=shop", `"Rehabs":["B"]`,
+			`"DemotionReasons":{"B":"it has not responded for `, `"DynamicNodesDistribution":true`)
 		c.awaitGroup("C +A ~B")
 		c.wantContains("a", "/admin/cluster/status", `{"Node":"A","Role":"Promotable","Mentor":"C","Replaces":"B"`)
 		c.awaitGroup("CA -B")

@@ -18,7 +18,8 @@ var features = []feature{
 	{name: "revisions", record: `,"Revisions":{"Default":{}}`, read: "/revisions?id=a", want: `"first"`},
 	{name: "attachments", method: "PUT", path: "/attachments?id=a&name=n", body: "content", read: "/attachments?id=a&name=n", want: "content"},
 	{
-		name: "counters", method: "POST", path: "/counters", body: `{"Documents":[{"DocumentId":"a","Operations":[{"Type":"Increment","CounterName":"n","Delta":3}]}]}`,
+		name: "counters", method: "POST", path: "/counters",
+		body: `{"Documents":[{"DocumentId":"a","Operations":[{"Type":"Increment","CounterName":"n","Delta":3}]}]}`,
 		read: "/counters?docId=a", want: `"TotalValue":3`,
 	},
 	{
@@ -26,12 +27,17 @@ var features = []feature{
 		read: "/timeseries?docId=a&name=n", want: "[72]",
 	},
 	{
-		name: "expiration", record: `,"Expiration":{"DeleteFrequencyInSec":1}`, method: "PUT", path: "/docs?id=old", body: `{"@metadata":{"@expires":"2000-01-01T00:00:00.0000000Z"}}`,
+		name: "expiration", record: `,"Expiration":{"DeleteFrequencyInSec":1}`, method: "PUT", path: "/docs?id=old",
+		body: `{"@metadata":{"@expires":"2000-01-01T00:00:00.0000000Z"}}`,
 		read: "/stats", want: `"CountOfDocuments":1,`,
 	},
 	{name: "encryption", record: `,"Encrypted":true`, read: "/docs?id=a", want: `"last"`},
 	{name: "compression", record: `,"DocumentsCompression":{"CompressAllCollections":true,"CompressRevisions":true}`, read: "/docs?id=a", want: `"last"`},
-	{name: "conflict script", record: `,"ConflictSolverConfig":{"ResolveByCollection":{"Docs":{"Script":"return {V: 'last', Merged: true};"}}}`, read: "/docs?id=a", want: `"Merged":true`},
+	{
+		name:   "conflict script",
+		record: `,"ConflictSolverConfig":{"ResolveByCollection":{"Docs":{"Script":"return {V: 'last', Merged: true};"}}}`,
+		read:   "/docs?id=a", want: `"Merged":true`,
+	},
 }
 
 // Each pair of features is used on the two sides of a partition, on a document that both sides also

@@ -167,8 +167,10 @@ func TestRestart_StartsEpochOnlyWithETL(t *testing.T) {
 		if got := entriesAfterRestart(); got != 1 {
 			t.Errorf("without ETL, the change vector has %d entries, want 1", got)
 		}
-		c.mustDo("c", "PUT", solo+"/admin/connection-strings", `{"Type":"Raven","Name":"to","Database":"d","TopologyDiscoveryUrls":["http://destination.invalid"]}`)
-		c.mustDo("c", "PUT", solo+"/admin/etl", `{"EtlType":"Raven","Name":"e","ConnectionStringName":"to","Disabled":true,"Transforms":[{"Name":"t","Collections":["Items"]}]}`)
+		c.mustDo("c", "PUT", solo+"/admin/connection-strings",
+			`{"Type":"Raven","Name":"to","Database":"d","TopologyDiscoveryUrls":["http://destination.invalid"]}`)
+		c.mustDo("c", "PUT", solo+"/admin/etl",
+			`{"EtlType":"Raven","Name":"e","ConnectionStringName":"to","Disabled":true,"Transforms":[{"Name":"t","Collections":["Items"]}]}`)
 		if got := entriesAfterRestart(); got != 2 {
 			t.Errorf("with ETL, the change vector has %d entries, want 2", got)
 		}

@@ -83,7 +83,8 @@ func TestTask_TwoOwnersDoNoHarm(t *testing.T) {
 		c.mustDo("a", "POST", solver, `{"ResolveToLatest":false}`)
 		c.mustDo("a", "PUT", shop+"/docs?id=sessions/1", expired)
 		c.mustDo("a", "PUT", shop+"/docs?id=reminders/1", `{"Text":"call","@metadata":{"@refresh":"1999-01-01T00:00:00Z"}}`)
-		c.mustDo("a", "POST", shop+"/timeseries?docId=accounts/1", `{"Name":"Sales","Appends":[{"Timestamp":"2000-01-01T00:00:00Z","Values":[5]},{"Timestamp":"2000-01-01T00:00:01Z","Values":[7]}]}`)
+		c.mustDo("a", "POST", shop+"/timeseries?docId=accounts/1",
+			`{"Name":"Sales","Appends":[{"Timestamp":"2000-01-01T00:00:00Z","Values":[5]},{"Timestamp":"2000-01-01T00:00:01Z","Values":[7]}]}`)
 		policies, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Accounts":{"Policies":[{"Name":"ByMinute","AggregationTime":{"Value":60,"Unit":"Second"}}]}}}`))
 		must(t, err)
 		<-time.After(2 * time.Minute)

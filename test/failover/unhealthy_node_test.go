@@ -277,7 +277,8 @@ func TestLeaderChanges_IncludeReason(t *testing.T) {
 		must(t, c.nodes[leader].Cluster().HandOver(t.Context()))
 		c.healAndSettle()
 		for _, host := range hosts {
-			c.wantReason(host, fmt.Sprintf("Node %s is the leader in term %d: node %s handed over", strings.ToUpper(c.leaders()), c.leadership(host).Term, strings.ToUpper(leader)))
+			c.wantReason(host, fmt.Sprintf("Node %s is the leader in term %d: node %s handed over",
+				strings.ToUpper(c.leaders()), c.leadership(host).Term, strings.ToUpper(leader)))
 		}
 		all := c.nodes["a"].Cluster().LeaderChanges(0)
 		if got := c.nodes["a"].Cluster().LeaderChanges(all[len(all)-2].Seq); !slices.Equal(got, all[len(all)-1:]) {

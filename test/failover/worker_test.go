@@ -65,7 +65,9 @@ func (c *testCluster) connect() (*pipeCluster, *client.Store) {
 		go func() { _ = web.Serve(pipe) }()
 		c.t.Cleanup(func() { w.closeConns(host); web.Close() })
 	}
-	store, err := client.Open(c.t.Context(), client.Config{URLs: []string{"http://c"}, Database: "shop", HTTPClient: &http.Client{Transport: &http.Transport{DialContext: w.dial}}})
+	store, err := client.Open(c.t.Context(), client.Config{
+		URLs: []string{"http://c"}, Database: "shop", HTTPClient: &http.Client{Transport: &http.Transport{DialContext: w.dial}},
+	})
 	must(c.t, err)
 	c.t.Cleanup(func() { _ = store.Close(c.t.Context()) })
 	return w, store
@@ -182,7 +184,8 @@ func TestQueue_BooksOnceAcrossAFailoverOnlyIfClusterWide(t *testing.T) {
 			w.mustDo("a", "POST", shop+"/subscriptions/update", `{"Name":"payments","MentorNode":"C"}`)
 			s := store.SessionWith(test.session)
 			must(t, errors.Join(s.Store(t.Context(), &queue.Account{}, "accounts/ann"), s.SaveChanges(t.Context())))
-			must(t, q.Send(t.Context(), &queue.Payment{ID: "payments/1", Account: "accounts/ann", Amount: 5}, map[bool]time.Time{true: time.Now().Add(time.Second)}[test.delayed]))
+			must(t, q.Send(t.Context(), &queue.Payment{ID: "payments/1", Account: "accounts/ann", Amount: 5},
+				map[bool]time.Time{true: time.Now().Add(time.Second)}[test.delayed]))
 			w.healAndSettle()
 
 			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)

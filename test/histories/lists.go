@@ -41,7 +41,9 @@ func CheckLists(history []Op) []Anomaly {
 }
 
 func transaction(op Op, begin, end int) isolation.Txn {
-	txn := isolation.Txn{Name: fmt.Sprintf("(%s on %s at %.6f)", op.Client, op.Node, op.Begin.Seconds()), Aborted: op.Outcome != OK, Begin: begin, End: end}
+	txn := isolation.Txn{
+		Name: fmt.Sprintf("(%s on %s at %.6f)", op.Client, op.Node, op.Begin.Seconds()), Aborted: op.Outcome != OK, Begin: begin, End: end,
+	}
 	for _, key := range sortedKeys(op.Lists) {
 		txn.Ops = append(txn.Ops, isolation.Op{Key: key, Read: op.Lists[key]})
 	}

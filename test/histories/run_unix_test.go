@@ -118,7 +118,9 @@ func (r *testRun) start(w workload, nth int) *workloadRun {
 	rec := &workloadRun{workload: w, stop: func() { cancel(); clients.Wait() }}
 	r.t.Cleanup(rec.stop)
 	for i := range clientsPerWorkload {
-		u := &workloadClient{testRun: r, rec: rec, name: fmt.Sprint("client ", i), node: i, random: rand.New(rand.NewPCG(r.seed, uint64(1+nth*clientsPerWorkload+i)))}
+		u := &workloadClient{
+			testRun: r, rec: rec, name: fmt.Sprint("client ", i), node: i, random: rand.New(rand.NewPCG(r.seed, uint64(1+nth*clientsPerWorkload+i))),
+		}
 		clients.Go(func() { u.work(ctx) })
 	}
 	return rec
@@ -183,7 +185,8 @@ func (r *testRun) finish(which func(*workloadRun) bool, on ...int) {
 		for _, op := range w.history {
 			outcomes[op.Outcome]++
 		}
-		r.t.Logf("%s: %d operations, %d acknowledged writes, %d refused, %d unknown", w.name, len(w.history), w.written.Load(), outcomes[histories.Conflict], outcomes[histories.Unknown])
+		r.t.Logf("%s: %d operations, %d acknowledged writes, %d refused, %d unknown", w.name, len(w.history),
+			w.written.Load(), outcomes[histories.Conflict], outcomes[histories.Unknown])
 		for _, a := range r.check(w, on) {
 			r.t.Errorf("anomaly: %v", a)
 		}

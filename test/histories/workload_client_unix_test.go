@@ -133,7 +133,8 @@ func (c *workloadClient) sendRaftRequest(ctx context.Context, op histories.Op, s
 		return err
 	}
 	if c.repeats.Add(1); again != index {
-		c.t.Errorf("anomaly: different responses in %s\n  %s was written at index %d, and at %d on node %s (0: a conflict)", c.group, requestID, index, again, nodes.Tag(c.node))
+		c.t.Errorf("anomaly: different responses in %s\n  %s was written at index %d, and at %d on node %s (0: a conflict)",
+			c.group, requestID, index, again, nodes.Tag(c.node))
 	}
 	return nil
 }

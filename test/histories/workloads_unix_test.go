@@ -33,7 +33,10 @@ var workloads = []workload{
 	{name: "bank", step: mix(readDocuments, transfer), read: readDocuments, check: histories.CheckBank, survivesLoss: true},
 	{name: "set", step: addToSet(""), read: readSet, check: histories.CheckSet, convergeTimeout: replicationTimeout},
 	{name: "set-go-client", step: addWithClient, read: readSet, check: histories.CheckSet, convergeTimeout: replicationTimeout},
-	{name: "set-majority", step: addToSet("?numberOfReplicasToWaitFor=majority"), read: readSet, check: histories.CheckSet, convergeTimeout: replicationTimeout, survivesLoss: true},
+	{
+		name: "set-majority", step: addToSet("?numberOfReplicasToWaitFor=majority"), read: readSet,
+		check: histories.CheckSet, convergeTimeout: replicationTimeout, survivesLoss: true,
+	},
 }
 
 // keys are the keys of each group. There are few of them, so that clients contend.
@@ -200,7 +203,9 @@ func swapValues(ctx context.Context, u *workloadClient) error {
 	var commands []nodes.Object
 	for _, key := range u.pick(2) {
 		op.Reads[key], op.Writes[key] = values[key].Value.Object, u.uniqueNumber()
-		commands = append(commands, nodes.Object{"Type": "CompareExchangePUT", "Id": u.id(key), "Index": values[key].Index, "Document": nodes.Object{"Object": op.Writes[key]}})
+		commands = append(commands, nodes.Object{
+			"Type": "CompareExchangePUT", "Id": u.id(key), "Index": values[key].Index, "Document": nodes.Object{"Object": op.Writes[key]},
+		})
 	}
 	return u.save(ctx, op, commands)
 }

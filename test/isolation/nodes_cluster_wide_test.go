@@ -113,7 +113,8 @@ func TestClusterWide_RetryOnAnotherNode(t *testing.T) {
 	wantSame("PUT cmpxchg?key=k&index=0&raft-request-id=1", nodes.Object{"Object": 1})
 	wantSame("PUT cmpxchg?key=k&index=0&raft-request-id=2", nodes.Object{"Object": 2})
 	wantSame("POST bulk_docs?raft-request-id=3", nodes.Object{"TransactionMode": "ClusterWide", "Commands": []nodes.Object{
-		nodes.Put("x", nodes.Object{}), nodes.Put("y", nodes.Object{}), {"Type": "CompareExchangePUT", "Id": "l", "Index": 0, "Document": nodes.Object{"Object": 3}},
+		nodes.Put("x", nodes.Object{}), nodes.Put("y", nodes.Object{}),
+		{"Type": "CompareExchangePUT", "Id": "l", "Index": 0, "Document": nodes.Object{"Object": 3}},
 	}})
 
 	// C receives a later ordinary write before it learns of the transaction. It must not report to

@@ -155,7 +155,9 @@ func (c *cell) seesYWithoutX(write func()) bool {
 		c.must(c.Do(c.t.Context(), nodeA, fmt.Sprint("PUT docs?id=filler/", i), nodes.Object{"Noise": noise}, nil))
 	}
 	c.begin(nodeA).set("x", 5).mustCommit()
-	c.Cut(append(nodes.Between(nodeC, nodes.Any, nodes.Replication), nodes.Cut{From: nodeA, To: nodeB, Traffic: nodes.Replication, AfterBytes: batchBytes * 11 / 8})...)
+	c.Cut(append(nodes.Between(nodeC, nodes.Any, nodes.Replication), nodes.Cut{
+		From: nodeA, To: nodeB, Traffic: nodes.Replication, AfterBytes: batchBytes * 11 / 8,
+	})...)
 	c.WaitUntil("B has the first batch", func() error {
 		if c.read(nodeB)[1] == 0 {
 			return errors.New("y has not arrived")

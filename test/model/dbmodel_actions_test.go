@@ -204,7 +204,9 @@ func (g *generator) purgeTombstones() action {
 
 func (g *generator) saveRevision() action {
 	id, _ := g.id()
-	return action{what: "save a revision of " + id, cmd: &database.SaveRevision{ID: id}, apply: func(e *dbModel) error { return refusedUnless(e.saveRevision(id)) }}
+	return action{
+		what: "save a revision of " + id, cmd: &database.SaveRevision{ID: id}, apply: func(e *dbModel) error { return refusedUnless(e.saveRevision(id)) },
+	}
 }
 
 func refusedUnless(done bool) error {

@@ -50,7 +50,8 @@ func (g *generator) addConflict() action {
 	}
 	remote := g.lastRemote
 	v := docstore.Version{Deleted: remote.text == "", Document: docstore.Document{
-		ID: remote.id, Collection: collectionOf(remote.id), ChangeVector: fmt.Sprintf("%s:%d-%s123456789012345678901", remote.replica, remote.number, remote.replica),
+		ID: remote.id, Collection: collectionOf(remote.id),
+		ChangeVector: fmt.Sprintf("%s:%d-%s123456789012345678901", remote.replica, remote.number, remote.replica),
 		LastModified: time.Unix(1_600_000_000, 0),
 	}}
 	if !v.Deleted {

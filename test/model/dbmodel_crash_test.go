@@ -105,7 +105,8 @@ func (r *recordedRun) recover(t *testing.T, op int, mode memfs.CrashMode, random
 		}
 		at := slices.Index(r.texts[answered:begun+1], found)
 		if at < 0 {
-			t.Fatalf("%s: %d states are allowed; found another one (-found +acknowledged):\n%s", name, begun+1-answered, clip(cmp.Diff(found, r.texts[answered])))
+			t.Fatalf("%s: %d states are allowed; found another one (-found +acknowledged):\n%s", name, begun+1-answered,
+				clip(cmp.Diff(found, r.texts[answered])))
 		}
 		l.want = r.states[answered+at]
 		wantNoProblems(t, name, l.db, tx)

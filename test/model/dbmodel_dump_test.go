@@ -217,7 +217,8 @@ func (du *dumper) counts(documents int64, deleted map[string]string) error {
 		return err
 	}
 	c := counts{
-		documents: stats.Documents, tombstones: stats.Tombstones, conflicts: stats.Conflicts, versions: stats.Versions, attachments: attachments.Attachments, contents: attachments.Unique,
+		documents: stats.Documents, tombstones: stats.Tombstones, conflicts: stats.Conflicts, versions: stats.Versions,
+		attachments: attachments.Attachments, contents: attachments.Unique,
 		revisions: stats.Revisions,
 	}
 	collections, err := du.store.Collections(du.tx)
@@ -258,7 +259,9 @@ func wantNoProblems(t rapid.TB, name string, db *database.DB, tx *storage.ReadTx
 
 // persistentTables names the structures that may have entries after all documents and revisions are
 // deleted: deletion markers, counts, state and trained dictionaries.
-var persistentTables = []string{"tombstones", "departures", "collections", "docstore", "compression.", "counters", "timeseries-deleted", "timeseries-notes", "state"}
+var persistentTables = []string{
+	"tombstones", "departures", "collections", "docstore", "compression.", "counters", "timeseries-deleted", "timeseries-notes", "state",
+}
 
 // wantNothingLeft checks that all structures except persistentTables are empty.
 func wantNothingLeft(t rapid.TB, db *database.DB) {

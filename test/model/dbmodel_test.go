@@ -53,7 +53,8 @@ type modelRevision struct {
 
 func newDBModel() *dbModel {
 	return &dbModel{
-		documents: map[string]*modelDocument{}, conflicts: map[string]*modelConflict{}, revisions: map[string][]modelRevision{}, tombstones: map[string]string{}, remoteSeen: map[remoteKey]int{},
+		documents: map[string]*modelDocument{}, conflicts: map[string]*modelConflict{},
+		revisions: map[string][]modelRevision{}, tombstones: map[string]string{}, remoteSeen: map[remoteKey]int{},
 	}
 }
 

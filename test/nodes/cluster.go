@@ -68,7 +68,10 @@ func Tag(node int) string { return string(rune('A' + node)) }
 func Start(t *testing.T, o Options) *Cluster {
 	t.Helper()
 	dir := t.TempDir()
-	c := &Cluster{network: newNetwork(), t: t, options: o, nodes: make([]nodeState, Count), http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
+	c := &Cluster{
+		network: newNetwork(), t: t, options: o, nodes: make([]nodeState, Count),
+		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}},
+	}
 	t.Cleanup(c.close)
 	t.Cleanup(c.http.CloseIdleConnections)
 	for i := range Count {
@@ -145,7 +148,9 @@ func (c *Cluster) createDatabase(replicas int) {
 	}
 	c.WaitUntil("the database is created", func() error {
 		record := Object{"DatabaseName": Database, "Topology": Object{"Members": members}}
-		return c.Do(c.t.Context(), 0, fmt.Sprintf("PUT /admin/databases?name=%s&replicationFactor=%d&raft-request-id=create", Database, replicas), record, nil)
+		return c.Do(c.t.Context(), 0,
+			fmt.Sprintf("PUT /admin/databases?name=%s&replicationFactor=%d&raft-request-id=create", Database, replicas),
+			record, nil)
 	})
 	for i := range replicas {
 		c.WaitUntil("the database is loaded", func() error { return c.Do(c.t.Context(), i, "GET stats", nil, nil) })

@@ -56,7 +56,8 @@ type flow struct {
 }
 
 func (f *flow) isStoppedBy(c Cut) bool {
-	return (f.from != notANode && f.to != notANode || c.Traffic == Clients) && (c.From == Any || c.From == f.from) && (c.To == Any || c.To == f.to) &&
+	return (f.from != notANode && f.to != notANode || c.Traffic == Clients) && (c.From == Any || c.From == f.from) &&
+		(c.To == Any || c.To == f.to) &&
 		strings.HasPrefix(f.service, string(c.Traffic)) && f.bytes > c.AfterBytes
 }
 

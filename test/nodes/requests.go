@@ -124,6 +124,7 @@ func (d Document) Replace(id string, body Object) Object {
 // Transact sends a cluster-wide transaction, and returns its index.
 func (c *Cluster) Transact(ctx context.Context, node int, requestID string, commands ...Object) (int64, error) {
 	var result struct{ TransactionIndex int64 }
-	err := c.Do(ctx, node, "POST bulk_docs?raft-request-id="+url.QueryEscape(requestID), Object{"TransactionMode": "ClusterWide", "Commands": commands}, &result)
+	err := c.Do(ctx, node, "POST bulk_docs?raft-request-id="+url.QueryEscape(requestID),
+		Object{"TransactionMode": "ClusterWide", "Commands": commands}, &result)
 	return result.TransactionIndex, err
 }

@@ -23,7 +23,8 @@ func (c *Cluster) startInProcess(m *nodeState) *instance {
 	}
 	clients, peers := c.listen(), c.listen()
 	n, err := node.Start(node.Options{
-		Config: cfg, Logger: slog.New(slog.NewTextHandler(m.log, nil)), Version: "test", FS: m.disk, URL: m.publicURL, Listeners: []net.Listener{clients},
+		Config: cfg, Logger: slog.New(slog.NewTextHandler(m.log, nil)), Version: "test", FS: m.disk, URL: m.publicURL,
+		Listeners:   []net.Listener{clients},
 		ListenNodes: func(string) (net.Listener, string, error) { return peers, m.publicTCP, nil },
 	})
 	if err != nil {
@@ -53,7 +54,8 @@ func (c *Cluster) tryProcess(m *nodeState) *instance {
 	in := &instance{http: clients.Addr().String(), tcp: peers.Addr().String()}
 	clients.Close()
 	peers.Close()
-	cmd := exec.Command(c.options.Binary, append([]string{"serve", "--ServerUrl=http://" + in.http, "--ServerUrl.Tcp=tcp://" + in.tcp}, m.settings...)...)
+	cmd := exec.Command(c.options.Binary,
+		append([]string{"serve", "--ServerUrl=http://" + in.http, "--ServerUrl.Tcp=tcp://" + in.tcp}, m.settings...)...)
 	cmd.Stderr = m.log
 	out, err := cmd.StdoutPipe()
 	if err == nil {

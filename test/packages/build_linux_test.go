@@ -47,9 +47,16 @@ func TestVersion_IsTheSameInEveryBuild(t *testing.T) {
 		{"make with a name", `GOBIN=$PWD make -C "$1" install VERSION=nightly >&2; ./rookery version`, "rookery nightly "},
 		{"go build", `go build -C "$1" -buildvcs=auto -o "$PWD" ./cmd/rookery; ./rookery version`, "rookery " + version + " "},
 		{"go build in an archive", `git -C "$1" archive HEAD | tar -x; go build -buildvcs=auto ./cmd/rookery; ./rookery version`, "rookery " + version + " "},
-		{"make tar in an archive", `git -C "$1" archive HEAD | tar -x; make tar >&2; TZ=UTC tar -tvf bin/packages/*.tar.gz`, "2026-01-31 12:00 rookery-" + version + "-linux"},
+		{
+			"make tar in an archive",
+			`git -C "$1" archive HEAD | tar -x; make tar >&2; TZ=UTC tar -tvf bin/packages/*.tar.gz`,
+			"2026-01-31 12:00 rookery-" + version + "-linux",
+		},
 		{"go install", fromProxy + `GOBIN=$PWD go install ` + module + `/cmd/rookery@$3; ./rookery version`, "rookery " + version + " "},
-		{"embedded", fromProxy + `go mod init example.com/shop; go mod edit -require ` + module + `@$3; echo "$4" >main.go; go run -mod=mod .`, `"RookeryVersion":"` + version + `"`},
+		{
+			"embedded", fromProxy + `go mod init example.com/shop; go mod edit -require ` + module + `@$3; echo "$4" >main.go; go run -mod=mod .`,
+			`"RookeryVersion":"` + version + `"`,
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			wantContains(t, sh(t, t.TempDir(), c.script, dir, proxy, version, embedding), c.want)

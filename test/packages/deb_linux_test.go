@@ -26,9 +26,12 @@ func TestDeb_InstallsUpgradesAndLeavesTheData(t *testing.T) {
 
 	install(t, root, older+"/older.deb")
 	wantContains(t, systemctlCalls(), "daemon-reload", "restart rookery.service")
-	wantContains(t, shInRoot(t, root, `dpkg --verify rookery; test -L /etc/systemd/system/multi-user.target.wants/rookery.service; rookery version`), "rookery "+tag+" ")
-	wantContains(t, shInRoot(t, root, `zcat /usr/share/man/man1/rookery-serve.1.gz; cat /usr/share/bash-completion/completions/rookery`), ".SH NAME", "__start_rookery")
-	wantContains(t, shInRoot(t, root, `cat /usr/share/doc/rookery/copyright`), "Apache License", "The Go Authors", "go.etcd.io/raft/v3 v", "modernc.org/libquickjs v", "svelte")
+	wantContains(t, shInRoot(t, root, `dpkg --verify rookery; test -L /etc/systemd/system/multi-user.target.wants/rookery.service; rookery version`),
+		"rookery "+tag+" ")
+	wantContains(t, shInRoot(t, root, `zcat /usr/share/man/man1/rookery-serve.1.gz; cat /usr/share/bash-completion/completions/rookery`),
+		".SH NAME", "__start_rookery")
+	wantContains(t, shInRoot(t, root, `cat /usr/share/doc/rookery/copyright`), "Apache License", "The Go Authors",
+		"go.etcd.io/raft/v3 v", "modernc.org/libquickjs v", "svelte")
 	stop := readService(t, root, debianUnit).start(t)
 	plainUser.exercise(t, plainShop)
 	for _, url := range []string{"http://127.0.0.1:8080", "http://[::1]:8080"} {

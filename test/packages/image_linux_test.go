@@ -45,7 +45,8 @@ func (c container) command(t *testing.T, args []string, env ...string) *exec.Cmd
 		t.Fatalf("the user is %q", c.Config.User)
 	}
 	return &exec.Cmd{
-		Path: args[0], Args: args, Dir: c.Config.WorkingDir, Env: slices.Concat(c.Config.Env, env), SysProcAttr: &syscall.SysProcAttr{Chroot: c.root, Credential: &credential},
+		Path: args[0], Args: args, Dir: c.Config.WorkingDir, Env: slices.Concat(c.Config.Env, env),
+		SysProcAttr: &syscall.SysProcAttr{Chroot: c.root, Credential: &credential},
 	}
 }
 

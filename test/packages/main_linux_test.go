@@ -134,5 +134,6 @@ func newDebian(t *testing.T) string {
 // shInRoot is like sh, but runs the script in a chroot.
 func shInRoot(t *testing.T, root, script string, args ...string) string {
 	t.Helper()
-	return sh(t, "/", `exec chroot "$@"`, append([]string{root, "/usr/bin/env", "-i", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "bash", "-euc", script, "bash"}, args...)...)
+	return sh(t, "/", `exec chroot "$@"`,
+		append([]string{root, "/usr/bin/env", "-i", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "bash", "-euc", script, "bash"}, args...)...)
 }

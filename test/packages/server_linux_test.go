@@ -93,7 +93,8 @@ func (u apiUser) exercise(t *testing.T, record string) {
 	store, err := client.Open(ctx, client.Config{URLs: []string{u.url}, Database: "Shop", HTTPClient: u.http})
 	must(t, err)
 	defer store.Close(ctx)
-	_, err = client.All(client.Query[map[string]any](ctx, store.Session(), "from Orders as o where o.Freight > 100 select { Twice: o.Freight * 2 }", client.WaitForNonStale(time.Minute)))
+	_, err = client.All(client.Query[map[string]any](ctx, store.Session(),
+		"from Orders as o where o.Freight > 100 select { Twice: o.Freight * 2 }", client.WaitForNonStale(time.Minute)))
 	must(t, err)
 	wait := func(operation *client.Operation, err error) {
 		t.Helper()
@@ -103,7 +104,9 @@ func (u apiUser) exercise(t *testing.T, record string) {
 	}
 	folder := client.Backup{Folder: "nightly"}
 	wait(store.Backups().Create(ctx, folder))
-	_, err = store.Backups().Schedule(ctx, client.BackupSchedule{Backup: client.Backup{Folder: "yearly"}, Name: "yearly", Full: "0 2 1 1 *", TimeZone: "Asia/Tokyo"})
+	_, err = store.Backups().Schedule(ctx, client.BackupSchedule{
+		Backup: client.Backup{Folder: "yearly"}, Name: "yearly", Full: "0 2 1 1 *", TimeZone: "Asia/Tokyo",
+	})
 	must(t, err)
 	wait(store.Compact(ctx, "Shop"))
 	wantContains(t, u.want(t, http.StatusOK, "GET", "/studio/", ""), "<title>")

@@ -51,7 +51,9 @@ func (s service) start(t *testing.T, wrapper ...string) (stop func()) {
 
 	args := slices.Concat(wrapper, []string{sh(t, "/", "command -v chroot"), "--userspec=" + owner, s.root}, strings.Fields(s.keys["ExecStart"][0]))
 	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Env = slices.Concat(s.keys["Environment"], assignments(t, s.root+strings.TrimPrefix(s.keys["EnvironmentFile"][0], "-")), []string{"NOTIFY_SOCKET=@rookery-test"})
+	cmd.Env = slices.Concat(s.keys["Environment"],
+		assignments(t, s.root+strings.TrimPrefix(s.keys["EnvironmentFile"][0], "-")),
+		[]string{"NOTIFY_SOCKET=@rookery-test"})
 	stop = serve(t, cmd)
 
 	must(t, manager.SetDeadline(time.Now().Add(time.Minute)))
@@ -77,7 +79,8 @@ func systemCalls(t *testing.T, list string) (calls []string) {
 
 func TestUnit_IsValidAndConfined(t *testing.T) {
 	root := t.TempDir()
-	sh(t, root, `dpkg-deb --extract "$1" .; for name in sysinit network-online; do echo '[Unit]' >usr/lib/systemd/system/$name.target; done`, packageFile(t, "*.deb"))
+	sh(t, root, `dpkg-deb --extract "$1" .; for name in sysinit network-online; do echo '[Unit]' >usr/lib/systemd/system/$name.target; done`,
+		packageFile(t, "*.deb"))
 	if out := sh(t, root, `systemd-analyze verify --man=no --root="$PWD" rookery.service 2>&1`); out != "" {
 		t.Errorf("systemd-analyze verify:\n%s", out)
 	}

@@ -87,7 +87,8 @@ func RecordBackups(root, name, binary string, progress io.Writer) (err error) {
 		}
 	}
 	dir := filepath.Join(temporary, "backups")
-	if err := errors.Join(writeBackups(binary, filepath.Join(temporary, "data"), dir), os.MkdirAll(filepath.Dir(archive), 0o755)); err != nil {
+	if err := errors.Join(writeBackups(binary, filepath.Join(temporary, "data"), dir),
+		os.MkdirAll(filepath.Dir(archive), 0o755)); err != nil {
 		return err
 	}
 	if err := pack(dir, archive); err != nil {
@@ -169,7 +170,8 @@ func (b *recordedBackup) backUp(s *server, dir string, stage int) (err error) {
 func (b *recordedBackup) define(s *server, dir string, continuous bool) error {
 	const rarely = "0 0 29 2 */7"
 	task := map[string]any{
-		"TaskId": b.task, "Name": b.Folder, "BackupType": b.Type, "FullBackupFrequency": rarely, "IncrementalBackupFrequency": rarely, "Continuous": continuous,
+		"TaskId": b.task, "Name": b.Folder, "BackupType": b.Type, "FullBackupFrequency": rarely,
+		"IncrementalBackupFrequency": rarely, "Continuous": continuous,
 		"LocalSettings": map[string]string{"FolderPath": dir},
 	}
 	if b.Key != "" {

@@ -132,7 +132,8 @@ func requestsForDocuments(s *server, database string) ([]string, error) {
 		}
 	}
 	if database == "Shop" { // the remains of deleted documents
-		all = append(all, "GET "+base+"/revisions?id=products/gone", "GET "+base+"/revisions?id=secrets/1", "GET "+base+"/docs?id=products/gone")
+		all = append(all, "GET "+base+"/revisions?id=products/gone", "GET "+base+"/revisions?id=secrets/1",
+			"GET "+base+"/docs?id=products/gone")
 	}
 	return all, nil
 }

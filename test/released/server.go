@@ -22,7 +22,9 @@ const (
 
 // encryptionArgs allows encrypted databases without TLS, and on machines where memory cannot be
 // locked.
-var encryptionArgs = []string{"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true"}
+var encryptionArgs = []string{
+	"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true",
+}
 
 // server is a running process of the binary under test. It listens on 127.0.0.1.
 type server struct {

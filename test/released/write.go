@@ -42,7 +42,8 @@ func writeStopped(binary, dir string, lines []string, queries []query) error {
 		}
 	}
 	if err := errors.Join(
-		s.awaitResponse("/databases/Shop/timeseries/stats?docId=users/1", `"HeartRate@ByDay","NumberOfEntries":40,`, `"HeartRate@ByMonth","NumberOfEntries":2,`),
+		s.awaitResponse("/databases/Shop/timeseries/stats?docId=users/1", `"HeartRate@ByDay","NumberOfEntries":40,`,
+			`"HeartRate@ByMonth","NumberOfEntries":2,`),
 		s.awaitResponse("/databases/Shop/timeseries/stats?docId=users/2", `"Steps@ByMonth"`, `"INC:Clicks@ByMonth"`),
 		runQueries(s, queries, "Shop", "Small", "Secret", "Sample"),
 	); err != nil {
@@ -122,7 +123,10 @@ func writeKilled(binary, dir string, queries []query) error {
 	for i, name := range names {
 		for _, r := range [][3]string{
 			{"PUT", "/admin/databases?name=" + name, fmt.Sprintf(`{"DatabaseName":%q,"Encrypted":%t}`, name, name == "KilledSecret")},
-			{"PUT", "/databases/" + name + "/indexes", `{"Indexes":[{"Name":"Entries/ByAmount","Maps":["map('Entries', e => ({ Amount: e.Amount }))"]}]}`},
+			{
+				"PUT", "/databases/" + name + "/indexes",
+				`{"Indexes":[{"Name":"Entries/ByAmount","Maps":["map('Entries', e => ({ Amount: e.Amount }))"]}]}`,
+			},
 			{"POST", "/databases/" + name + "/admin/revisions/config", `{"Default":{}}`},
 		} {
 			if _, err := s.must(r[0], r[1], r[2]); err != nil {
@@ -148,7 +152,8 @@ func writeEntries(s *server, database string, acknowledged *atomic.Int64) {
 	defer pause.Stop()
 	for n := int64(0); ; n++ {
 		id := fmt.Sprintf("entries/%d", n%killedEntries)
-		document := fmt.Sprintf(`{"Kind":%q,"Amount":%d,"Round":%d,"@metadata":{"@collection":"Entries"}}`, []string{"in", "out"}[n%2], n*7%101, n/killedEntries)
+		document := fmt.Sprintf(`{"Kind":%q,"Amount":%d,"Round":%d,"@metadata":{"@collection":"Entries"}}`,
+			[]string{"in", "out"}[n%2], n*7%101, n/killedEntries)
 		counter := fmt.Sprintf(`{"Documents":[{"DocumentId":%q,"Operations":[{"Type":"Increment","CounterName":"writes"}]}]}`, id)
 		if _, err := s.must("PUT", "/databases/"+database+"/docs?id="+id, document); err != nil {
 			return
@@ -180,7 +185,8 @@ func checkAcknowledged(binary, dir string, names []string, acknowledged []atomic
 	defer s.kill()
 	for i, name := range names {
 		last := acknowledged[i].Load() - 1
-		if err := s.awaitResponse(fmt.Sprintf("/databases/%s/docs?id=entries/%d", name, last%killedEntries), fmt.Sprintf(`"Round":%d`, last/killedEntries)); err != nil {
+		if err := s.awaitResponse(fmt.Sprintf("/databases/%s/docs?id=entries/%d", name, last%killedEntries),
+			fmt.Sprintf(`"Round":%d`, last/killedEntries)); err != nil {
 			return err
 		}
 	}

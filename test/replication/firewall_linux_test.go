@@ -70,7 +70,8 @@ func TestFirewall_OnlyTheInnerSideConnects(t *testing.T) {
 	startIn := func(space, address string) *server {
 		runProgram(t, "", "ip", "-n", space, "address", "add", address+"/24", "dev", "wire")
 		runProgram(t, "", "ip", "-n", space, "link", "set", "wire", "up")
-		return start(t, []string{"ip", "netns", "exec", space}, "--secure", "--ServerUrl=https://"+address+":8080", "--Outgoing.AllowedHosts=10.99.0.0/24").withShop()
+		return start(t, []string{"ip", "netns", "exec", space}, "--secure", "--ServerUrl=https://"+address+":8080",
+			"--Outgoing.AllowedHosts=10.99.0.0/24").withShop()
 	}
 	outer, inner := startIn(outerSpace, "10.99.0.1"), startIn(innerSpace, "10.99.0.2")
 	outer.run("replication", "add", outer.shop, inner.shop, "--to-cert="+inner.cert)

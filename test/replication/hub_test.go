@@ -36,7 +36,8 @@ func TestFilters_GiveEachSinkItsOwnDocuments(t *testing.T) {
 	if out := one.run("document", "counter", "list", one.shop, "products/1"); !strings.Contains(out, "Likes") {
 		t.Errorf("the counter has not followed its document: %s", out)
 	}
-	if out := hub.run("replication", "hub", "sinks", hub.shop, "stores", "-o", "ndjson"); strings.Count(out, "\n") != 2 || !strings.Contains(out, `"AccessName":"two"`) {
+	if out := hub.run("replication", "hub", "sinks", hub.shop, "stores", "-o", "ndjson"); strings.Count(out, "\n") != 2 ||
+		!strings.Contains(out, `"AccessName":"two"`) {
 		t.Errorf("the sinks are %s", out)
 	}
 }
@@ -205,7 +206,9 @@ func TestHubAndSink_SeveralConnectionsApplyEachChangeOnce(t *testing.T) {
 		sink.await(node, "sum", 1)
 	}
 	const writes = 40
-	increment := nodes.Object{"Documents": []nodes.Object{{"DocumentId": "sum", "Operations": []nodes.Object{{"Type": "Increment", "CounterName": "n", "Delta": 1}}}}}
+	increment := nodes.Object{
+		"Documents": []nodes.Object{{"DocumentId": "sum", "Operations": []nodes.Object{{"Type": "Increment", "CounterName": "n", "Delta": 1}}}},
+	}
 	var writers sync.WaitGroup
 	for side, g := range []testCluster{hub, sink} {
 		for node := range nodes.Count {

@@ -28,7 +28,8 @@ func startSSH(t *testing.T) (dir string) {
 		must(t, os.MkdirAll("/run/sshd", 0o755)) // sshd refuses to start without it
 	}
 	address, stop := outside.Start(t, func(port string) *exec.Cmd {
-		return exec.Command(sshd, "-D", "-e", "-f", os.DevNull, "-h", in("host"), "-o", "ListenAddress=127.0.0.1:"+port, "-o", "AuthorizedKeysFile="+in("id.pub"),
+		return exec.Command(sshd, "-D", "-e", "-f", os.DevNull, "-h", in("host"), "-o", "ListenAddress=127.0.0.1:"+port,
+			"-o", "AuthorizedKeysFile="+in("id.pub"),
 			"-o", "StrictModes=no", "-o", "PidFile=none", "-o", "PasswordAuthentication=no", "-o", "KbdInteractiveAuthentication=no")
 	})
 	t.Cleanup(func() { stop() })

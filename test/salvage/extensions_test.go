@@ -148,7 +148,8 @@ func wantLostAttachmentsReported(t testing.TB, e *salvagetest.Fixture, copied sa
 		id, rest, _ := strings.Cut(rest, ": ")
 		name, _, _ := strings.Cut(rest, " (")
 		saved := func(fact string) bool { _, ok := copied[fact]; return ok }
-		if !is || saved(fact) || !slices.ContainsFunc(slices.Collect(maps.Keys(e.Current)), func(f string) bool { return strings.HasPrefix(f, "document "+id+" ") && saved(f) }) {
+		if !is || saved(fact) ||
+			!slices.ContainsFunc(slices.Collect(maps.Keys(e.Current)), func(f string) bool { return strings.HasPrefix(f, "document "+id+" ") && saved(f) }) {
 			continue
 		}
 		if !slices.ContainsFunc(report.DamagedValues, func(d salvage.ValueDamage) bool { return d.ID == id && strings.Contains(d.Reason, name) }) {

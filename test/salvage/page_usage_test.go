@@ -112,7 +112,8 @@ func TestRun_ListsOutdatedPages(t *testing.T) {
 		got := salvagePages(t, nil, log...)
 		got.wantOnly(t, what, "a", "")
 		if got.report.Journals.Outdated != outdated || got.listsDamaged(10) != (outdated > 0) || got.report.Rows.Uncertain != 1 {
-			t.Errorf("%s: got %d pages outdated, %+v, %d rows uncertain", what, got.report.Journals.Outdated, got.report.DamagedPages, got.report.Rows.Uncertain)
+			t.Errorf("%s: got %d pages outdated, %+v, %d rows uncertain", what, got.report.Journals.Outdated,
+				got.report.DamagedPages, got.report.Rows.Uncertain)
 		}
 	}
 	a := func() journalChange { return newPage(longRun(t, 10, 5, "a")) }

@@ -24,7 +24,8 @@ func TestRun_CountsUnknownKinds(t *testing.T) {
 		[]byte("no row at all"), nil,
 	)
 	got := run(t, disk)
-	if unknown := got.report.Rows.Unknown; unknown["9"] != (salvage.Count{Count: 2, Bytes: int64(len(long) + 9)}) || unknown["200"].Count != 1 || len(unknown) != 2 {
+	if unknown := got.report.Rows.Unknown; unknown["9"] != (salvage.Count{Count: 2, Bytes: int64(len(long) + 9)}) ||
+		unknown["200"].Count != 1 || len(unknown) != 2 {
 		t.Errorf("unknown kinds: got %+v", unknown)
 	}
 	if got.report.Rows.Extensions["attachments"].Count != 1 {

@@ -100,7 +100,8 @@ func (o outcome) wantNothingInvented(t testing.TB, d *salvagetest.Database) {
 		}
 	}
 	if int64(len(o.documents)) != o.report.Documents.Documents || int64(len(o.deleted)) != o.report.Deleted.Documents {
-		t.Errorf("the report counts %d and %d documents, there are %d and %d", o.report.Documents.Documents, o.report.Deleted.Documents, len(o.documents), len(o.deleted))
+		t.Errorf("the report counts %d and %d documents, there are %d and %d", o.report.Documents.Documents,
+			o.report.Deleted.Documents, len(o.documents), len(o.deleted))
 	}
 }
 

@@ -67,5 +67,7 @@ func scheduleServerWideBackup(c *client, _ string) state.Command {
 		}
 		return state.DeleteServerWideBackup{ID: all[0].ID}
 	}
-	return state.PutServerWideBackup{Backup: state.ServerWideBackup{Backup: state.Backup{Name: "all", ByOperator: true, Definition: yearlyBackup}, Excluded: []string{"side0"}}}
+	return state.PutServerWideBackup{
+		Backup: state.ServerWideBackup{Backup: state.Backup{Name: "all", ByOperator: true, Definition: yearlyBackup}, Excluded: []string{"side0"}},
+	}
 }

@@ -97,7 +97,8 @@ func (w *world) divergence(size int) string {
 			return fmt.Sprintf("%s is at %s, %s at %s", holders[0].address, firstState, n.address, currentState)
 		}
 		if text != first {
-			return fmt.Sprintf("%s and %s have different documents:\n%s\n%s\n%s", holders[0].address, n.address, lineDifference(first, text), describeKnowledge(holders[0].current()), describeKnowledge(l))
+			return fmt.Sprintf("%s and %s have different documents:\n%s\n%s\n%s", holders[0].address, n.address,
+				lineDifference(first, text), describeKnowledge(holders[0].current()), describeKnowledge(l))
 		}
 	}
 	return ""

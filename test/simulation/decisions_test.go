@@ -81,7 +81,9 @@ var proposals = []func(c *client, name string) state.Command{
 		return state.PutRecordFields{Name: name, Fields: json.RawMessage(`{"Refresh":{"Disabled":true}}`)}
 	},
 	func(c *client, name string) state.Command {
-		return state.PutIndexes{Name: name, Static: json.RawMessage(fmt.Sprintf(`{"i%d":{"Name":"i%d","Maps":["from d in docs select new { d.v }"]}}`, c.number%3, c.number%3))}
+		return state.PutIndexes{
+			Name: name, Static: json.RawMessage(fmt.Sprintf(`{"i%d":{"Name":"i%d","Maps":["from d in docs select new { d.v }"]}}`, c.number%3, c.number%3)),
+		}
 	},
 	func(c *client, _ string) state.Command {
 		return state.PutCode{Kind: state.Sorters, Put: json.RawMessage(fmt.Sprintf(`{"s%d":{"Name":"s%d","Code":"x"}}`, c.number%3, c.number%3))}
@@ -111,7 +113,8 @@ var proposals = []func(c *client, name string) state.Command{
 		return values.DeleteCompareExchange{Name: dbName, Key: "none", Index: uint64(c.number)}
 	},
 	func(c *client, _ string) state.Command {
-		cmd, err := values.NewPutCompareExchange(dbName, fmt.Sprint("short/", c.number), 0, []byte("1"), json.RawMessage(`{"@expires":"2000-01-01T00:00:10.0000000Z"}`))
+		cmd, err := values.NewPutCompareExchange(dbName, fmt.Sprint("short/", c.number), 0, []byte("1"),
+			json.RawMessage(`{"@expires":"2000-01-01T00:00:10.0000000Z"}`))
 		if err != nil {
 			panic(err)
 		}

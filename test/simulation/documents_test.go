@@ -143,7 +143,9 @@ func deleteEntry(c *client) error {
 		return errSkipped
 	}
 	return c.w.model.delete(f, func() error {
-		return c.do(&database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: "heart", Deletes: []bundle.SeriesRange{{From: entryTime(number), To: entryTime(number)}}}})
+		return c.do(&database.ChangeSeries{
+			In: bundle.SeriesChange{ID: id, Name: "heart", Deletes: []bundle.SeriesRange{{From: entryTime(number), To: entryTime(number)}}},
+		})
 	})
 }
 

@@ -87,10 +87,13 @@ func (w *world) createETLTask() {
 	ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
 	defer cancel()
 	l := w.nodes[0].current()
-	to := connection.String{Name: etlTask, Type: connection.Raven, RavenSettings: connection.RavenSettings{Database: "copy", URLs: []string{"https://copy.invalid"}}}
+	to := connection.String{
+		Name: etlTask, Type: connection.Raven, RavenSettings: connection.RavenSettings{Database: "copy", URLs: []string{"https://copy.invalid"}},
+	}
 	_, err := l.Ongoing().PutConnectionString(ctx, "", dbName, to, false)
 	if err == nil {
-		_, err = l.Ongoing().PutETL(ctx, "", dbName, 0, fmt.Appendf(nil, `{"Name":%q,"ConnectionStringName":%[1]q,"Transforms":[{"Name":"all","Collections":["Orders"]}]}`, etlTask))
+		_, err = l.Ongoing().PutETL(ctx, "", dbName, 0,
+			fmt.Appendf(nil, `{"Name":%q,"ConnectionStringName":%[1]q,"Transforms":[{"Name":"all","Collections":["Orders"]}]}`, etlTask))
 	}
 	if err != nil {
 		w.t.Fatal(err)

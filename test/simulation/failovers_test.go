@@ -136,7 +136,8 @@ func (w *world) notHealthy() string {
 		l := n.current()
 		view := l.Cluster().State()
 		d, _ := view.Database(dbName)
-		if slices.ContainsFunc(view.Nodes, func(n state.Node) bool { return n.IsAway() }) || len(d.Topology.Members) < len(w.nodes) || l.Cluster().Leadership().Leader == "" {
+		if slices.ContainsFunc(view.Nodes, func(n state.Node) bool { return n.IsAway() }) ||
+			len(d.Topology.Members) < len(w.nodes) || l.Cluster().Leadership().Leader == "" {
 			return n.address + " misses a member"
 		}
 	}
@@ -200,7 +201,8 @@ func TestFailovers(t *testing.T) {
 			return gaps[int(share*float64(len(gaps)-1))].Round(time.Millisecond)
 		}
 		inTime, _ := slices.BinarySearch(gaps, gapMax+1)
-		t.Logf("%d failovers: the next batch after %v (p50), %v (p99), %v (worst), %d times after more than %v", len(gaps), percentile(0.5), percentile(0.99), percentile(1), len(gaps)-inTime, gapMax)
+		t.Logf("%d failovers: the next batch after %v (p50), %v (p99), %v (worst), %d times after more than %v",
+			len(gaps), percentile(0.5), percentile(0.99), percentile(1), len(gaps)-inTime, gapMax)
 		t.Logf("%d documents delivered, %d of them again as they were not confirmed", items, repeats)
 	}
 }

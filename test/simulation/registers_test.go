@@ -32,7 +32,9 @@ func (w *world) stamp() time.Duration {
 }
 
 func (c *client) beginOp(group string) histories.Op {
-	return histories.Op{Client: fmt.Sprint("client ", c.number), Group: group, Begin: c.w.stamp(), Reads: map[string]int{}, Writes: map[string]int{}, Final: c.final}
+	return histories.Op{
+		Client: fmt.Sprint("client ", c.number), Group: group, Begin: c.w.stamp(), Reads: map[string]int{}, Writes: map[string]int{}, Final: c.final,
+	}
 }
 
 func (c *client) record(op histories.Op, outcome histories.Outcome) {

@@ -182,7 +182,8 @@ func TestRepeats(t *testing.T) {
 	for i := range uint64(*seedsFlag) {
 		if seed := *firstFlag + i; seed%40 == 0 {
 			if one, other := runSeed(t, "TestSeed", seed), runSeed(t, "TestSeed", seed); one.trace != other.trace {
-				t.Errorf("seed %d ends with %s and with %s: something depends on the clock, or on the order of a map whose keys are pointers", seed, one.trace, other.trace)
+				t.Errorf("seed %d ends with %s and with %s: something depends on the clock, or on the order of a map whose keys are pointers",
+					seed, one.trace, other.trace)
 			}
 		}
 	}

@@ -21,7 +21,9 @@ var taskActions = []action{
 var taskNames = []string{"Expiration", "ConflictResolution", "Refresh", "TimeSeriesPolicies"}
 
 func putExpiring(c *client) error {
-	return c.do(&database.Put{In: docstore.Put{ID: fmt.Sprint("expiring/", c.number), Data: c.parseDoc(`{"@metadata":{"@collection":"Expiring","@expires":"1990-01-01T00:00:00Z"}}`)}})
+	return c.do(&database.Put{
+		In: docstore.Put{ID: fmt.Sprint("expiring/", c.number), Data: c.parseDoc(`{"@metadata":{"@collection":"Expiring","@expires":"1990-01-01T00:00:00Z"}}`)},
+	})
 }
 
 func changeTask(c *client) error {

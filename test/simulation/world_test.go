@@ -171,7 +171,10 @@ func (n *node) current() *process {
 // start starts a process on n's disk. The process may die immediately.
 func (n *node) start() {
 	w := n.w
-	cfg, _, err := config.Parse(append(w.observerSettings(), "--DataDir="+dataDir, "--Security.UnsecuredAccessAllowed=Local", "--Cluster.ElectionTimeoutInMs=300", "--Cluster.CompareExchangeExpiredDeleteFrequencyInSec=5"), nil, nil)
+	cfg, _, err := config.Parse(append(w.observerSettings(), "--DataDir="+dataDir,
+		"--Security.UnsecuredAccessAllowed=Local", "--Cluster.ElectionTimeoutInMs=300",
+		"--Cluster.CompareExchangeExpiredDeleteFrequencyInSec=5"),
+		nil, nil)
 	if err != nil {
 		w.t.Fatal(err)
 	}

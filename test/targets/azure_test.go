@@ -17,7 +17,9 @@ func withToken(t *testing.T, d objstore.Destination, permissions string, validFo
 	t.Helper()
 	key, err := container.NewSharedKeyCredential(azureAccount, azureKey)
 	must(t, err)
-	token, err := sas.BlobSignatureValues{ContainerName: d.Azure.StorageContainer, Permissions: permissions, ExpiryTime: time.Now().UTC().Add(validFor)}.SignWithSharedKey(key)
+	token, err := sas.BlobSignatureValues{
+		ContainerName: d.Azure.StorageContainer, Permissions: permissions, ExpiryTime: time.Now().UTC().Add(validFor),
+	}.SignWithSharedKey(key)
 	must(t, err)
 	d.Azure = new(*d.Azure)
 	d.Azure.AccountKey, d.Azure.SasToken = "", "?"+token.Encode()

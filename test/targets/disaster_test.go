@@ -121,7 +121,10 @@ func TestServer_RestoresFromEachTargetAfterLosingEverything(t *testing.T) {
 
 			second := startNode(t)
 			for name, settings := range (object{"S3": s3, "Azure": azure, "Sftp": sftp}) {
-				second.awaitOperation("", second.ok("POST /admin/restore/database", object{"Type": name, "DatabaseName": name, "Settings": settings, "BackupEncryptionSettings": encryption}))
+				second.awaitOperation("",
+					second.ok("POST /admin/restore/database", object{
+						"Type": name, "DatabaseName": name, "Settings": settings, "BackupEncryptionSettings": encryption,
+					}))
 				if got := second.documents(name); !slices.Equal(got, want) {
 					t.Errorf("restored from %s: %q, want %q", name, got, want)
 				}
@@ -175,7 +178,9 @@ func TestServer_LocksItsFilesWithASecretThatCannotDelete(t *testing.T) {
 	must(t, os.WriteFile(secrets+"/backup/s3", text, 0o600))
 	startNode(t, "--Security.SecretsDirectory="+secrets).backUp(object{
 		"Name": "locked", "BackupType": "Snapshot", "FullBackupFrequency": "0 0 29 2 *", "ObjectLockFor": "01:00:00",
-		"S3Settings": objstore.S3Settings{CustomServerURL: role.CustomServerURL, BucketName: role.BucketName, RemoteFolderName: role.RemoteFolderName, SecretName: "backup/s3"},
+		"S3Settings": objstore.S3Settings{
+			CustomServerURL: role.CustomServerURL, BucketName: role.BucketName, RemoteFolderName: role.RemoteFolderName, SecretName: "backup/s3",
+		},
 	}, []byte("x"))
 	to := open(t, options(), d)
 	names, err := list(t, to)

@@ -89,7 +89,9 @@ func TestS3_RunsTheScriptAgainAfterARefusal(t *testing.T) {
 	}
 	reader, writer := assumeRole(t, d, "s3:GetObject"), assumeRole(t, d, "s3:*")
 	provide(reader)
-	d.S3.AwsAccessKey, d.S3.AwsSecretKey, d.S3.Script = "", "", &objstore.Script{Exec: "cat", Arguments: `"` + file + `"`, TimeoutInMs: outside.WaitTimeout.Milliseconds()}
+	d.S3.AwsAccessKey, d.S3.AwsSecretKey, d.S3.Script = "", "", &objstore.Script{
+		Exec: "cat", Arguments: `"` + file + `"`, TimeoutInMs: outside.WaitTimeout.Milliseconds(),
+	}
 	o := options()
 	o.Programs = []string{"cat"}
 	to := open(t, o, d)

@@ -97,7 +97,9 @@ func minioCommand(_ *testing.T, dir, port string) *exec.Cmd {
 
 func s3Client(t *testing.T, address string) *minio.Core {
 	t.Helper()
-	c, err := minio.NewCore(address, &minio.Options{Creds: credentials.NewStaticV4(s3User, s3Secret, ""), Region: "us-east-1", Transport: outside.LoopbackOnly().Transport(nil)})
+	c, err := minio.NewCore(address, &minio.Options{
+		Creds: credentials.NewStaticV4(s3User, s3Secret, ""), Region: "us-east-1", Transport: outside.LoopbackOnly().Transport(nil),
+	})
 	must(t, err)
 	return c
 }
@@ -129,7 +131,8 @@ func azuriteCommand(_ *testing.T, dir, port string) *exec.Cmd {
 func newContainer(t *testing.T, address string) objstore.Destination {
 	t.Helper()
 	s := &objstore.AzureSettings{
-		CustomServerURL: "http://" + address + "/" + azureAccount, AccountName: azureAccount, AccountKey: azureKey, StorageContainer: newName(), RemoteFolderName: "my backups/é",
+		CustomServerURL: "http://" + address + "/" + azureAccount, AccountName: azureAccount, AccountKey: azureKey,
+		StorageContainer: newName(), RemoteFolderName: "my backups/é",
 	}
 	key, err := container.NewSharedKeyCredential(azureAccount, azureKey)
 	must(t, err)
@@ -169,7 +172,9 @@ var hostKey, secondHostKey, userKey = newEd25519Key(), newSSHKey(ecdsa.GenerateK
 
 func sshdCommand(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
-	for name, text := range map[string]string{"host": hostKey.text, "host2": secondHostKey.text, "users": string(ssh.MarshalAuthorizedKey(userKey.PublicKey()))} {
+	for name, text := range map[string]string{
+		"host": hostKey.text, "host2": secondHostKey.text, "users": string(ssh.MarshalAuthorizedKey(userKey.PublicKey())),
+	} {
 		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
 	args := []string{"-D", "-e", "-f", os.DevNull, "-h", dir + "/host", "-h", dir + "/host2"}

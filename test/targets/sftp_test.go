@@ -30,7 +30,8 @@ func TestSFTP_SignsInWithKeys(t *testing.T) {
 	}))
 	wantError[*objstore.InvalidError](t, try(func(s *objstore.SFTPSettings) { s.HostKeyFingerprint = other.fingerprint() }),
 		hostKey.fingerprint(), secondHostKey.fingerprint(), other.fingerprint(), "Another server")
-	wantError[*objstore.InvalidError](t, try(func(s *objstore.SFTPSettings) { s.HostKeyFingerprint = "" }), hostKey.fingerprint(), "set SftpSettings.HostKeyFingerprint")
+	wantError[*objstore.InvalidError](t, try(func(s *objstore.SFTPSettings) { s.HostKeyFingerprint = "" }),
+		hostKey.fingerprint(), "set SftpSettings.HostKeyFingerprint")
 
 	wantError[*objstore.RefusedError](t, try(func(s *objstore.SFTPSettings) { s.PrivateKey = other.text }), "sign in", "PrivateKey")
 	wantError[*objstore.InvalidError](t, try(func(s *objstore.SFTPSettings) { s.PrivateKey = "hunter2" }), "text of a private key file")
@@ -59,7 +60,8 @@ func passwordServer(t *testing.T, passwords *atomic.Int32) objstore.Destination 
 		}
 	}()
 	return objstore.Destination{SFTP: &objstore.SFTPSettings{
-		Host: "127.0.0.1", Port: portOf(l.Addr().String()), UserName: "ada", Password: "hunter2", HostKeyFingerprint: secondHostKey.fingerprint(), RemoteFolderName: "backups",
+		Host: "127.0.0.1", Port: portOf(l.Addr().String()), UserName: "ada", Password: "hunter2",
+		HostKeyFingerprint: secondHostKey.fingerprint(), RemoteFolderName: "backups",
 	}}
 }
 

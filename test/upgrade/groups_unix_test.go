@@ -20,7 +20,9 @@ func (u *upgrade) addReplica(from, to int) (await func()) {
 		u.t.Helper()
 		u.WaitUntil(request, func() error { return u.Do(u.t.Context(), node, request, in, nil) })
 	}
-	do(a, "PUT /admin/databases?raft-request-id=create-"+name+"&name="+name, nodes.Object{"DatabaseName": name, "Topology": nodes.Object{"Members": []string{nodes.Tag(from)}}})
+	do(a, "PUT /admin/databases?raft-request-id=create-"+name+"&name="+name, nodes.Object{
+		"DatabaseName": name, "Topology": nodes.Object{"Members": []string{nodes.Tag(from)}},
+	})
 	do(from, "PUT /databases/"+name+"/docs?id=first", nodes.Object{"Value": 1})
 	do(a, "PUT /admin/databases/node?raft-request-id=add-"+name+"&name="+name+"&node="+nodes.Tag(to), nil)
 	do(to, "GET /databases/"+name+"/docs?id=first", nil)

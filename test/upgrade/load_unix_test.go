@@ -177,7 +177,8 @@ func (l *load) check(t *testing.T, c *nodes.Cluster) {
 		}
 		return nil
 	})
-	t.Logf("all nodes have the %d documents and %d values that were acknowledged, and the digest %s", len(l.documents), len(l.values), slices.Collect(maps.Keys(digests))[0])
+	t.Logf("all nodes have the %d documents and %d values that were acknowledged, and the digest %s", len(l.documents),
+		len(l.values), slices.Collect(maps.Keys(digests))[0])
 }
 
 // digest returns a hash of a node's data. It returns an error if the node lacks an acknowledged

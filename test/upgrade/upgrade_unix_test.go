@@ -118,7 +118,8 @@ func (u *upgrade) settle(name string) {
 		id := fmt.Sprintf("load/step/%d/%d", u.steps, node)
 		ids = append(ids, id)
 		u.WaitUntil("node "+nodes.Tag(node)+" takes a write", func() error {
-			return errors.Join(u.saveAsNewClient(node, id+"/client"), u.Do(u.t.Context(), node, "POST bulk_docs", nodes.Batch(nodes.Put(id, nodes.Object{"Value": 1})), nil))
+			return errors.Join(u.saveAsNewClient(node, id+"/client"),
+				u.Do(u.t.Context(), node, "POST bulk_docs", nodes.Batch(nodes.Put(id, nodes.Object{"Value": 1})), nil))
 		})
 	}
 	for node := range nodes.Count {
@@ -169,7 +170,8 @@ func (u *upgrade) raiseClusterVersion() {
 	command := func(want string, args ...string) {
 		u.t.Helper()
 		u.WaitUntil(fmt.Sprintf("%v prints %q", args, want), func() error {
-			out, err := exec.CommandContext(u.t.Context(), *binaryFlag, slices.Concat([]string{"cluster"}, args, []string{"--output=table"})...).CombinedOutput()
+			out, err := exec.CommandContext(u.t.Context(), *binaryFlag,
+				slices.Concat([]string{"cluster"}, args, []string{"--output=table"})...).CombinedOutput()
 			if err != nil || !strings.Contains(string(out), want) {
 				return fmt.Errorf("%s%w", out, err)
 			}

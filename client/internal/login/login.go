@@ -51,7 +51,9 @@ func ParseKey(text string) (k *Key, ok bool) {
 	if err1 != nil || err2 != nil || len(id) != 16 || len(seed) != 32 || parts[3] != hex.EncodeToString(sum[:4]) {
 		return nil, false
 	}
-	return &Key{id: id, signer: ed25519.NewKeyFromSeed(mac(seed, []byte("rookery key 1 sign"))), proofKey: mac(seed, []byte("rookery key 1 proof"))}, true
+	return &Key{
+		id: id, signer: ed25519.NewKeyFromSeed(mac(seed, []byte("rookery key 1 sign"))), proofKey: mac(seed, []byte("rookery key 1 proof")),
+	}, true
 }
 
 // An Attempt holds the state of one login.

@@ -43,7 +43,8 @@ var fields = [...]field{
 }
 
 var shortcuts = map[string]string{
-	"@hourly": "0 * * * *", "@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@weekly": "0 0 * * 0", "@monthly": "0 0 1 * *", "@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *",
+	"@hourly": "0 * * * *", "@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@weekly": "0 0 * * 0",
+	"@monthly": "0 0 1 * *", "@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *",
 }
 
 const fiveFieldsHint = `use minute, hour, day of month, month and day of week, such as "0 2 * * *" for 02:00 every day`
@@ -80,7 +81,9 @@ func (t token) syntaxError(what, hint string) *SyntaxError {
 // matches no day of any year. The error is a *SyntaxError.
 func Parse(text string) (Schedule, error) {
 	if len(text) > textBytesMax {
-		return Schedule{}, &SyntaxError{Text: text[:32] + "…", Position: 1, What: fmt.Sprintf("it is longer than %d bytes", textBytesMax), Hint: fiveFieldsHint}
+		return Schedule{}, &SyntaxError{
+			Text: text[:32] + "…", Position: 1, What: fmt.Sprintf("it is longer than %d bytes", textBytesMax), Hint: fiveFieldsHint,
+		}
 	}
 	s, err := parse(text)
 	if err != nil {
@@ -107,7 +110,8 @@ func parse(text string) (s Schedule, err *SyntaxError) {
 	case len(tokens) < len(fields):
 		return s, token{offset: len(text)}.syntaxError("the "+fields[len(tokens)].name+" is missing", fiveFieldsHint)
 	case len(tokens) > len(fields):
-		return s, tokens[len(fields)].syntaxError(fmt.Sprintf("it has %d fields, and there are none for seconds or years", len(tokens)), fiveFieldsHint)
+		return s, tokens[len(fields)].syntaxError(fmt.Sprintf("it has %d fields, and there are none for seconds or years", len(tokens)),
+			fiveFieldsHint)
 	}
 	for i, into := range []*bitset{&s.minutes, &s.hours, &s.days, &s.months, &s.weekdays} {
 		if *into, err = fields[i].parseList(tokens[i]); err != nil {
@@ -150,7 +154,8 @@ func (f *field) parseItem(item token) (values bitset, err *SyntaxError) {
 	if hasStep {
 		n, err := strconv.ParseUint(stepToken.text, 10, 8)
 		if step = int(n); err != nil || step == 0 || step > f.high-f.low+1 {
-			return 0, stepToken.syntaxError(fmt.Sprintf("%q is not a step for the %s", stepToken.text, f.name), fmt.Sprintf("use 1 to %d", f.high-f.low+1))
+			return 0, stepToken.syntaxError(fmt.Sprintf("%q is not a step for the %s", stepToken.text, f.name),
+				fmt.Sprintf("use 1 to %d", f.high-f.low+1))
 		}
 	}
 	for value := low; value <= high; value += step {

@@ -32,7 +32,9 @@ func AppendPart(dst, text []byte, name string) (_ []byte, ok bool) {
 }
 
 func isPart(name string) bool {
-	for _, part := range [...]string{"Year", "Month", "Day", "Hour", "Minute", "Second", "Millisecond", "DayOfYear", "DayOfWeek", "Ticks", "Date"} {
+	for _, part := range [...]string{
+		"Year", "Month", "Day", "Hour", "Minute", "Second", "Millisecond", "DayOfYear", "DayOfWeek", "Ticks", "Date",
+	} {
 		if strings.EqualFold(part, name) {
 			return true
 		}

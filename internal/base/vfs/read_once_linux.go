@@ -44,7 +44,8 @@ func mincore(fd int, from int64, pageBytes int, cached []byte) error {
 	if err != nil {
 		return err
 	}
-	_, _, errno := unix.Syscall(unix.SYS_MINCORE, uintptr(unsafe.Pointer(&region[0])), uintptr(len(region)), uintptr(unsafe.Pointer(&cached[0])))
+	_, _, errno := unix.Syscall(unix.SYS_MINCORE, uintptr(unsafe.Pointer(&region[0])), uintptr(len(region)),
+		uintptr(unsafe.Pointer(&cached[0])))
 	if err := unix.Munmap(region); err != nil || errno == 0 {
 		return err
 	}

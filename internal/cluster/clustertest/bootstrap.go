@@ -19,7 +19,9 @@ import (
 // nodes are voters, and must be sorted by tag.
 func Bootstrap(t testing.TB, fs vfs.FS, dir, tag string, nodes ...state.Node) {
 	t.Helper()
-	text, err := json.Marshal(map[string]any{"Version": 1, "Index": 1, "ClusterID": "11111111-2222-4333-8444-555555555555", "TopologyEtag": 1, "Nodes": nodes})
+	text, err := json.Marshal(map[string]any{
+		"Version": 1, "Index": 1, "ClusterID": "11111111-2222-4333-8444-555555555555", "TopologyEtag": 1, "Nodes": nodes,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,8 +40,10 @@ func Bootstrap(t testing.TB, fs vfs.FS, dir, tag string, nodes ...state.Node) {
 		members.Voters = append(members.Voters, state.RaftID(n.Tag))
 	}
 	err = store.Save(raftstore.Batch{
-		Identity:  &raftstore.Identity{Tag: tag, RaftID: state.RaftID(tag)},
-		Snapshot:  &raftpb.Snapshot{Data: text, Metadata: &raftpb.SnapshotMetadata{Index: new(uint64(1)), Term: new(uint64(1)), ConfState: members}},
+		Identity: &raftstore.Identity{Tag: tag, RaftID: state.RaftID(tag)},
+		Snapshot: &raftpb.Snapshot{
+			Data: text, Metadata: &raftpb.SnapshotMetadata{Index: new(uint64(1)), Term: new(uint64(1)), ConfState: members},
+		},
 		HardState: &raftpb.HardState{Term: new(uint64(1)), Vote: new(uint64(0)), Commit: new(uint64(1))},
 	})
 	if err := errors.Join(err, env.Close()); err != nil {

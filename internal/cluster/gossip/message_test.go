@@ -10,12 +10,15 @@ import (
 
 func sample() []byte {
 	one, two := digestEntry{1, version{7, 8}}, digestEntry{1 << 63, version{1_800_000_000_000, 3}}
-	return (&message{fullDigest: true, versions: []digestEntry{one, two}, updates: []update{{two, 1500 * time.Millisecond, []byte("fine")}, {one, 0, nil}}}).encode()
+	return (&message{
+		fullDigest: true, versions: []digestEntry{one, two}, updates: []update{{two, 1500 * time.Millisecond, []byte("fine")}, {one, 0, nil}},
+	}).encode()
 }
 
 func TestDecodeMessage_Damaged(t *testing.T) {
 	whole := sample()
-	if m, err := decodeMessage(whole); err != nil || len(m.versions) != 2 || string(m.updates[0].payload) != "fine" || m.updates[0].age != 1500*time.Millisecond {
+	if m, err := decodeMessage(whole); err != nil || len(m.versions) != 2 || string(m.updates[0].payload) != "fine" ||
+		m.updates[0].age != 1500*time.Millisecond {
 		t.Fatalf("%+v, %v", m, err)
 	}
 	for n := range whole {

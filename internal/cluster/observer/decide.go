@@ -66,7 +66,8 @@ func (g *group) decide() *state.Change {
 func (g *group) finishReplacement() *state.Change {
 	for _, tag := range g.t.Members {
 		counterpart := g.t.Counterpart(tag)
-		if counterpart == "" || !g.isHealthy(tag) || slices.Contains(g.t.Members, counterpart) && g.t.Replacements[tag] == counterpart && g.isHealthy(counterpart) {
+		if counterpart == "" || !g.isHealthy(tag) ||
+			slices.Contains(g.t.Members, counterpart) && g.t.Replacements[tag] == counterpart && g.isHealthy(counterpart) {
 			continue
 		}
 		reason := fmt.Sprintf("node %s has replaced it", tag)
@@ -103,7 +104,10 @@ func (g *group) rescue() *state.Change {
 	}
 	for _, tag := range slices.Backward(g.t.Rehabs) {
 		if _, open := g.Nodes[tag].replica(g.d.Name); open && g.isHealthy(tag) {
-			return &state.Change{Action: state.ActionPromote, Node: tag, Reason: "no member is available, and this rehab responds; it may lack recent writes"}
+			return &state.Change{
+				Action: state.ActionPromote, Node: tag,
+				Reason: "no member is available, and this rehab responds; it may lack recent writes",
+			}
 		}
 	}
 	return nil
@@ -154,10 +158,15 @@ func (g *group) replace() *state.Change {
 		case spare == "":
 			return nil
 		case g.t.Replacements[tag] != "":
-			return &state.Change{Action: state.ActionRemove, Node: tag, Hard: g.o.HardDelete, Reason: fmt.Sprintf("it was to replace node %s, and %s", g.t.Counterpart(tag), f.Reason)}
+			return &state.Change{
+				Action: state.ActionRemove, Node: tag, Hard: g.o.HardDelete,
+				Reason: fmt.Sprintf("it was to replace node %s, and %s", g.t.Counterpart(tag), f.Reason),
+			}
 		case g.t.Counterpart(tag) == "":
 			g.load[spare]++
-			return &state.Change{Action: state.ActionReplace, Node: spare, Other: tag, Reason: fmt.Sprintf("it replaces node %s, which %s", tag, f.Reason)}
+			return &state.Change{
+				Action: state.ActionReplace, Node: spare, Other: tag, Reason: fmt.Sprintf("it replaces node %s, which %s", tag, f.Reason),
+			}
 		}
 	}
 	return nil
@@ -193,14 +202,19 @@ func (g *group) isHealthy(tag string) bool {
 func (g *group) failure(tag string, atLeast time.Duration) (f state.Demotion, ok bool) {
 	sample := g.Nodes[tag]
 	if elapsed := g.Now.Sub(sample.AwaySince); !sample.AwaySince.IsZero() && sample.Silent && elapsed >= atLeast {
-		return state.Demotion{Status: state.StatusNotResponding, Reason: fmt.Sprintf("has not responded for %v", roundToSeconds(elapsed))}, true
+		return state.Demotion{
+			Status: state.StatusNotResponding, Reason: fmt.Sprintf("has not responded for %v", roundToSeconds(elapsed)),
+		}, true
 	}
 	since, failed := sample.failedSince(g.d.Name)
 	if !failed || sample.Report == nil || g.Now.Sub(since) < atLeast {
 		return f, false
 	}
 	_, problem := StatusOf(g.d, tag, sample.Report)
-	return state.Demotion{Status: state.StatusFaulted, Reason: fmt.Sprintf("has accepted no writes for %v (%s)", roundToSeconds(g.Now.Sub(since)), strings.TrimSuffix(problem, "."))}, true
+	return state.Demotion{
+		Status: state.StatusFaulted,
+		Reason: fmt.Sprintf("has accepted no writes for %v (%s)", roundToSeconds(g.Now.Sub(since)), strings.TrimSuffix(problem, ".")),
+	}, true
 }
 
 // lag returns a member that the member tag lags behind, and the number of missing changes, if there

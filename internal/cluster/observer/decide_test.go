@@ -265,11 +265,13 @@ func TestDecide_RestoresReplicationFactor(t *testing.T) {
 				*n = node{data: true, indexes: true}
 			}
 			w.advance(8 * time.Second)
-			if g := w.group(); len(g.Members) != len(members) || len(g.Nodes()) != len(members) || slices.ContainsFunc(w.state.Nodes, func(n state.Node) bool { return n.IsAway() }) {
+			if g := w.group(); len(g.Members) != len(members) || len(g.Nodes()) != len(members) ||
+				slices.ContainsFunc(w.state.Nodes, func(n state.Node) bool { return n.IsAway() }) {
 				t.Errorf("the group is %s, the nodes are %+v", w.text(), w.state.Nodes)
 			}
 			stored := state.AppendState(nil, w.state)
-			if read, err := state.DecodeState(stored); err != nil || !bytes.Equal(state.AppendState(nil, read), stored) || !slices.Equal(read.Decisions(), w.state.Decisions()) {
+			if read, err := state.DecodeState(stored); err != nil || !bytes.Equal(state.AppendState(nil, read), stored) ||
+				!slices.Equal(read.Decisions(), w.state.Decisions()) {
 				t.Errorf("a snapshot is not the same: %v", err)
 			}
 		})

@@ -22,7 +22,10 @@ func coalesce(messages []*raftpb.Message) []*raftpb.Message {
 		case open[to].extend(m):
 			continue
 		default:
-			m = &raftpb.Message{Type: m.Type, To: m.To, From: m.From, Term: m.Term, LogTerm: m.LogTerm, Index: m.Index, Commit: m.Commit, Entries: slices.Clip(m.Entries)}
+			m = &raftpb.Message{
+				Type: m.Type, To: m.To, From: m.From, Term: m.Term, LogTerm: m.LogTerm, Index: m.Index, Commit: m.Commit,
+				Entries: slices.Clip(m.Entries),
+			}
 			open[to] = &openAppend{m, entryBytes(m)}
 		}
 		out = append(out, m)
@@ -38,7 +41,8 @@ type openAppend struct {
 
 func (a *openAppend) extend(next *raftpb.Message) bool {
 	size := entryBytes(next)
-	if a == nil || next.GetTerm() != a.m.GetTerm() || next.GetIndex() != a.m.GetIndex()+uint64(len(a.m.Entries)) || a.bytes+size > messageBytesMax {
+	if a == nil || next.GetTerm() != a.m.GetTerm() || next.GetIndex() != a.m.GetIndex()+uint64(len(a.m.Entries)) ||
+		a.bytes+size > messageBytesMax {
 		return false
 	}
 	a.m.Entries, a.m.Commit, a.bytes = append(a.m.Entries, next.Entries...), next.Commit, a.bytes+size

@@ -9,7 +9,9 @@ import (
 
 func TestCoalesce_MergesOnlyContiguousAppends(t *testing.T) {
 	one := func(to, term, after uint64, bytes int) *raftpb.Message {
-		return &raftpb.Message{Type: new(raftpb.MsgApp), To: &to, Term: &term, Index: &after, Commit: &after, Entries: []*raftpb.Entry{{Data: make([]byte, bytes)}}}
+		return &raftpb.Message{
+			Type: new(raftpb.MsgApp), To: &to, Term: &term, Index: &after, Commit: &after, Entries: []*raftpb.Entry{{Data: make([]byte, bytes)}},
+		}
 	}
 	f := func(want string, messages ...*raftpb.Message) {
 		t.Helper()

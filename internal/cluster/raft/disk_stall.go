@@ -64,5 +64,6 @@ func (l *Log) tickDiskStall() {
 // while its disk is stalled.
 func (l *Log) declinesLeadership(m *raftpb.Message) bool {
 	s := &l.diskStall
-	return s.stalled && (m.GetType() == raftpb.MsgTimeoutNow || m.GetType() == raftpb.MsgPreVote && m.GetFrom() == l.id && s.leaderless < diskStallTicks)
+	return s.stalled && (m.GetType() == raftpb.MsgTimeoutNow ||
+		m.GetType() == raftpb.MsgPreVote && m.GetFrom() == l.id && s.leaderless < diskStallTicks)
 }

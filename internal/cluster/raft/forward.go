@@ -46,7 +46,9 @@ func (l *Log) forward(p *Proposal, status raft.BasicStatus) bool {
 	if len(w.unacked) >= ProposalBatchMax || len(w.unacked) > 0 && w.bytes+len(p.Data) > forwardedBytesMax {
 		return false
 	}
-	m := appendForwardMessage(nil, forwardMessage{kind: forwardedProposal, from: l.id, session: w.session, term: w.term, seq: w.first + uint64(len(w.unacked)), data: p.Data})
+	m := appendForwardMessage(nil, forwardMessage{
+		kind: forwardedProposal, from: l.id, session: w.session, term: w.term, seq: w.first + uint64(len(w.unacked)), data: p.Data,
+	})
 	w.unacked, w.bytes, w.idle = append(w.unacked, m), w.bytes+len(m), 0
 	l.transport.Send(w.leader, m, false) // resent until it is acknowledged
 	p.OnAccepted(w.term, nil)
@@ -114,7 +116,9 @@ func (l *Log) receiveForwarded(message []byte) error {
 		return errors.New("its sender is not a member")
 	}
 	next := l.acceptForwarded(p)
-	l.transport.Send(p.from, appendForwardMessage(nil, forwardMessage{kind: forwardAck, from: l.id, session: p.session, term: p.term, seq: next}), false)
+	l.transport.Send(p.from,
+		appendForwardMessage(nil, forwardMessage{kind: forwardAck, from: l.id, session: p.session, term: p.term, seq: next}),
+		false)
 	return nil
 }
 

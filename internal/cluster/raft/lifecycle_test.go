@@ -94,7 +94,10 @@ func TestReceive_DeduplicatesForwardedProposals(t *testing.T) {
 	log := openAlone(t, machine, func(o *raft.Options) { o.OnStatusChange = func(raft.Status) {} })
 	changeConf(t, log, raft.AddLearner, 2)
 	term := log.Term()
-	for _, m := range [][]byte{raft.Forwarded(2, 7, term, "a"), raft.Forwarded(2, 8, term, "b"), raft.Forwarded(2, 7, term, "a"), raft.Forwarded(2, 8, term, "b"), raft.Forwarded(3, 1, term, "stranger")} {
+	for _, m := range [][]byte{
+		raft.Forwarded(2, 7, term, "a"), raft.Forwarded(2, 8, term, "b"), raft.Forwarded(2, 7, term, "a"),
+		raft.Forwarded(2, 8, term, "b"), raft.Forwarded(3, 1, term, "stranger"),
+	} {
 		log.Receive(m)
 		processReady(t, log)
 	}

@@ -119,9 +119,13 @@ func Open(o Options) (l *Log, err error) {
 	identity, _ := o.Store.Identity()
 	index := snap.GetMetadata().GetIndex()
 	l = &Log{
-		id: identity.RaftID, store: o.Store, machine: o.Machine, transport: o.Transport, snapshotSender: o.SnapshotSender, onStatusChange: o.OnStatusChange, diskStalled: o.DiskStalled, ticks: o.Ticks, logger: o.Logger,
-		confState: snap.GetMetadata().GetConfState(), applied: index, appliedTerm: snap.GetMetadata().GetTerm(), checkpoint: index, checkpointEvery: uint64(o.CheckpointEvery),
-		snapshotsInFlight: map[uint64]uint64{}, forwarder: proposalForwarder{session: o.SessionID}, inflightBytesMax: o.InflightBytesMax, uncommittedBytesMax: o.UncommittedBytesMax,
+		id: identity.RaftID, store: o.Store, machine: o.Machine, transport: o.Transport,
+		snapshotSender: o.SnapshotSender, onStatusChange: o.OnStatusChange, diskStalled: o.DiskStalled,
+		ticks: o.Ticks, logger: o.Logger,
+		confState: snap.GetMetadata().GetConfState(), applied: index, appliedTerm: snap.GetMetadata().GetTerm(),
+		checkpoint: index, checkpointEvery: uint64(o.CheckpointEvery),
+		snapshotsInFlight: map[uint64]uint64{}, forwarder: proposalForwarder{session: o.SessionID},
+		inflightBytesMax: o.InflightBytesMax, uncommittedBytesMax: o.UncommittedBytesMax,
 	}
 	if err := l.startNode(max(index, o.DurableIndex)); err != nil {
 		return nil, err
@@ -154,9 +158,12 @@ func (l *Log) replay() error {
 // known to be committed.
 func (l *Log) startNode(committed uint64) (err error) {
 	l.node, err = raft.NewRawNode(&raft.Config{
-		ID: l.id, ElectionTick: electionTicks, HeartbeatTick: electionTicks / 3, Storage: storageOverlay{l.store, l.confState, committed}, Applied: l.applied,
-		MaxSizePerMsg: messageBytesMax, MaxInflightMsgs: ProposalBatchMax, MaxInflightBytes: l.inflightBytesMax, MaxUncommittedEntriesSize: l.uncommittedBytesMax,
-		CheckQuorum: true, PreVote: true, DisableProposalForwarding: true, StepDownOnRemoval: true, Logger: libraryLogger{l.logger},
+		ID: l.id, ElectionTick: electionTicks, HeartbeatTick: electionTicks / 3,
+		Storage: storageOverlay{l.store, l.confState, committed}, Applied: l.applied,
+		MaxSizePerMsg: messageBytesMax, MaxInflightMsgs: ProposalBatchMax, MaxInflightBytes: l.inflightBytesMax,
+		MaxUncommittedEntriesSize: l.uncommittedBytesMax,
+		CheckQuorum:               true, PreVote: true, DisableProposalForwarding: true, StepDownOnRemoval: true,
+		Logger: libraryLogger{l.logger},
 	})
 	if err != nil {
 		return fmt.Errorf("start raft: %w", err)

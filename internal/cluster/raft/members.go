@@ -38,7 +38,9 @@ func (l *Log) ProposeConfChange(p *Proposal, change ChangeType, id uint64) {
 	case l.confChangeTerm == status.GetTerm() || l.appliedTerm != status.GetTerm():
 		p.OnAccepted(0, &ConfChangePendingError{}) // the library would turn it into an empty entry
 	default:
-		kind := map[ChangeType]raftpb.ConfChangeType{AddLearner: raftpb.ConfChangeAddLearnerNode, AddVoter: raftpb.ConfChangeAddNode, Remove: raftpb.ConfChangeRemoveNode}[change]
+		kind := map[ChangeType]raftpb.ConfChangeType{
+			AddLearner: raftpb.ConfChangeAddLearnerNode, AddVoter: raftpb.ConfChangeAddNode, Remove: raftpb.ConfChangeRemoveNode,
+		}[change]
 		err := l.node.ProposeConfChange(&raftpb.ConfChangeV2{
 			Context: p.Data, Changes: []*raftpb.ConfChangeSingle{{Type: &kind, NodeId: &id}},
 		})

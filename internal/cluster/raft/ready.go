@@ -150,7 +150,9 @@ func convertEntries(committed []*raftpb.Entry) ([]Entry, []confChangeEntry, erro
 			change = &raftpb.ConfChangeV2{}
 		}
 		if err := proto.Unmarshal(e.GetData(), change); err != nil {
-			return nil, nil, &raftstore.CorruptError{What: fmt.Sprintf("entry %d", e.GetIndex()), Why: "is no change of members: " + err.Error()}
+			return nil, nil, &raftstore.CorruptError{
+				What: fmt.Sprintf("entry %d", e.GetIndex()), Why: "is no change of members: " + err.Error(),
+			}
 		}
 		entries[i].Data, entries[i].IsConfChange = change.GetContext(), true
 		changes = append(changes, confChangeEntry{change, i})

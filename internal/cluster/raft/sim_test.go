@@ -210,7 +210,8 @@ func (s *sim) start(m *member) {
 	m.machine.applied = snap.GetMetadata().GetIndex()
 	to := simTransport{sim: s, from: m.id}
 	o := raft.Options{
-		Store: store, Machine: m.machine, Logger: slog.New(slog.DiscardHandler), Transport: to, SnapshotSender: to, CheckpointEvery: 4, SessionID: s.rand.Uint64(),
+		Store: store, Machine: m.machine, Logger: slog.New(slog.DiscardHandler), Transport: to, SnapshotSender: to,
+		CheckpointEvery: 4, SessionID: s.rand.Uint64(),
 	}
 	if s.tune != nil {
 		s.tune(&o)
@@ -535,7 +536,8 @@ func run(t *testing.T, seed uint64, steps int, seen *coverage) string {
 			seen.removed++
 		}
 	}
-	t.Logf("%d proposed, %d acknowledged, %d committed, %d crashes, %d reads, %d snapshots, %s", s.proposed, acked, len(all), s.crashes, s.reads, s.installs, members)
+	t.Logf("%d proposed, %d acknowledged, %d committed, %d crashes, %d reads, %d snapshots, %s", s.proposed, acked,
+		len(all), s.crashes, s.reads, s.installs, members)
 	return fmt.Sprintf("%x", s.trace.Sum(nil))
 }
 

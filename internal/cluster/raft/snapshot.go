@@ -38,7 +38,8 @@ func (l *Log) sendSnapshot(m *raftpb.Message) {
 	}
 	m = proto.CloneOf(m)
 	m.Snapshot = &raftpb.Snapshot{
-		Data: l.machine.Snapshot(), Metadata: &raftpb.SnapshotMetadata{Index: new(l.applied), Term: &term, ConfState: proto.CloneOf(l.confState)},
+		Data:     l.machine.Snapshot(),
+		Metadata: &raftpb.SnapshotMetadata{Index: new(l.applied), Term: &term, ConfState: proto.CloneOf(l.confState)},
 	}
 	b, err := proto.Marshal(m)
 	if err != nil {

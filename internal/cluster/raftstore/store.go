@@ -58,7 +58,9 @@ func (s *Store) loadBounds(tx storage.Tx) error {
 		return err
 	}
 	if first != s.compacted.index+1 {
-		return &CorruptError{What: fmt.Sprintf("entry %d", s.compacted.index+1), Why: fmt.Sprintf("is missing: the log begins at %d", first)}
+		return &CorruptError{
+			What: fmt.Sprintf("entry %d", s.compacted.index+1), Why: fmt.Sprintf("is missing: the log begins at %d", first),
+		}
 	}
 	if !c.Last() {
 		return c.Err()

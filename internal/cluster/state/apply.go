@@ -354,7 +354,9 @@ func (s *State) deleteDatabases(e Entry, cmd DeleteDatabases) (*State, []Outcome
 	next, outcomes := s, make([]Outcome, 0, len(list))
 	for _, d := range list {
 		if d.LockMode == PreventDeletesIgnore && !cmd.IgnoreLock {
-			outcomes = append(outcomes, Outcome{Name: d.Name, Reason: "cannot be deleted because of the set lock mode (PreventDeletesIgnore)"})
+			outcomes = append(outcomes, Outcome{
+				Name: d.Name, Reason: "cannot be deleted because of the set lock mode (PreventDeletesIgnore)",
+			})
 			continue
 		}
 		next = next.withDatabase(d.withDeletion(e, cmd))
@@ -366,7 +368,8 @@ func (s *State) deleteDatabases(e Entry, cmd DeleteDatabases) (*State, []Outcome
 // withDeletion returns a copy of d that is marked for deletion. If cmd names only some of its
 // nodes, only their replicas are marked.
 func (d *Database) withDeletion(e Entry, cmd DeleteDatabases) *Database {
-	if len(cmd.FromNodes) > 0 && slices.ContainsFunc(d.Topology.Nodes(), func(tag string) bool { return !slices.Contains(cmd.FromNodes, tag) }) {
+	if len(cmd.FromNodes) > 0 &&
+		slices.ContainsFunc(d.Topology.Nodes(), func(tag string) bool { return !slices.Contains(cmd.FromNodes, tag) }) {
 		return d.dropReplicas(e, cmd.FromNodes, cmd.HardDelete)
 	}
 	next := d.modifiedBy(e)
@@ -424,7 +427,9 @@ func (s *State) setDisabled(e Entry, cmd SetDisabled) (*State, []Outcome, error)
 
 func (s *State) setLockMode(e Entry, cmd SetLockMode) (*State, []Outcome, error) {
 	if !cmd.Mode.valid() {
-		return nil, nil, &InvalidCommandError{Field: "Mode", Why: fmt.Sprintf("%q is not Unlock, PreventDeletesIgnore or PreventDeletesError", cmd.Mode)}
+		return nil, nil, &InvalidCommandError{
+			Field: "Mode", Why: fmt.Sprintf("%q is not Unlock, PreventDeletesIgnore or PreventDeletesError", cmd.Mode),
+		}
 	}
 	list, err := s.findAll(cmd.Names)
 	if err != nil {

@@ -97,7 +97,9 @@ func prepareBackup(e Entry, b Backup, others []Backup) (Backup, error) {
 	i := slices.IndexFunc(others, func(o Backup) bool { return o.ID == b.ID })
 	switch {
 	case b.ID == 0 && len(others) >= BackupsMax:
-		return b, &InvalidCommandError{Field: "Backup", Why: fmt.Sprintf("would exceed the limit of %d backup tasks: delete unused ones", BackupsMax)}
+		return b, &InvalidCommandError{
+			Field: "Backup", Why: fmt.Sprintf("would exceed the limit of %d backup tasks: delete unused ones", BackupsMax),
+		}
 	case b.ID == 0:
 		b.ID, b.Etag, b.CreatedAt = e.Index, e.Index, e.At
 		return b, nil
@@ -108,7 +110,8 @@ func prepareBackup(e Entry, b Backup, others []Backup) (Backup, error) {
 	if b.Etag != old.Etag {
 		return b, &BackupConflictError{Name: old.Name, Why: changedMeanwhile}
 	}
-	if b.Name != old.Name || b.ByOperator != old.ByOperator || !bytes.Equal(b.Definition, old.Definition) || !bytes.Equal(b.Secrets, old.Secrets) {
+	if b.Name != old.Name || b.ByOperator != old.ByOperator || !bytes.Equal(b.Definition, old.Definition) ||
+		!bytes.Equal(b.Secrets, old.Secrets) {
 		b.Etag = e.Index
 	}
 	b.CreatedAt = old.CreatedAt

@@ -57,7 +57,9 @@ func TestBackup_KeepsItsProgressWhenRenamed(t *testing.T) {
 	wantRejected[*state.InvalidCommandError](t, s.putBackup("a", backupNamed(state.ServerWidePrefix+"x")), fault.Invalid)
 	b := s.database("a").Backups[0]
 	term := s.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: b.Task(), After: id}}}).Index
-	s.mustApply(state.SaveTasks{Name: "a", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{{Task: b.Task(), Term: term, Sequence: 1, Progress: []byte("p")}}})
+	s.mustApply(state.SaveTasks{
+		Name: "a", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{{Task: b.Task(), Term: term, Sequence: 1, Progress: []byte("p")}},
+	})
 	if s.putBackup("a", b); s.database("a").Backups[0].Etag != id {
 		t.Error("a put that changes nothing has changed the etag")
 	}

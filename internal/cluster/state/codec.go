@@ -74,7 +74,8 @@ type storedDatabase struct {
 // AppendState appends the snapshot encoding of s to dst. Equal States have equal encodings.
 func AppendState(dst []byte, s *State) []byte {
 	stored := storedState{
-		Version: singleNodeFormatVersion, Index: s.Index, ClusterID: s.ClusterID, Nodes: s.Nodes, TopologyEtag: s.TopologyEtag, LastTag: s.LastTag, Removed: s.Removed,
+		Version: singleNodeFormatVersion, Index: s.Index, ClusterID: s.ClusterID, Nodes: s.Nodes,
+		TopologyEtag: s.TopologyEtag, LastTag: s.LastTag, Removed: s.Removed,
 		Recoveries: s.Recoveries, Client: s.Client, Databases: []storedDatabase{}, Requests: s.requests,
 	}
 	stored.Observer = s.observer
@@ -107,7 +108,8 @@ func AppendState(dst []byte, s *State) []byte {
 		stored.Databases = append(stored.Databases, storedDatabase{
 			Name: d.Name, ID: d.ID, Etag: d.Etag, Disabled: d.Disabled, LockMode: d.LockMode, Deletion: d.Deletion,
 			Encrypted: d.Encrypted, Topology: d.Topology, Settings: d.Settings, Client: d.Client, Tasks: d.Tasks, Rest: objectOf(d.opaque),
-			Subscriptions: d.Subscriptions, SubscriptionsEtag: d.SubscriptionsEtag, Backups: d.Backups, Restore: d.Restore, Ongoing: d.Ongoing, ConnectionStrings: d.ConnectionStrings,
+			Subscriptions: d.Subscriptions, SubscriptionsEtag: d.SubscriptionsEtag, Backups: d.Backups,
+			Restore: d.Restore, Ongoing: d.Ongoing, ConnectionStrings: d.ConnectionStrings,
 		})
 	}
 	return append(dst, MustMarshal(stored)...)
@@ -145,8 +147,10 @@ func versionOf(data []byte) int {
 func (stored *storedState) state() (*State, error) {
 	s := &State{
 		Index: stored.Index, ClusterID: stored.ClusterID, Nodes: stored.Nodes, TopologyEtag: stored.TopologyEtag,
-		LastTag: stored.LastTag, Removed: stored.Removed, Recoveries: stored.Recoveries, Client: stored.Client, databases: make(map[string]*Database, len(stored.Databases)), requests: stored.Requests,
-		reserved: stored.Reserved, security: stored.Security, version: stored.ClusterVersion, ownersIndex: stored.Index, ServerWideBackups: stored.Backups,
+		LastTag: stored.LastTag, Removed: stored.Removed, Recoveries: stored.Recoveries, Client: stored.Client,
+		databases: make(map[string]*Database, len(stored.Databases)), requests: stored.Requests,
+		reserved: stored.Reserved, security: stored.Security, version: stored.ClusterVersion, ownersIndex: stored.Index,
+		ServerWideBackups:      stored.Backups,
 		ServerWideReplications: stored.Replications,
 	}
 	if len(s.Nodes) == 0 || s.ClusterID == "" {
@@ -218,7 +222,8 @@ func (stored *storedDatabase) database() (*Database, error) {
 	}
 	return &Database{
 		Name: stored.Name, ID: stored.ID, Etag: stored.Etag, Disabled: stored.Disabled, LockMode: stored.LockMode,
-		Deletion: stored.Deletion, Encrypted: stored.Encrypted, Topology: stored.Topology, Settings: stored.Settings, Client: stored.Client, Tasks: stored.Tasks, opaque: rest,
+		Deletion: stored.Deletion, Encrypted: stored.Encrypted, Topology: stored.Topology, Settings: stored.Settings,
+		Client: stored.Client, Tasks: stored.Tasks, opaque: rest,
 		Subscriptions: stored.Subscriptions, SubscriptionsEtag: stored.SubscriptionsEtag, Backups: stored.Backups, Restore: stored.Restore,
 		Ongoing: stored.Ongoing, ConnectionStrings: stored.ConnectionStrings,
 	}, nil

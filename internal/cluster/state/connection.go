@@ -113,7 +113,10 @@ func (s *State) putConnectionString(e Entry, cmd PutConnectionString) (*State, [
 	case c.Etag != 0 && c.Etag != old.Etag:
 		return nil, nil, &ConnectionConflictError{Name: c.Name, Why: changedMeanwhile}
 	case !exists && own >= ConnectionStringsMax:
-		return nil, nil, &InvalidCommandError{Field: "ConnectionString", Why: fmt.Sprintf("would exceed the limit of %d connection strings: delete unused ones", ConnectionStringsMax)}
+		return nil, nil, &InvalidCommandError{
+			Field: "ConnectionString",
+			Why:   fmt.Sprintf("would exceed the limit of %d connection strings: delete unused ones", ConnectionStringsMax),
+		}
 	}
 	c.ServerWide = false
 	d, _ = d.withoutOpaqueConnection(c.ConnectionName)
@@ -125,7 +128,8 @@ func (s *State) putConnectionString(e Entry, cmd PutConnectionString) (*State, [
 // replacing returns c with the Etag that it gets when it replaces old. The Etag stays the same if
 // nothing changes, so that the tasks that use it keep running.
 func (c ConnectionString) replacing(e Entry, old ConnectionString) ConnectionString {
-	if c.Etag = old.Etag; c.ByOperator != old.ByOperator || !bytes.Equal(c.Definition, old.Definition) || !bytes.Equal(c.Secrets, old.Secrets) {
+	if c.Etag = old.Etag; c.ByOperator != old.ByOperator || !bytes.Equal(c.Definition, old.Definition) ||
+		!bytes.Equal(c.Secrets, old.Secrets) {
 		c.Etag = e.Index
 	}
 	return c
@@ -168,7 +172,9 @@ func (s *State) deleteConnectionString(e Entry, cmd DeleteConnectionString) (*St
 	case old.ServerWide:
 		return nil, nil, &ConnectionConflictError{Name: old.Name, Why: IsServerWide}
 	case exists && len(d.UsersOf(cmd.String)) > 0:
-		return nil, nil, &ConnectionConflictError{Name: old.Name, Why: "is used by " + quoteFirstFew(d.UsersOf(cmd.String)) + ": delete or change each task that uses it first"}
+		return nil, nil, &ConnectionConflictError{
+			Name: old.Name, Why: "is used by " + quoteFirstFew(d.UsersOf(cmd.String)) + ": delete or change each task that uses it first",
+		}
 	}
 	d = d.modifiedBy(e)
 	d.removeConnection(cmd.String)

@@ -254,7 +254,9 @@ func (s *State) reorderMembers(e Entry, cmd ReorderMembers) (*State, []Outcome, 
 		return nil, nil, err
 	}
 	if a, b := slices.Sorted(slices.Values(cmd.Order)), slices.Sorted(slices.Values(d.Topology.Members)); !slices.Equal(a, b) {
-		return nil, nil, &InvalidCommandError{Field: "MembersOrder", Why: fmt.Sprintf("is %v, and the members are %v", cmd.Order, d.Topology.Members)}
+		return nil, nil, &InvalidCommandError{
+			Field: "MembersOrder", Why: fmt.Sprintf("is %v, and the members are %v", cmd.Order, d.Topology.Members),
+		}
 	}
 	next := d.withNewStamp(e)
 	next.Topology.Members, next.Topology.Order = slices.Clone(cmd.Order), nil

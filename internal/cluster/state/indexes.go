@@ -121,7 +121,9 @@ func (d *Database) updateIndexHistory(at time.Time, put []property, remove []str
 			history = slices.Delete(history, i, i+1)
 		}
 		version := appendProperty([]byte{'{'}, property{name: "Definition", value: f.value})
-		version = appendProperty(append(version, ','), property{name: "CreatedAt", value: quoted(at.UTC().Format("2006-01-02T15:04:05.0000000Z"))})
+		version = appendProperty(append(version, ','), property{
+			name: "CreatedAt", value: quoted(at.UTC().Format("2006-01-02T15:04:05.0000000Z")),
+		})
 		versions = slices.Insert(versions, 0, json.RawMessage(append(version, '}')))
 		history = append(history, property{name: f.name, value: MustMarshal(versions[:min(len(versions), indexHistoryMax)])})
 	}

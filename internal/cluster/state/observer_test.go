@@ -70,7 +70,9 @@ func TestRehab_IsPartOfItsGroup(t *testing.T) {
 	s.create("Shop", `{"Topology":{"Members":["A","B"]}}`)
 	s.mustApply(state.AddReplica{Name: "Shop", Tag: "C"})
 	d, _ := s.state.Database("Shop")
-	s.mustApply(state.Regroup{Term: d.Topology.Stamp.Term, Changes: []state.Change{{Database: "Shop", Stamp: d.Topology.Stamp.Index, Action: state.ActionRehab, Node: "B"}}})
+	s.mustApply(state.Regroup{
+		Term: d.Topology.Stamp.Term, Changes: []state.Change{{Database: "Shop", Stamp: d.Topology.Stamp.Index, Action: state.ActionRehab, Node: "B"}},
+	})
 	before := s.state
 
 	s.mustApply(state.RemoveNode{Tag: "A"})

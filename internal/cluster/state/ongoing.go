@@ -119,7 +119,9 @@ func (t *OngoingTask) Check() error {
 	case !ok || kind.Name != t.Kind:
 		return &InvalidCommandError{Field: "Kind", Why: fmt.Sprintf("%q is no kind of ongoing task", t.Kind)}
 	case kind.Connection != t.ConnectionString.Type || (kind.Connection == "") != (t.ConnectionString.Name == ""):
-		return &InvalidCommandError{Field: "ConnectionStringName", Why: fmt.Sprintf("must name a connection string of type %q", kind.Connection)}
+		return &InvalidCommandError{
+			Field: "ConnectionStringName", Why: fmt.Sprintf("must name a connection string of type %q", kind.Connection),
+		}
 	case len(t.ConnectionString.Name) > taskNameBytesMax:
 		return &InvalidCommandError{Field: "ConnectionStringName", Why: "is too long"}
 	}
@@ -128,8 +130,11 @@ func (t *OngoingTask) Check() error {
 
 func checkDefinition(name string, definition json.RawMessage, secrets []byte, bytesMax int) error {
 	switch _, err := parseObject(definition); {
-	case strings.TrimSpace(name) == "" || len(name) > definedNameBytesMax || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
-		return &InvalidCommandError{Field: "Name", Why: fmt.Sprintf("must have 1 to %d bytes, and no control characters", definedNameBytesMax)}
+	case strings.TrimSpace(name) == "" || len(name) > definedNameBytesMax || !utf8.ValidString(name) ||
+		strings.ContainsFunc(name, unicode.IsControl):
+		return &InvalidCommandError{
+			Field: "Name", Why: fmt.Sprintf("must have 1 to %d bytes, and no control characters", definedNameBytesMax),
+		}
 	case len(definition)+len(secrets) > bytesMax:
 		return &InvalidCommandError{Field: "Definition", Why: fmt.Sprintf("is larger than %d bytes", bytesMax)}
 	case err != nil:
@@ -140,7 +145,8 @@ func checkDefinition(name string, definition json.RawMessage, secrets []byte, by
 
 func (stored *storedState) checkOngoing() error {
 	isBad := func(t OngoingTask) bool {
-		return !IsEncodableTime(t.CreatedAt) || len(t.Definition) == 0 || slices.ContainsFunc(t.History, func(p PastDefinition) bool { return !IsEncodableTime(p.At) })
+		return !IsEncodableTime(t.CreatedAt) || len(t.Definition) == 0 ||
+			slices.ContainsFunc(t.History, func(p PastDefinition) bool { return !IsEncodableTime(p.At) })
 	}
 	isEmpty := func(c ConnectionString) bool { return len(c.Definition) == 0 }
 	if slices.ContainsFunc(stored.Replications, func(r ServerWideReplication) bool { return isBad(r.Task) || isEmpty(r.To) }) ||

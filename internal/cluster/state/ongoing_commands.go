@@ -67,7 +67,8 @@ func (s *State) putOngoingTask(e Entry, cmd PutOngoingTask) (*State, []Outcome, 
 	if old, _ := d.OngoingByKey(cmd.Task.Key); old.ServerWide {
 		return nil, nil, &OngoingConflictError{Name: old.Name, Why: IsServerWide}
 	}
-	t, err := prepareOngoing(e, cmd.Task, slices.DeleteFunc(slices.Clone(d.Ongoing), func(t OngoingTask) bool { return t.ServerWide }), OngoingMax)
+	t, err := prepareOngoing(e, cmd.Task,
+		slices.DeleteFunc(slices.Clone(d.Ongoing), func(t OngoingTask) bool { return t.ServerWide }), OngoingMax)
 	if err = cmp.Or(err, checkNoPrefix(t.Name, ServerWideReplicationPrefix), d.checkConnectionOf(t, cmd.Copied)); err != nil {
 		return nil, nil, err
 	}
@@ -111,13 +112,18 @@ func prepareOngoing(e Entry, t OngoingTask, others []OngoingTask, countMax int) 
 			continue
 		}
 		if size += len(o.Definition); strings.EqualFold(o.Name, t.Name) {
-			return t, &OngoingConflictError{Name: o.Name, Why: fmt.Sprintf("already exists, with the type %s and the TaskId %d: send that to change it, or choose another name", o.Kind, o.ID)}
+			return t, &OngoingConflictError{
+				Name: o.Name, Why: fmt.Sprintf("already exists, with the type %s and the TaskId %d: send that to change it, or choose another name",
+					o.Kind, o.ID),
+			}
 		}
 	}
 	old, exists := findIn(others, func(o OngoingTask) bool { return o.Key == t.Key })
 	switch {
 	case size > allOngoingBytesMax:
-		return t, &InvalidCommandError{Field: "Definition", Why: fmt.Sprintf("would make those of all ongoing tasks larger than %d bytes", allOngoingBytesMax)}
+		return t, &InvalidCommandError{
+			Field: "Definition", Why: fmt.Sprintf("would make those of all ongoing tasks larger than %d bytes", allOngoingBytesMax),
+		}
 	case t.Key == 0 && len(others) >= countMax:
 		return t, &InvalidCommandError{Field: "Task", Why: fmt.Sprintf("would exceed the limit of %d tasks: delete unused ones", countMax)}
 	case t.Key == 0:
@@ -125,7 +131,9 @@ func prepareOngoing(e Entry, t OngoingTask, others []OngoingTask, countMax int) 
 	case !exists:
 		return t, &OngoingMissingError{TaskName: t.Task()}
 	case t.Kind != old.Kind:
-		return t, &OngoingConflictError{Name: old.Name, Why: fmt.Sprintf("has the type %s, which cannot be changed: delete it, and create another", old.Kind)}
+		return t, &OngoingConflictError{
+			Name: old.Name, Why: fmt.Sprintf("has the type %s, which cannot be changed: delete it, and create another", old.Kind),
+		}
 	case t.Etag != old.Etag:
 		return t, &OngoingConflictError{Name: old.Name, Why: changedMeanwhile}
 	}
@@ -133,9 +141,11 @@ func prepareOngoing(e Entry, t OngoingTask, others []OngoingTask, countMax int) 
 	if kind, _ := FindOngoingKind(t.Kind); kind.IsEtl {
 		t.ID, t.Etag = e.Index, e.Index
 	}
-	if t.Name != old.Name || t.ConnectionString != old.ConnectionString || !bytes.Equal(t.Definition, old.Definition) || !bytes.Equal(t.Secrets, old.Secrets) {
+	if t.Name != old.Name || t.ConnectionString != old.ConnectionString || !bytes.Equal(t.Definition, old.Definition) ||
+		!bytes.Equal(t.Secrets, old.Secrets) {
 		t.Etag = e.Index
-		t.History = append([]PastDefinition{{Etag: e.Index, At: e.At, Name: t.Name, ConnectionString: t.ConnectionString.Name}}, old.asHistory()...)
+		t.History = append([]PastDefinition{{Etag: e.Index, At: e.At, Name: t.Name, ConnectionString: t.ConnectionString.Name}},
+			old.asHistory()...)
 	}
 	return t, nil
 }

@@ -38,7 +38,8 @@ func newOngoingFixture(t *testing.T, record string) *fixture {
 func (f *fixture) wantOngoing(database, want string) {
 	f.t.Helper()
 	again, err := state.DecodeState(state.AppendState(nil, f.state))
-	if err != nil || !bytes.Equal(state.AppendState(nil, again), state.AppendState(nil, f.state)) || len(again.ServerWideReplications) != len(f.state.ServerWideReplications) {
+	if err != nil || !bytes.Equal(state.AppendState(nil, again), state.AppendState(nil, f.state)) ||
+		len(again.ServerWideReplications) != len(f.state.ServerWideReplications) {
 		f.t.Fatalf("the state does not survive a snapshot: %v", err)
 	}
 	d, _ := again.Database(database)
@@ -71,7 +72,9 @@ func TestOngoing_KeepsKeyAndProgressWhenChanged(t *testing.T) {
 
 	etl := s.database("a").Ongoing[0]
 	term := s.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: etl.Task(), After: key}}}).Index
-	s.mustApply(state.SaveTasks{Name: "a", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{{Task: etl.Task(), Term: term, Sequence: 1, Progress: []byte("p")}}})
+	s.mustApply(state.SaveTasks{
+		Name: "a", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{{Task: etl.Task(), Term: term, Sequence: 1, Progress: []byte("p")}},
+	})
 	old := etl.Task()
 	etl.Name = "new"
 	id := s.mustApply(putOngoing(etl)).Index
@@ -143,7 +146,9 @@ func TestConnectionString_MissingErrorSuggestsAlternatives(t *testing.T) {
 	s := newOngoingFixture(t, `{"SqlConnectionStrings":{"kept":{}}}`)
 	s.mustApply(putString(state.ConnectionName{Type: "Sql", Name: "dw-test"}, `{}`))
 	s.mustApply(putString(state.ConnectionName{Type: "Queue", Name: "q"}, `{}`))
-	for name, want := range map[string]string{"dw": `no connection string "dw" of type Sql; there is "dw-test"`, "q": "has the type Queue", "kept": "only stored there"} {
+	for name, want := range map[string]string{
+		"dw": `no connection string "dw" of type Sql; there is "dw-test"`, "q": "has the type Queue", "kept": "only stored there",
+	} {
 		if err := s.database("a").MissingConnection(state.ConnectionName{Type: "Sql", Name: name}); !strings.Contains(err.Error(), want) {
 			t.Errorf("got %q, want %q", err, want)
 		}
@@ -160,7 +165,8 @@ func TestServerWideReplication_AppliesToAllButExcluded(t *testing.T) {
 		return state.ServerWideReplicationPrefix + name + "; Raven:" + state.ServerWideConnectionPrefix + name
 	}
 	r := state.ServerWideReplication{
-		Task: state.OngoingTask{Name: "dr", Definition: json.RawMessage(`{}`)}, To: state.ConnectionString{Definition: json.RawMessage(`{}`)}, Paused: true, Excluded: []string{"C"},
+		Task: state.OngoingTask{Name: "dr", Definition: json.RawMessage(`{}`)},
+		To:   state.ConnectionString{Definition: json.RawMessage(`{}`)}, Paused: true, Excluded: []string{"C"},
 	}
 	key := s.mustApply(state.PutServerWideReplication{Replication: r}).Index
 	s.create("b", `{}`)

@@ -53,7 +53,9 @@ func (Regroup) ClusterVersion() int { return ObserverVersion }
 
 func (s *State) regroup(e Entry, cmd Regroup) (*State, []Outcome, error) {
 	if len(cmd.Changes) > ChangesMax {
-		return nil, nil, &InvalidCommandError{Field: "Changes", Why: fmt.Sprintf("has %d elements; at most %d are possible", len(cmd.Changes), ChangesMax)}
+		return nil, nil, &InvalidCommandError{
+			Field: "Changes", Why: fmt.Sprintf("has %d elements; at most %d are possible", len(cmd.Changes), ChangesMax),
+		}
 	}
 	next, outcomes := s, make([]Outcome, len(cmd.Changes))
 	for i, c := range cmd.Changes {
@@ -68,7 +70,9 @@ func (s *State) regroup(e Entry, cmd Regroup) (*State, []Outcome, error) {
 		case !next.allowsChange(d, c):
 			outcomes[i].Reason = "does not fit the group"
 		default:
-			next = next.withDatabase(d.withChange(e, c)).withDecision(e, Decision{Action: c.Action, Database: d.Name, Node: c.Node, Other: c.Other, Reason: c.Reason})
+			next = next.withDatabase(d.withChange(e, c)).withDecision(e, Decision{
+				Action: c.Action, Database: d.Name, Node: c.Node, Other: c.Other, Reason: c.Reason,
+			})
 			outcomes[i].Done = true
 		}
 	}
@@ -157,7 +161,9 @@ func (s *State) addMentoredReplica(e Entry, cmd AddMentoredReplica) (*State, []O
 	}
 	d := next.databases[Key(cmd.Name)].modifiedBy(e)
 	if !slices.Contains(d.Topology.Members, cmd.Mentor) {
-		return nil, nil, &InvalidCommandError{Field: "mentor", Why: fmt.Sprintf("is %q, and the members are %v", cmd.Mentor, d.Topology.Members)}
+		return nil, nil, &InvalidCommandError{
+			Field: "mentor", Why: fmt.Sprintf("is %q, and the members are %v", cmd.Mentor, d.Topology.Members),
+		}
 	}
 	d.Topology.Mentors = mapWith(d.Topology.Mentors, outcomes[0].Name, cmd.Mentor)
 	return next.withDatabase(d), outcomes, nil

@@ -78,7 +78,9 @@ func (s *State) reserveTag(cmd ReserveTag) (*State, []Outcome, error) {
 		return nil, nil, &NodeMissingError{Tag: cmd.Tag}
 	}
 	if len(next.reserved) == reservationsMax {
-		return nil, nil, &InvalidCommandError{Field: "Tag", Why: fmt.Sprintf("cannot be reserved: %d others are waiting for their nodes", reservationsMax)}
+		return nil, nil, &InvalidCommandError{
+			Field: "Tag", Why: fmt.Sprintf("cannot be reserved: %d others are waiting for their nodes", reservationsMax),
+		}
 	}
 	r.URL = cmp.Or(cmd.URL, r.URL)
 	next.reserved = append(next.reserved, r)

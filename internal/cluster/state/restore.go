@@ -95,8 +95,9 @@ func (d *Database) KeepsExpired() bool {
 
 func (s *State) beginRestore(e Entry, cmd BeginRestore) (*State, []Outcome, error) {
 	next, outcomes, err := s.createDatabase(e, CreateDatabase{
-		Name: cmd.Name, Encrypted: cmd.Encrypted, DatabaseID: cmd.DatabaseID, TopologyID: cmd.TopologyID, ClusterTransactionID: cmd.ClusterTransactionID,
-		Record: MustMarshal(map[string]any{"Topology": map[string]any{"Members": []string{cmd.Tag}}}),
+		Name: cmd.Name, Encrypted: cmd.Encrypted, DatabaseID: cmd.DatabaseID, TopologyID: cmd.TopologyID,
+		ClusterTransactionID: cmd.ClusterTransactionID,
+		Record:               MustMarshal(map[string]any{"Topology": map[string]any{"Members": []string{cmd.Tag}}}),
 	})
 	if err != nil {
 		return nil, nil, err
@@ -190,7 +191,8 @@ func (d *Database) restoreFields() []property {
 	}
 	from := d.Restore.From
 	return []property{{"DatabaseState", quoted("Normal")}, {"RestoredFrom", MustMarshal(map[string]any{
-		"Database": from.Database, "DatabaseId": from.DatabaseID, "Timeline": from.Timeline, "Transaction": from.Transaction, "Time": from.Time.UTC(),
+		"Database": from.Database, "DatabaseId": from.DatabaseID, "Timeline": from.Timeline,
+		"Transaction": from.Transaction, "Time": from.Time.UTC(),
 		"RestoredAt": d.Restore.At.UTC(), "TasksOff": d.Restore.TasksOff,
 	})}}
 }

@@ -31,7 +31,8 @@ func TestRestore_OnlyFinishRestoreCompletesIt(t *testing.T) {
 	if s.state, err = state.DecodeState(state.AppendState(nil, s.state)); err != nil {
 		t.Fatal(err)
 	}
-	if record := string(s.database("db").AppendRecord(nil, nil)); strings.Count(record, "DatabaseState") != 1 || !strings.Contains(record, `"RestoreInProgress"`) {
+	if record := string(s.database("db").AppendRecord(nil, nil)); strings.Count(record, "DatabaseState") != 1 ||
+		!strings.Contains(record, `"RestoreInProgress"`) {
 		t.Errorf("the record is %s", record)
 	}
 	s.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id2}) // for an earlier database with that name

@@ -148,7 +148,10 @@ func (d *Database) addSubscription(e Entry, def Subscription) error {
 	case len(d.Subscriptions) >= SubscriptionsMax:
 		return &InvalidCommandError{Field: "Subscription", Why: fmt.Sprintf("a database has at most %d subscriptions", SubscriptionsMax)}
 	case queryBytes > allQueriesBytesMax:
-		return &InvalidCommandError{Field: "Query", Why: fmt.Sprintf("the queries of a database's subscriptions have at most %d bytes together", allQueriesBytesMax)}
+		return &InvalidCommandError{
+			Field: "Query", Why: fmt.Sprintf("the queries of a database's subscriptions have at most %d bytes together",
+				allQueriesBytesMax),
+		}
 	}
 	d.Subscriptions, d.SubscriptionsEtag = slices.Concat(d.Subscriptions[:i], []Subscription{def}, d.Subscriptions[i:]), e.Index
 	return nil

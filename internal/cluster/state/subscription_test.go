@@ -106,7 +106,8 @@ func TestSubscription_IsUpdated(t *testing.T) {
 	wantErrorType[*state.SubscriptionMissingError](t, update(second, func(c *state.UpdateSubscription) { c.Subscription.ID = 99 }))
 	update(second, func(c *state.UpdateSubscription) { c.Subscription.Name = "z" })
 	renamed, task := s.subscription("z")
-	if renamed.ID != first.ID || string(task.Progress) != "far" || task.Mentor != "A" || task.Holder != "" || s.trySave(held, "late") || len(s.database("db").Tasks) != 2 {
+	if renamed.ID != first.ID || string(task.Progress) != "far" || task.Mentor != "A" || task.Holder != "" ||
+		s.trySave(held, "late") || len(s.database("db").Tasks) != 2 {
 		t.Errorf("after a rename: %+v and %+v", renamed, task)
 	}
 	index := update(renamed, func(c *state.UpdateSubscription) { c.Restart = []byte("again") }).Index
@@ -128,7 +129,9 @@ func TestSubscriptions_SurviveARecordAndASnapshot(t *testing.T) {
 	s := newSubscriptionFixture(t)
 	etag := s.database("db").Etag
 	cmd := createSubscription("hook", "start")
-	cmd.Subscription.SubscriptionOptions = state.SubscriptionOptions{Deletes: true, Retries: 3, RetryAfter: time.Minute, Webhook: &state.Webhook{URL: "https://example.com"}}
+	cmd.Subscription.SubscriptionOptions = state.SubscriptionOptions{
+		Deletes: true, Retries: 3, RetryAfter: time.Minute, Webhook: &state.Webhook{URL: "https://example.com"},
+	}
 	s.mustApply(cmd)
 	s.mustApply(createSubscription("Before", "too"))
 	want := s.database("db")

@@ -112,9 +112,13 @@ func (d *Database) putTask(t Task) error {
 func (t *Task) check() error {
 	switch {
 	case t.Kind == "" || t.Name == "" || len(t.Kind)+len(t.Name) > taskNameBytesMax:
-		return &InvalidCommandError{Field: "Task", Why: fmt.Sprintf("needs a kind and a name of at most %d bytes together", taskNameBytesMax)}
+		return &InvalidCommandError{
+			Field: "Task", Why: fmt.Sprintf("needs a kind and a name of at most %d bytes together", taskNameBytesMax),
+		}
 	case len(t.Progress) > TaskProgressBytesMax:
-		return &InvalidCommandError{Field: "Progress", Why: fmt.Sprintf("has %d bytes, and the limit is %d", len(t.Progress), TaskProgressBytesMax)}
+		return &InvalidCommandError{
+			Field: "Progress", Why: fmt.Sprintf("has %d bytes, and the limit is %d", len(t.Progress), TaskProgressBytesMax),
+		}
 	case t.Pinned && t.Mentor == "":
 		return &InvalidCommandError{Field: "Pinned", Why: "needs a preferred node"}
 	}

@@ -31,7 +31,9 @@ func TestTasks_AreFencedByTheirTerm(t *testing.T) {
 		return state.ClaimTasks{Name: "db", DatabaseID: id, Tag: tag, Claims: []state.TaskClaim{{Task: name, After: after}}}
 	}
 	save := func(tag string, term, sequence uint64, progress string) state.Command {
-		return state.SaveTasks{Name: "db", DatabaseID: id, Tag: tag, Saves: []state.TaskSave{{Task: name, Term: term, Sequence: sequence, Progress: []byte(progress)}}}
+		return state.SaveTasks{
+			Name: "db", DatabaseID: id, Tag: tag, Saves: []state.TaskSave{{Task: name, Term: term, Sequence: sequence, Progress: []byte(progress)}},
+		}
 	}
 	change := func(c state.ChangeTask) state.Command {
 		c.Name, c.DatabaseID, c.Task = "db", id, name

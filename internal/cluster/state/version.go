@@ -47,7 +47,9 @@ func (RaiseVersion) Type() string { return "RaiseVersion" }
 
 func (s *State) raiseVersion(cmd RaiseVersion) (*State, []Outcome, error) {
 	if cmd.To < FirstVersion || cmd.To > NewestVersion {
-		return nil, nil, &InvalidCommandError{Field: "To", Why: fmt.Sprintf("is %d, and this build knows the cluster versions %d to %d", cmd.To, FirstVersion, NewestVersion)}
+		return nil, nil, &InvalidCommandError{
+			Field: "To", Why: fmt.Sprintf("is %d, and this build knows the cluster versions %d to %d", cmd.To, FirstVersion, NewestVersion),
+		}
 	}
 	if cmd.To <= s.ClusterVersion() {
 		return s, nil, nil
@@ -78,5 +80,6 @@ type VersionError struct {
 func (e *VersionError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *VersionError) Error() string {
-	return fmt.Sprintf("%s needs cluster version %d, and the cluster is at version %d: upgrade all nodes, then run 'rookery cluster upgrade'", e.Command, e.Needs, e.Found)
+	return fmt.Sprintf("%s needs cluster version %d, and the cluster is at version %d: upgrade all nodes, then run 'rookery cluster upgrade'",
+		e.Command, e.Needs, e.Found)
 }

@@ -55,7 +55,8 @@ func (e *Endpoint) CloseStaleConns() {
 	conns := slices.Clone(e.conns)
 	e.mu.Unlock()
 	for _, c := range conns {
-		if c.laneRaftID != 0 && c.laneRaftID != self || e.o.Authenticator != nil && (e.identify(c.conn.Conn, c.Peer) != nil || e.checkRevoked(c.conn.Conn) != nil) {
+		if c.laneRaftID != 0 && c.laneRaftID != self ||
+			e.o.Authenticator != nil && (e.identify(c.conn.Conn, c.Peer) != nil || e.checkRevoked(c.conn.Conn) != nil) {
 			_ = c.Close() // the next handshake reports the reason
 		}
 	}

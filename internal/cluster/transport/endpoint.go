@@ -102,7 +102,8 @@ func New(o Options) *Endpoint {
 		o.HeartbeatIdleTimeout = o.IdleTimeout
 	}
 	e := &Endpoint{
-		o: o, rand: o.Rand, handshakes: make(chan struct{}, handshakesMax), peers: map[uint64]*peer{}, addresses: AddressBook{}, peerInfos: map[uint64]PeerInfo{}, handshakeWaiters: map[uint64]chan struct{}{},
+		o: o, rand: o.Rand, handshakes: make(chan struct{}, handshakesMax), peers: map[uint64]*peer{},
+		addresses: AddressBook{}, peerInfos: map[uint64]PeerInfo{}, handshakeWaiters: map[uint64]chan struct{}{},
 		refusals: ringbuffer.New[Refusal](refusalsMax),
 	}
 	e.ctx, e.stop = context.WithCancel(context.Background())
@@ -234,7 +235,8 @@ func (e *Endpoint) acceptHandshake(conn net.Conn) (*Conn, error) {
 // checkRequest returns the reason to refuse a handshake request, or nil.
 func (e *Endpoint) checkRequest(req *helloRequest, self Identity) *RefusedError {
 	service, ok := e.o.Services[req.Service]
-	if !ok && req.Service != messagesService && req.Service != handshakeService && (req.Service != gossipService || e.o.ReceiveGossip == nil) {
+	if !ok && req.Service != messagesService && req.Service != handshakeService &&
+		(req.Service != gossipService || e.o.ReceiveGossip == nil) {
 		return &RefusedError{Reason: "this node does not know the service " + req.Service, Remedy: "upgrade it"}
 	}
 	if refused := cmp.Or(req.check(self, service.Open), e.compareSettings(req, self)); refused != nil {
@@ -455,7 +457,9 @@ func (e *Endpoint) dial(ctx context.Context, to uint64, address, service string,
 }
 
 // sendHandshake completes and sends req, and reads and checks the response.
-func (e *Endpoint) sendHandshake(ctx context.Context, conn net.Conn, r *bufio.Reader, req helloRequest, address string) (resp helloResponse, err error) {
+func (e *Endpoint) sendHandshake(
+	ctx context.Context, conn net.Conn, r *bufio.Reader, req helloRequest, address string,
+) (resp helloResponse, err error) {
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // interrupts blocked I/O
 	if refused := e.verify(conn); refused != nil {
 		stop()
@@ -494,7 +498,8 @@ func (e *Endpoint) sendHandshake(ctx context.Context, conn net.Conn, r *bufio.Re
 func (e *Endpoint) compareClocks(resp helloResponse, sent time.Time) {
 	received := e.o.Now()
 	if ahead := resp.Now.Sub(sent.Add(received.Sub(sent) / 2)); ahead.Abs() > clockDifferenceMax+received.Sub(sent) {
-		e.o.Logger.Warn("the clocks of two nodes differ: synchronize them with the same time server", "node", resp.From.Tag, "ahead", ahead.Round(time.Millisecond).String())
+		e.o.Logger.Warn("the clocks of two nodes differ: synchronize them with the same time server",
+			"node", resp.From.Tag, "ahead", ahead.Round(time.Millisecond).String())
 	}
 }
 

@@ -49,7 +49,8 @@ func FuzzReadMessage(f *testing.F) {
 			return
 		}
 		var again bytes.Buffer
-		if err := writeMessage(&again, kind, body); err != nil || !bytes.HasPrefix(data, again.Bytes()) && len(body) <= frameBodyMax && data[frameFlagsOff] == 0 {
+		if err := writeMessage(&again, kind, body); err != nil ||
+			!bytes.HasPrefix(data, again.Bytes()) && len(body) <= frameBodyMax && data[frameFlagsOff] == 0 {
 			t.Errorf("the message changed in a round trip: %v", err)
 		}
 	})
@@ -57,7 +58,9 @@ func FuzzReadMessage(f *testing.F) {
 
 func FuzzReadHello(f *testing.F) {
 	var b bytes.Buffer
-	_ = writeHello(&b, helloRequest{VersionMin: 1, VersionMax: 1, Service: messagesService, From: Identity{ClusterID: "one", RaftID: 2}, Book: AddressBook{1: {"a:1"}}})
+	_ = writeHello(&b, helloRequest{
+		VersionMin: 1, VersionMax: 1, Service: messagesService, From: Identity{ClusterID: "one", RaftID: 2}, Book: AddressBook{1: {"a:1"}},
+	})
 	f.Add(b.Bytes())
 	f.Fuzz(func(_ *testing.T, data []byte) {
 		var g helloRequest

@@ -124,7 +124,8 @@ func (req *helloRequest) check(self Identity, open bool) *RefusedError {
 		return &RefusedError{Reason: "the address leads back to the node itself"}
 	case req.VersionMin > versionMax || req.VersionMax < versionMin:
 		return &RefusedError{
-			Reason: fmt.Sprintf("the nodes have no version of the protocol in common: one speaks %d to %d, the other %d to %d", req.VersionMin, req.VersionMax, versionMin, versionMax),
+			Reason: fmt.Sprintf("the nodes have no version of the protocol in common: one speaks %d to %d, the other %d to %d",
+				req.VersionMin, req.VersionMax, versionMin, versionMax),
 			Remedy: "upgrade the older node",
 		}
 	case open:

@@ -44,7 +44,8 @@ func (e *Endpoint) compareSettings(req *helloRequest, self Identity) *RefusedErr
 	for _, name := range e.o.EqualAtJoin {
 		if theirs, ok := req.Settings[name]; ok && theirs != e.o.Settings[name] {
 			return &RefusedError{
-				Reason: fmt.Sprintf("%s is %.40s on node %.4s%s and %s on the joining node%s", name, theirs, req.From.Tag, at(req.From.URL), e.o.Settings[name], at(self.URL)),
+				Reason: fmt.Sprintf("%s is %.40s on node %.4s%s and %s on the joining node%s", name, theirs,
+					req.From.Tag, at(req.From.URL), e.o.Settings[name], at(self.URL)),
 				Remedy: "restart the joining node with the value of the cluster",
 			}
 		}

@@ -136,7 +136,9 @@ func NewPutCompareExchange(name, key string, index uint64, object, metadata json
 func parseExpires(text string) (time.Time, error) {
 	t, err := timestamp.Parse(text)
 	if err != nil || !state.IsEncodableTime(t) {
-		return time.Time{}, &state.InvalidCommandError{Field: "@expires", Why: fmt.Sprintf("%q is no time such as 2030-01-02T12:00:00.0000000Z", text)}
+		return time.Time{}, &state.InvalidCommandError{
+			Field: "@expires", Why: fmt.Sprintf("%q is no time such as 2030-01-02T12:00:00.0000000Z", text),
+		}
 	}
 	if t.Unix() < 1 { // the zero time would mean "never"
 		t = time.Unix(1, 0)
@@ -157,7 +159,9 @@ func (ExpireCompareExchange) check() error { return nil }
 
 func (c NextIdentities) check() error {
 	if len(c.Takes) == 0 || len(c.Takes) > identityRequestsMax {
-		return &state.InvalidCommandError{Field: "Takes", Why: fmt.Sprintf("has %d identities; 1 to %d are possible", len(c.Takes), identityRequestsMax)}
+		return &state.InvalidCommandError{
+			Field: "Takes", Why: fmt.Sprintf("has %d identities; 1 to %d are possible", len(c.Takes), identityRequestsMax),
+		}
 	}
 	for _, take := range c.Takes {
 		if take.Count < 1 || take.Count > math.MaxInt32 {

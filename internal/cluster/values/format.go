@@ -161,7 +161,9 @@ func decodeExchange(r *table.Row) (CompareExchange, error) {
 	index, rest1, err1 := decodeNumber("compare-exchange value", r.Field(exchangeIndexField))
 	ticks, rest2, err2 := decodeNumber("compare-exchange value", r.Field(exchangeExpiresField))
 	if err1 != nil || err2 != nil || len(rest1)+len(rest2) > 0 {
-		return CompareExchange{}, &state.DecodeError{What: "compare-exchange value", Cause: fmt.Errorf("a number does not have %d bytes", numberBytes)}
+		return CompareExchange{}, &state.DecodeError{
+			What: "compare-exchange value", Cause: fmt.Errorf("a number does not have %d bytes", numberBytes),
+		}
 	}
 	return CompareExchange{
 		Key: string(r.Field(exchangeNameField)), Index: index, Expires: expiryTime(ticks),

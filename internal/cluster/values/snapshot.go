@@ -136,7 +136,10 @@ func (s *Store) DropStaged() error {
 // corrupt chunk, or a storage error.
 func (s *Store) StageChunk(chunk []byte) error {
 	return s.env.Update(func(tx *storage.WriteTx) error {
-		tables := map[byte]*table.Table{exchangeRecord: exchangeTableNamed(stagingPrefix + exchangeTable), transactionRecord: transactionTableNamed(stagingPrefix + transactionTable)}
+		tables := map[byte]*table.Table{
+			exchangeRecord:    exchangeTableNamed(stagingPrefix + exchangeTable),
+			transactionRecord: transactionTableNamed(stagingPrefix + transactionTable),
+		}
 		counts := map[byte]int{exchangeRecord: exchangeFields, transactionRecord: transactionFields}
 		for len(chunk) > 0 {
 			number := chunk[0]

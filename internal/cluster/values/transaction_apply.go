@@ -94,7 +94,9 @@ func (w *Writer) write(x ExchangeWrite, index uint64) error {
 
 func (w *Writer) storeTransaction(index uint64, row transactionRow) error {
 	w.change.Transaction = &PendingTransaction{Index: index, At: row.At, Documents: row.Documents}
-	return w.transactions.Put(w.tx, [][]byte{transactionKeyField: transactionKey(w.id, index), transactionTextField: state.MustMarshal(row)})
+	return w.transactions.Put(w.tx, [][]byte{
+		transactionKeyField: transactionKey(w.id, index), transactionTextField: state.MustMarshal(row),
+	})
 }
 
 // apply records the node's progress, and deletes the transactions that all replicas have confirmed.

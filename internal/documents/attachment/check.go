@@ -86,7 +86,9 @@ func (c *checker) revisions(lists iter.Seq2[[]byte, error]) {
 		}
 	}
 	if counted, err := heldByRevisions(c.tx); err != nil || counted != held {
-		c.report(&CorruptError{Where: stateTree, Key: stateHeld, Why: fmt.Sprintf("it says %d, revisions hold %d (%v)", counted, held, err)})
+		c.report(&CorruptError{
+			Where: stateTree, Key: stateHeld, Why: fmt.Sprintf("it says %d, revisions hold %d (%v)", counted, held, err),
+		})
 	}
 }
 
@@ -97,7 +99,9 @@ func (c *checker) blobs() {
 			return // the blob store's Check has reported the error
 		}
 		if found := c.references[b.Hash]; found != b.References {
-			c.report(&CorruptError{Where: "blobs", Key: b.Hash.String(), Why: fmt.Sprintf("it counts %d references, there are %d", b.References, found)})
+			c.report(&CorruptError{
+				Where: "blobs", Key: b.Hash.String(), Why: fmt.Sprintf("it counts %d references, there are %d", b.References, found),
+			})
 		}
 		delete(c.references, b.Hash)
 	}

@@ -57,7 +57,8 @@ func decode(row *table.Row) (Blob, error) {
 	}
 	b := Blob{
 		Hash: Hash(row.Field(fieldHash)), Number: Number(binary.BigEndian.Uint64(row.Field(fieldNumber))),
-		Length: int64(binary.BigEndian.Uint64(row.Field(fieldLength))), References: int64(binary.BigEndian.Uint64(row.Field(fieldReferences))),
+		Length:     int64(binary.BigEndian.Uint64(row.Field(fieldLength))),
+		References: int64(binary.BigEndian.Uint64(row.Field(fieldReferences))),
 	}
 	if b.Length < 0 || b.References < 1 || b.Number == 0 {
 		return Blob{}, &CorruptError{Where: blobsTable, Hash: b.Hash.String(), Why: "a number makes no sense"}

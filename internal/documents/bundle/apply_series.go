@@ -39,7 +39,8 @@ func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, data []byte) (changed boo
 }
 
 func (s *Store) applySeries(
-	tx *storage.WriteTx, r *row.Row, apply func(*storage.WriteTx, *table.Row, string) (seriesstore.WriteResult, error), within SeriesRange, event changes.EventType,
+	tx *storage.WriteTx, r *row.Row, apply func(*storage.WriteTx, *table.Row, string) (seriesstore.WriteResult, error),
+	within SeriesRange, event changes.EventType,
 ) (changed bool, err error) {
 	id, _, _ := seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey))
 	doc, exists, err := s.getUnconflicted(tx, id)

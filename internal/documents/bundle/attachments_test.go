@@ -86,7 +86,8 @@ func TestPutAttachment_AssignsEtagsInOrder(t *testing.T) {
 	for i, want := range []int64{3, 7, 12} {
 		f.update(func(tx *storage.WriteTx) error {
 			out, err := f.store.PutAttachment(tx, bundle.PutAttachment{DocumentID: "users/1", Name: fmt.Sprint(i), Content: content("x")})
-			if out.Etag != want || out.ChangeVector != fmt.Sprintf("A:%d-%s", want, databaseID) || out.DocumentVector != fmt.Sprintf("A:%d-%s", want+1, databaseID) {
+			if out.Etag != want || out.ChangeVector != fmt.Sprintf("A:%d-%s", want, databaseID) ||
+				out.DocumentVector != fmt.Sprintf("A:%d-%s", want+1, databaseID) {
 				t.Errorf("attachment %d: got %+v, want etag %d", i, out, want)
 			}
 			return err
@@ -137,7 +138,9 @@ func TestAttachments_RefuseBeforeWriting(t *testing.T) {
 	transfer("from a missing document", fault.Invalid, bundle.AttachmentTransfer{DocumentID: "users/3", Name: "a", ToID: "users/2", ToName: "b"})
 	transfer("to a missing document", fault.Invalid, bundle.AttachmentTransfer{DocumentID: "users/1", Name: "a", ToID: "users/3", ToName: "b"})
 	transfer("onto itself", fault.Conflict, bundle.AttachmentTransfer{DocumentID: "users/1", Name: "a", ToID: "users/1", ToName: "a"})
-	transfer("another version", fault.Conflict, bundle.AttachmentTransfer{DocumentID: "users/1", Name: "a", Expected: docstore.At("x"), ToID: "users/2", ToName: "a"})
+	transfer("another version", fault.Conflict, bundle.AttachmentTransfer{
+		DocumentID: "users/1", Name: "a", Expected: docstore.At("x"), ToID: "users/2", ToName: "a",
+	})
 	want("delete another version", fault.Conflict, func(tx *storage.WriteTx) error {
 		_, err := f.store.DeleteAttachment(tx, "users/1", "a", docstore.At("x"))
 		return err
@@ -159,7 +162,9 @@ func TestAttachmentOfRevision(t *testing.T) {
 		if err != nil || !ok || got.Name != "Grün" || got.ContentType != "A/b" || got.Hash != put.Hash || got.ChangeVector != put.DocumentVector {
 			t.Errorf("got %+v, %v, %v", got, ok, err)
 		}
-		for _, other := range [][3]string{{"users/1", "b", put.DocumentVector}, {"users/2", "grün", put.DocumentVector}, {"users/1", "grün", "A:1-" + databaseID}} {
+		for _, other := range [][3]string{
+			{"users/1", "b", put.DocumentVector}, {"users/2", "grün", put.DocumentVector}, {"users/1", "grün", "A:1-" + databaseID},
+		} {
 			if _, ok, err := f.store.AttachmentOfRevision(tx, other[0], other[1], other[2]); ok || err != nil {
 				t.Errorf("%v: got %v, %v", other, ok, err)
 			}

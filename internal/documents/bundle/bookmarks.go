@@ -41,7 +41,9 @@ func (s *Store) Bookmarks(tx storage.Tx) (keys []BookmarkKey, err error) {
 	c := tree.Cursor()
 	for ok := c.First(); ok; ok = c.Next() {
 		if len(c.Key()) != len(BookmarkKey{}) {
-			return nil, &docstore.CorruptDocumentError{Where: bookmarksTree, Key: string(bytes.Clone(c.Key())), Why: "its key does not have 16 bytes"}
+			return nil, &docstore.CorruptDocumentError{
+				Where: bookmarksTree, Key: string(bytes.Clone(c.Key())), Why: "its key does not have 16 bytes",
+			}
 		}
 		keys = append(keys, BookmarkKey(c.Key()))
 	}

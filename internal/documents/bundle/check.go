@@ -48,6 +48,9 @@ func CopyParts() []storage.Part {
 		blob.CopyParts(),
 		counter.CopyParts(),
 		receipt.CopyParts(),
-		[]storage.Part{storage.TreePart(consumersTree), storage.TreePart(positionsTree), storage.TreePart(bookmarksTree), storage.TreePart(destinationsTree)},
+		[]storage.Part{
+			storage.TreePart(consumersTree), storage.TreePart(positionsTree), storage.TreePart(bookmarksTree),
+			storage.TreePart(destinationsTree),
+		},
 	)
 }

@@ -34,7 +34,10 @@ func (s *Store) checkAttachmentLists(tx storage.Tx) iter.Seq[error] {
 			}
 			list, err := s.attachments.List(tx, foldID(d.ID))
 			if err == nil && !bytes.Equal(list, d.Extensions.Attachments) {
-				err = &docstore.CorruptDocumentError{Where: "documents", Key: d.ID, Why: fmt.Sprintf("it lists attachments %s, there are %s", d.Extensions.Attachments, list)}
+				err = &docstore.CorruptDocumentError{
+					Where: "documents", Key: d.ID,
+					Why: fmt.Sprintf("it lists attachments %s, there are %s", d.Extensions.Attachments, list),
+				}
 			}
 			if err != nil && !yield(err) {
 				return

@@ -186,7 +186,9 @@ func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 					return err
 				}
 				if i == 1 {
-					_, err = h.store.AddConflict(tx, docstore.Version{Document: docstore.Document{ID: "a", ChangeVector: "B:1-1123456789012345678901", Data: body, LastModified: h.now}})
+					_, err = h.store.AddConflict(tx, docstore.Version{
+						Document: docstore.Document{ID: "a", ChangeVector: "B:1-1123456789012345678901", Data: body, LastModified: h.now},
+					})
 				} else {
 					_, err = h.store.Put(tx, docstore.Put{ID: "a", Data: body})
 				}
@@ -322,7 +324,9 @@ func TestByID_IncludesDocumentsInConflict(t *testing.T) {
 			}
 		}
 		for i, id := range []string{"a", "b", "C", "e"} {
-			v := docstore.Version{Document: docstore.Document{ID: id, ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", i+1), LastModified: h.now}, Deleted: true}
+			v := docstore.Version{
+				Document: docstore.Document{ID: id, ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", i+1), LastModified: h.now}, Deleted: true,
+			}
 			if _, err := h.store.AddConflict(tx, v); err != nil {
 				return err
 			}

@@ -127,7 +127,8 @@ func (s *Store) checkVectorSizes(tx storage.Tx, after int64) error {
 		if err != nil {
 			return err
 		}
-		if text := c.VectorText(); !c.Kind.isExtensionRow() && len(text) > ExternalVectorBytesMax || bytes.Count(text, []byte{','}) >= ExternalEntriesMax {
+		if text := c.VectorText(); !c.Kind.isExtensionRow() && len(text) > ExternalVectorBytesMax ||
+			bytes.Count(text, []byte{','}) >= ExternalEntriesMax {
 			return &VectorSizeError{ID: c.DocumentID()}
 		}
 	}

@@ -63,7 +63,8 @@ func (c *Change) StaysInCluster() bool {
 	if c.Kind.isExtensionRow() {
 		return false
 	}
-	return docstore.IsBookkeeping(string(c.Row.Field(docrow.FieldCollection))) || docrow.HasAnyFlag(c.Row.Field(docrow.FieldFlags), docrow.FromIndex)
+	return docstore.IsBookkeeping(string(c.Row.Field(docrow.FieldCollection))) ||
+		docrow.HasAnyFlag(c.Row.Field(docrow.FieldFlags), docrow.FromIndex)
 }
 
 // ContentsOf returns the hashes of the contents attached to a document.

@@ -121,7 +121,8 @@ func (vi *ValidatedItem) validateDocument(ignoreDeletes bool) (ok bool, err erro
 		return false, err
 	}
 	metadata, _ := vi.Data.Root().Field("@metadata")
-	if collection, _ := metadata.Field(docrow.CollectionName); collection.Kind() == jsondoc.String && docstore.IsBookkeeping(collection.Str()) {
+	if collection, _ := metadata.Field(docrow.CollectionName); collection.Kind() == jsondoc.String &&
+		docstore.IsBookkeeping(collection.Str()) {
 		return false, nil
 	}
 	if ignoreDeletes {
@@ -179,7 +180,8 @@ func (vi *ValidatedItem) validateRow() (err error) {
 		}
 	case Revisions:
 		_, lists, ok := docrow.DecodeFlags(vi.Row)
-		if !ok || !isList(lists.Counters, jsondoc.Object, jsondoc.Number) && !isList(lists.Counters, jsondoc.Array, jsondoc.String) || !isJSON(lists.TimeSeries) {
+		if !ok || !isList(lists.Counters, jsondoc.Object, jsondoc.Number) && !isList(lists.Counters, jsondoc.Array, jsondoc.String) ||
+			!isJSON(lists.TimeSeries) {
 			return &ItemError{Why: "a revision whose lists cannot be read"}
 		}
 		vi.Flags = docrow.AllFlags(vi.Row) & externalFlags &^ docrow.HasExtensions
@@ -214,7 +216,9 @@ func isList(text []byte, kind, items jsondoc.Kind) bool {
 }
 
 func (vi *ValidatedItem) validateExtensionRow(ignoreDeletes bool) (ok bool, err error) {
-	problem := map[Kind]func(*row.Row) string{Counters: countrow.Problem, TimeSeries: seriesrow.SegmentProblem, DeletedRanges: seriesrow.DeletedProblem}[vi.Kind]
+	problem := map[Kind]func(*row.Row) string{
+		Counters: countrow.Problem, TimeSeries: seriesrow.SegmentProblem, DeletedRanges: seriesrow.DeletedProblem,
+	}[vi.Kind]
 	r, err := decodeRemoteRow("counters or time series", vi.Row, problem)
 	if err != nil {
 		return false, &ItemError{Why: err.Error()}
@@ -258,7 +262,8 @@ func (vi *ValidatedItem) validateCounters(r *row.Row, ignoreDeletes bool) (ok bo
 		}
 	}
 	if ignoreDeletes {
-		vi.Row = row.Append(nil, r.Kind(), r.Field(countrow.FieldDocument), r.Field(countrow.FieldFirst), r.Field(countrow.FieldEtag), r.Field(countrow.FieldVector), countrow.AppendGroup(nil, &live))
+		vi.Row = row.Append(nil, r.Kind(), r.Field(countrow.FieldDocument), r.Field(countrow.FieldFirst),
+			r.Field(countrow.FieldEtag), r.Field(countrow.FieldVector), countrow.AppendGroup(nil, &live))
 	}
 	return !ignoreDeletes || len(live.Entries) > 0, nil
 }

@@ -77,7 +77,8 @@ func (f *feedReader) addConflict(t *rapid.T) {
 	f.incoming++
 	f.update(t, func(tx *storage.WriteTx) error {
 		_, err := f.store.AddConflict(tx, docstore.Version{Document: docstore.Document{
-			ID: feedIDs.Draw(t, "id"), ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", f.incoming), LastModified: time.Unix(1e9, 0), Collection: "Users", Data: data,
+			ID: feedIDs.Draw(t, "id"), ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", f.incoming),
+			LastModified: time.Unix(1e9, 0), Collection: "Users", Data: data,
 		}})
 		return err
 	})
@@ -215,7 +216,8 @@ func TestFeed_YieldsEachChangeOnce(t *testing.T) {
 		f := &feedReader{env: openEnv(t, memfs.New(memfs.WithoutCrashes())), store: newStore(t), read: map[int64]bundle.Kind{}, documents: map[string]bool{}}
 		defer func() { must(t, f.env.Close()) }()
 		t.Repeat(map[string]func(*rapid.T){
-			"put": f.put, "delete": f.delete, "disagree": f.addConflict, "count": f.changeCounter, "attach": f.attach, "measure": f.changeSeries, "forget": f.purge, "follow": f.readSome,
+			"put": f.put, "delete": f.delete, "disagree": f.addConflict, "count": f.changeCounter, "attach": f.attach,
+			"measure": f.changeSeries, "forget": f.purge, "follow": f.readSome,
 		})
 		f.readBatch(t, 1e9)
 		must(t, f.env.View(func(tx *storage.ReadTx) error {

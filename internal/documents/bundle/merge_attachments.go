@@ -99,7 +99,8 @@ func resolveNames(list []Attachment) (named []Attachment) {
 		list[i].Name = originalName(&list[i])
 	}
 	slices.SortFunc(list, func(a, b Attachment) int {
-		return cmp.Or(strings.Compare(string(foldID(a.Name)), string(foldID(b.Name))), -strings.Compare(a.Hash.String(), b.Hash.String()), strings.Compare(a.ContentType, b.ContentType),
+		return cmp.Or(strings.Compare(string(foldID(a.Name)), string(foldID(b.Name))),
+			-strings.Compare(a.Hash.String(), b.Hash.String()), strings.Compare(a.ContentType, b.ContentType),
 			strings.Compare(a.Name, b.Name), strings.Compare(a.ChangeVector, b.ChangeVector))
 	})
 	for i, a := range list {

@@ -29,7 +29,10 @@ func newReplicas(t testing.TB) []*replica {
 	t.Helper()
 	now := time.Unix(1e9, 0)
 	clock := func() time.Time { now = now.Add(time.Second); return now }
-	return []*replica{newReplicaAt(t, "A", "0123456789012345678901", clock), newReplicaAt(t, "A", "x123456789012345678901", clock), newReplicaAt(t, "B", "0123456789012345678901", clock)}
+	return []*replica{
+		newReplicaAt(t, "A", "0123456789012345678901", clock), newReplicaAt(t, "A", "x123456789012345678901", clock),
+		newReplicaAt(t, "B", "0123456789012345678901", clock),
+	}
 }
 
 func newReplica(t testing.TB, tag, id string) *replica {
@@ -40,7 +43,8 @@ func newReplica(t testing.TB, tag, id string) *replica {
 func newReplicaAt(t testing.TB, tag, id string, now func() time.Time) *replica {
 	t.Helper()
 	env, err := storage.Open(storage.Options{
-		FS: memfs.New(memfs.WithoutCrashes()), Dir: "db", ManualFlush: true, Rand: rand.New(rand.NewPCG(1, 2)), Now: func() time.Time { return time.Unix(1e9, 0) },
+		FS: memfs.New(memfs.WithoutCrashes()), Dir: "db", ManualFlush: true, Rand: rand.New(rand.NewPCG(1, 2)),
+		Now: func() time.Time { return time.Unix(1e9, 0) },
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -134,7 +134,9 @@ func AppendItem(dst []byte, item *Item) []byte {
 	numbers := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, uint64(item.Ticks)), uint32(item.Flags))
 	numbers = docrow.AppendOrigin(numbers, item.Origin)
 	dst = append(dst, byte(item.Kind))
-	for _, field := range [...][]byte{[]byte(item.ID), []byte(item.ChangeVector), numbers, []byte(item.Collection), item.Data, attachments, item.Row} {
+	for _, field := range [...][]byte{
+		[]byte(item.ID), []byte(item.ChangeVector), numbers, []byte(item.Collection), item.Data, attachments, item.Row,
+	} {
 		dst = append(binary.AppendUvarint(dst, uint64(len(field))), field...)
 	}
 	return dst
@@ -268,7 +270,8 @@ func (s *Store) Apply(tx *storage.WriteTx, item *Item, settled changevector.Vect
 
 func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevector.Vector) error {
 	in := docstore.Incoming{
-		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks), Flags: item.Flags, Collection: item.Collection, Data: item.Data, External: item.external, Sender: item.sender,
+		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks), Flags: item.Flags,
+		Collection: item.Collection, Data: item.Data, External: item.external, Sender: item.sender,
 		Origin: item.Origin,
 	}
 	if in.InConflict = item.Kind == Conflicts; in.InConflict {
@@ -302,7 +305,9 @@ func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevec
 // applyWithAttachments applies a version of a document when that version or the local one has
 // attachments. It retains the contents of both until it is done, because the losing version may be
 // kept as a revision.
-func (s *Store) applyWithAttachments(tx *storage.WriteTx, item *Item, in docstore.Incoming, settled changevector.Vector, local attachmentSet, plan docstore.ApplyPlan) (err error) {
+func (s *Store) applyWithAttachments(
+	tx *storage.WriteTx, item *Item, in docstore.Incoming, settled changevector.Vector, local attachmentSet, plan docstore.ApplyPlan,
+) (err error) {
 	var remote attachmentSet
 	if remote.list, _, err = s.retainAll(tx, item.Attachments, nil); err != nil {
 		return err
@@ -364,7 +369,9 @@ func (s *Store) applyRevision(tx *storage.WriteTx, item *Item) error {
 		lists.Attachments = nil
 	}
 	stored, _, err := s.RestoreRevision(tx, docstore.RestoredRevision{
-		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks), Flags: docrow.AllFlags(item.Row) &^ (docrow.Dated | docrow.Begins), Extensions: lists, Data: item.Data, FromReplica: true,
+		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks),
+		Flags: docrow.AllFlags(item.Row) &^ (docrow.Dated | docrow.Begins), Extensions: lists, Data: item.Data,
+		FromReplica: true,
 	}, nil)
 	if stored && err == nil {
 		err = s.MarkHasRevisions(tx, item.ID)

@@ -189,7 +189,9 @@ func (s *Store) putAttachments(tx *storage.WriteTx, key []byte, list []Attachmen
 // RestoreRevision stores a revision from another database or a dump; see
 // docstore.Store.RestoreRevision. Attachments whose content is unavailable are omitted and returned
 // in missing.
-func (s *Store) RestoreRevision(tx *storage.WriteTx, in docstore.RestoredRevision, contents ContentLookup) (stored bool, missing []Attachment, err error) {
+func (s *Store) RestoreRevision(
+	tx *storage.WriteTx, in docstore.RestoredRevision, contents ContentLookup,
+) (stored bool, missing []Attachment, err error) {
 	list, err := attachment.ParseList(in.Extensions.Attachments)
 	if err != nil {
 		return false, nil, &docstore.InvalidDocumentError{ID: in.ID, Why: "its @attachments are no list of attachments"}

@@ -87,7 +87,9 @@ func (s *Store) CopySeries(tx *storage.WriteTx, in SeriesCopy) (SeriesResult, er
 
 // nextCopyBatch returns the next entries to copy, and advances *from past them. The batch size is
 // limited, but entries with the same timestamp are never split.
-func nextCopyBatch(source timeseries.View, from *timeseries.Instant, to timeseries.Instant) (part []timeseries.Entry, more bool, err error) {
+func nextCopyBatch(
+	source timeseries.View, from *timeseries.Instant, to timeseries.Instant,
+) (part []timeseries.Entry, more bool, err error) {
 	for e, err := range source.Range(*from, to) {
 		if err != nil {
 			return nil, false, err

@@ -13,7 +13,9 @@ import (
 
 // DueSeries yields the time series, of all documents, for which the policies in c have work to do
 // at now. If last is not nil, it starts after that series. The sequence ends at the first error.
-func (s *Store) DueSeries(tx storage.Tx, c *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record) iter.Seq2[seriesstore.Record, error] {
+func (s *Store) DueSeries(
+	tx storage.Tx, c *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record,
+) iter.Seq2[seriesstore.Record, error] {
 	return func(yield func(seriesstore.Record, error) bool) {
 		for r, err := range s.series.AllRecords(tx, last) {
 			if err != nil || r.IsDue(c.Collection(r.Collection), now) {

@@ -36,7 +36,10 @@ func (s *Store) Documents() *docstore.Store { return s.Store }
 func New(o Options) *Store {
 	blobs := blob.New()
 	replica := o.NodeTag + "-" + o.DatabaseID
-	s := &Store{replica: replica, blobs: blobs, attachments: attachment.New(blobs), counters: counter.New(replica), receipts: receipt.New(), now: o.Now}
+	s := &Store{
+		replica: replica, blobs: blobs, attachments: attachment.New(blobs), counters: counter.New(replica),
+		receipts: receipt.New(), now: o.Now,
+	}
 	o.Extensions = s
 	s.Store = docstore.New(o)
 	s.series = seriesstore.New(s.AllocateEtag)

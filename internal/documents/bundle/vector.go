@@ -11,7 +11,9 @@ import (
 // the change. That is the case for a revision saved after its version was replaced, and for the
 // result of merging two versions here. Any conflicting version may be such a result.
 func (c *Change) IsLate() bool {
-	return c.Kind == Conflicts || (c.Kind == Documents || c.Kind == Tombstones || c.Kind == Revisions) && docrow.HasAnyFlag(c.Row.Field(docrow.FieldFlags), docrow.Late)
+	return c.Kind == Conflicts ||
+		(c.Kind == Documents || c.Kind == Tombstones || c.Kind == Revisions) &&
+			docrow.HasAnyFlag(c.Row.Field(docrow.FieldFlags), docrow.Late)
 }
 
 // BeginsCommand reports whether everything written before the change belongs to other commands. It

@@ -72,7 +72,8 @@ func (s *Store) pruneExtensions(tx *storage.WriteTx, id string, lists docstore.E
 		}
 	}
 	for _, name := range namesNotIn(found.TimeSeries, lists.TimeSeries) {
-		if _, err := s.series.Delete(tx, seriesstore.SeriesID{Document: key, Name: name}, timeseries.InstantMin, timeseries.InstantMax); err != nil {
+		if _, err := s.series.Delete(tx, seriesstore.SeriesID{Document: key, Name: name}, timeseries.InstantMin,
+			timeseries.InstantMax); err != nil {
 			return err
 		}
 	}

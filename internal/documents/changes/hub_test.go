@@ -91,7 +91,10 @@ var (
 	drawName = rapid.SampledFrom([]string{"a", "A", "ab", "aB", "abc", "b", "B/1", "b/", "Ä", "ä", "ää", "7", "8"})
 	// kinds lists the watch kinds of each family of changes.
 	kinds = [][]changes.WatchKind{
-		{changes.AllDocuments, changes.SingleDocument, changes.DocumentsWithPrefix, changes.DocumentsWithPrefix, changes.DocumentsInCollection, changes.CachedResponses},
+		{
+			changes.AllDocuments, changes.SingleDocument, changes.DocumentsWithPrefix, changes.DocumentsWithPrefix,
+			changes.DocumentsInCollection, changes.CachedResponses,
+		},
 		{changes.AllCounters, changes.NamedCounter, changes.CountersOfDocument, changes.CounterOfDocument},
 		{changes.AllTimeSeries, changes.NamedTimeSeries, changes.TimeSeriesOfDocument, changes.NamedTimeSeriesOfDocument},
 		{changes.AllIndexes, changes.SingleIndex, changes.Topology, changes.CachedResponses},

@@ -15,7 +15,8 @@ type OverflowError struct {
 func (e *OverflowError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *OverflowError) Error() string {
-	return fmt.Sprintf("counter %q has the value %d and cannot be changed by %d: it would pass the bounds of 64 bits", e.Name, e.Value, e.Delta)
+	return fmt.Sprintf("counter %q has the value %d and cannot be changed by %d: it would pass the bounds of 64 bits",
+		e.Name, e.Value, e.Delta)
 }
 
 // NameError reports an invalid counter name. Nothing was written.

@@ -114,7 +114,9 @@ func (op *Op) check() error {
 	case op.Name == "":
 		return &NameError{Why: "it is empty"}
 	case len(op.Name) > NameBytesMax:
-		return &NameError{Name: truncate(op.Name), Why: fmt.Sprintf("it has %d bytes, the limit is %d", len(op.Name), NameBytesMax), TooLong: true}
+		return &NameError{
+			Name: truncate(op.Name), Why: fmt.Sprintf("it has %d bytes, the limit is %d", len(op.Name), NameBytesMax), TooLong: true,
+		}
 	case !utf8.ValidString(op.Name):
 		return &NameError{Name: op.Name, Why: "it is not UTF-8"}
 	}
@@ -276,7 +278,8 @@ func (w *write) putGroup(s *Store, tx *storage.WriteTx, first []byte, v version,
 	var number [8]byte
 	binary.BigEndian.PutUint64(number[:], uint64(v.etag))
 	return s.groups.Put(tx, [][]byte{
-		countrow.FieldDocument: w.document, countrow.FieldFirst: first, countrow.FieldEtag: number[:], countrow.FieldVector: v.vector, countrow.FieldCounters: w.field,
+		countrow.FieldDocument: w.document, countrow.FieldFirst: first, countrow.FieldEtag: number[:],
+		countrow.FieldVector: v.vector, countrow.FieldCounters: w.field,
 	})
 }
 

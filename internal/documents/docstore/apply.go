@@ -110,7 +110,9 @@ func (s *Store) PlanApply(tx *storage.WriteTx, in Incoming, settled changevector
 	if folded && p.result == ApplyStored {
 		p.result = ApplyMerged
 	}
-	return ApplyPlan{Result: p.result, Deleted: p.deleted, LocalVector: p.localVector, AddsConflict: p.addsConflict, MergesVersions: folded}, w.done()
+	return ApplyPlan{
+		Result: p.result, Deleted: p.deleted, LocalVector: p.localVector, AddsConflict: p.addsConflict, MergesVersions: folded,
+	}, w.done()
 }
 
 // startApply reads in and the stored document. If folded is true, it has replaced in by the result
@@ -312,10 +314,12 @@ func (w *write) merge(in Incoming, p *applyDecision) {
 		return
 	}
 	if saveLocal {
-		w.saveLoser(p.localVector.String(), p.local.ticks, w.newFlags, Extensions{Attachments: w.extensions.Attachments}, w.oldBody, w.oldCollectionKey, w.collection)
+		w.saveLoser(p.localVector.String(), p.local.ticks, w.newFlags, Extensions{Attachments: w.extensions.Attachments},
+			w.oldBody, w.oldCollectionKey, w.collection)
 	}
 	if saveRemote {
-		w.saveLoser(in.ChangeVector, p.remote.ticks, in.Flags, Extensions{Attachments: in.Attachments}, w.input.data, p.remote.collection, w.input.name())
+		w.saveLoser(in.ChangeVector, p.remote.ticks, in.Flags, Extensions{Attachments: in.Attachments}, w.input.data,
+			p.remote.collection, w.input.name())
 	}
 }
 
@@ -341,7 +345,9 @@ func hiLoOf(id string, body jsondoc.Doc) int64 {
 // saveLoser saves a losing version as a revision, unless that revision exists. Of the extensions,
 // the revision keeps only the attachments: they are the same on every replica, whereas counters and
 // time series merge without loss.
-func (w *write) saveLoser(vector string, ticks int64, flags Flags, extensions Extensions, body jsondoc.Doc, collectionKey, collection []byte) {
+func (w *write) saveLoser(
+	vector string, ticks int64, flags Flags, extensions Extensions, body jsondoc.Doc, collectionKey, collection []byte,
+) {
 	if w.err != nil {
 		return
 	}

@@ -31,7 +31,10 @@ func newReplicas(t *testing.T, n int) []*replica {
 	t.Helper()
 	list := make([]*replica, n)
 	for i := range list {
-		r := &replica{env: storagetest.Open(t, memfs.New()), now: time.Date(2030, 1, 1, i, 0, 0, 0, time.UTC), positions: make([]int64, n), peerKnown: make([]changevector.Vector, n), id: fmt.Sprintf("%022d", i)}
+		r := &replica{
+			env: storagetest.Open(t, memfs.New()), now: time.Date(2030, 1, 1, i, 0, 0, 0, time.UTC),
+			positions: make([]int64, n), peerKnown: make([]changevector.Vector, n), id: fmt.Sprintf("%022d", i),
+		}
 		r.Store = docstore.New(docstore.Options{
 			NodeTag: string(rune('A' + i)), DatabaseID: r.id, Now: func() time.Time { return r.now }, Rand: rand.New(rand.NewPCG(1, uint64(i))),
 		})
@@ -64,7 +67,9 @@ func (r *replica) collect(t *testing.T, to *replica, after int64, limit int) bat
 			if err != nil {
 				return err
 			}
-			rows = append(rows, row{d.Etag, docstore.Incoming{ID: d.ID, ChangeVector: d.ChangeVector, At: d.LastModified, Flags: d.Flags, Data: bytes.Clone(d.Data)}})
+			rows = append(rows, row{
+				d.Etag, docstore.Incoming{ID: d.ID, ChangeVector: d.ChangeVector, At: d.LastModified, Flags: d.Flags, Data: bytes.Clone(d.Data)},
+			})
 		}
 		for g, err := range r.Tombstones(tx, after) {
 			if err != nil {

@@ -19,11 +19,13 @@ const (
 // IsBookkeeping reports whether collection is a bookkeeping collection. Its documents refer to
 // tasks by IDs that mean other tasks in another cluster, so only backups copy them elsewhere.
 func IsBookkeeping(collection string) bool {
-	return strings.EqualFold(collection, FailedDeliveriesCollection) || strings.EqualFold(collection, QueueSinksCollection) || strings.EqualFold(collection, EtlCollection)
+	return strings.EqualFold(collection, FailedDeliveriesCollection) ||
+		strings.EqualFold(collection, QueueSinksCollection) || strings.EqualFold(collection, EtlCollection)
 }
 
 func isBookkeeping(collectionKey []byte) bool {
-	return string(collectionKey) == FailedDeliveriesCollection+"\x00" || string(collectionKey) == QueueSinksCollection+"\x00" || string(collectionKey) == EtlCollection+"\x00"
+	return string(collectionKey) == FailedDeliveriesCollection+"\x00" ||
+		string(collectionKey) == QueueSinksCollection+"\x00" || string(collectionKey) == EtlCollection+"\x00"
 }
 
 // areBookkeeping reports whether both versions are in bookkeeping collections.

@@ -52,7 +52,9 @@ func (s *Store) HasChangesSince(tx storage.Tx, collection string, writtenAfter, 
 }
 
 // CountChangesSince counts the changes that HasChangesSince looks for, up to limit of each kind.
-func (s *Store) CountChangesSince(tx storage.Tx, collection string, writtenAfter, removedAfter, limit int64) (documents, removed int64, err error) {
+func (s *Store) CountChangesSince(
+	tx storage.Tx, collection string, writtenAfter, removedAfter, limit int64,
+) (documents, removed int64, err error) {
 	for _, err := range s.rowsIn(tx, collection, writtenAfter) {
 		if documents++; err != nil || documents == limit {
 			if err != nil {

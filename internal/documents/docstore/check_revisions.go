@@ -77,7 +77,9 @@ func (c *checker) compareTree(name string, want map[string]string) {
 		cur := tree.Cursor()
 		for ok := cur.First(); ok; ok = cur.Next() {
 			if value, known := want[string(cur.Key())]; !known || value != string(cur.Value()) {
-				c.report(&CorruptDocumentError{Where: name, Key: string(cur.Key()), Why: fmt.Sprintf("the record is %x, the revisions say %x", cur.Value(), value)})
+				c.report(&CorruptDocumentError{
+					Where: name, Key: string(cur.Key()), Why: fmt.Sprintf("the record is %x, the revisions say %x", cur.Value(), value),
+				})
 			}
 			delete(want, string(cur.Key()))
 		}

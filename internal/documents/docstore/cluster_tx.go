@@ -69,7 +69,8 @@ func (s *Store) HasClusterTx(tx *storage.WriteTx, id string, d ClusterTx) (bool,
 	w := s.startWrite(tx, "KnowsDecision", Any())
 	w.setID(id)
 	w.load()
-	if w.err != nil || !w.exists && !w.wasDeleted || !bytes.Contains(w.oldVector, []byte(ClusterTxTag+":")) && !changevector.IsReceived(w.oldVector) {
+	if w.err != nil || !w.exists && !w.wasDeleted ||
+		!bytes.Contains(w.oldVector, []byte(ClusterTxTag+":")) && !changevector.IsReceived(w.oldVector) {
 		return false, w.done()
 	}
 	previous, err := changevector.Parse(string(w.oldVector))

@@ -50,7 +50,9 @@ func ParseCompressionPolicy(text []byte) (*CompressionPolicy, error) {
 	if in == nil {
 		return nil, nil
 	}
-	p := &CompressionPolicy{All: in.CompressAllCollections, Revisions: in.CompressRevisions, Collections: make(map[string]bool, len(in.Collections))}
+	p := &CompressionPolicy{
+		All: in.CompressAllCollections, Revisions: in.CompressRevisions, Collections: make(map[string]bool, len(in.Collections)),
+	}
 	for _, name := range in.Collections {
 		if name == "" {
 			return nil, fault.Errorf(fault.Invalid, "configuration of compression: a collection has no name")

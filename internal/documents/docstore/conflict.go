@@ -81,7 +81,8 @@ func (w *write) addConflict(v Version, rel versionRelation) (bool, error) {
 		flags, lists = flags|w.newFlags, w.extensions
 	}
 	w.addVersion(versionRow{
-		vector: []byte(v.ChangeVector), ticks: ticksOf(v.LastModified), flags: docrow.AppendFlags(nil, flags|w.store.takeBeginsFlag()|Conflicted, lists),
+		vector: []byte(v.ChangeVector), ticks: ticksOf(v.LastModified),
+		flags:      docrow.AppendFlags(nil, flags|w.store.takeBeginsFlag()|Conflicted, lists),
 		collection: []byte(v.Collection), body: w.input.data, origin: v.Origin,
 	})
 	w.putState()
@@ -182,7 +183,8 @@ func (w *write) addVersion(v versionRow) {
 	binary.BigEndian.PutUint64(etag[:], uint64(w.state.etag))
 	binary.BigEndian.PutUint64(ticks[:], uint64(v.ticks))
 	fields := [documentFields][]byte{
-		fieldKey: append(bytes.Clone(w.key), 0), fieldID: []byte(w.id), fieldEtag: etag[:], fieldVector: v.vector, fieldTime: ticks[:], fieldFlags: docrow.WithOrigin(v.flags, v.origin),
+		fieldKey: append(bytes.Clone(w.key), 0), fieldID: []byte(w.id), fieldEtag: etag[:], fieldVector: v.vector,
+		fieldTime: ticks[:], fieldFlags: docrow.WithOrigin(v.flags, v.origin),
 		fieldCollectionKey: collectionKey(string(v.collection)), fieldCollection: v.collection, fieldData: v.body,
 	}
 	if w.err = w.store.conflicts.Put(w.tx, fields[:]); w.err == nil {

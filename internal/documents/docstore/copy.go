@@ -10,7 +10,8 @@ import (
 func CopyParts() []storage.Part {
 	return append(compression.CopyParts(), []storage.Part{
 		newDocuments().Part(), newTombstones().Part(),
-		storage.TreePart(collectionsTree), storage.TreePart(departuresTree), storage.TreePart(lastDeparturesTree), storage.TreePart(storeTree),
+		storage.TreePart(collectionsTree), storage.TreePart(departuresTree), storage.TreePart(lastDeparturesTree),
+		storage.TreePart(storeTree),
 		newRevisions().Part(), storage.TreePart(revisionCountsTree), storage.TreePart(revisionCollectionsTree),
 		storage.TreePart(deletedTree),
 		newRemoved().Part(),

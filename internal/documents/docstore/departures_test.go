@@ -78,7 +78,9 @@ func TestRemovedDocuments_ReadersTrackCollections(t *testing.T) {
 		pick := func(name string, of ...string) string { return rapid.SampledFrom(of).Draw(t, name) }
 		t.Repeat(map[string]func(*rapid.T){
 			"put": func(t *rapid.T) {
-				in := docstore.Put{ID: pick("id", "x", "Y", "z"), Data: mustParse(t, fmt.Sprintf(`{"@metadata":{"@collection":%q}}`, pick("collection", "A", "b")))}
+				in := docstore.Put{
+					ID: pick("id", "x", "Y", "z"), Data: mustParse(t, fmt.Sprintf(`{"@metadata":{"@collection":%q}}`, pick("collection", "A", "b"))),
+				}
 				f.MustUpdate(t, func(tx *storage.WriteTx) error {
 					if rapid.Bool().Draw(t, "delete before") {
 						if _, _, err := f.store.Delete(tx, in.ID, docstore.Any()); err != nil {

@@ -70,7 +70,8 @@ type IdentityIDError struct{ ID string }
 func (e *IdentityIDError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *IdentityIDError) Error() string {
-	return fmt.Sprintf("document ID %q: an ID that ends with \"|\" requests the next identity value, which the cluster must assign before the write", e.ID)
+	return fmt.Sprintf("document ID %q: an ID that ends with \"|\" requests the next identity value, which the cluster must assign before the write",
+		e.ID)
 }
 
 // CollectionMismatchError reports a put that would move an existing document to another collection.

@@ -34,7 +34,9 @@ func (s *Store) ConflictRows(tx storage.Tx, after int64) (table.Sequence, error)
 func (s *Store) DocumentOfRow(tx storage.Tx, row *table.Row) (Document, error) {
 	if row.Kind() == tombstoneKind {
 		t, err := s.decodeTombstone(row)
-		return Document{ID: t.ID, Etag: t.Etag, ChangeVector: t.ChangeVector, LastModified: t.DeletedAt, Collection: t.Collection, Flags: flagsOf(row)}, err
+		return Document{
+			ID: t.ID, Etag: t.Etag, ChangeVector: t.ChangeVector, LastModified: t.DeletedAt, Collection: t.Collection, Flags: flagsOf(row),
+		}, err
 	}
 	return s.decodeDocument(tx, row, "")
 }

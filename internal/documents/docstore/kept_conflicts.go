@@ -26,8 +26,10 @@ func (s *Store) SetKeptConflicts(k *KeptConflicts) {
 // transactions and HiLo documents have their own order, so they are always resolved automatically.
 func (w *write) keepsConflict(in Incoming, p *applyDecision) bool {
 	k := w.store.keptConflicts.Load()
-	if k == nil || p.sameContent || p.local.deleted && p.remote.deleted || p.local.clusterTx != p.remote.clusterTx || p.local.hiLo+p.remote.hiLo > 0 || p.areBookkeeping() {
+	if k == nil || p.sameContent || p.local.deleted && p.remote.deleted || p.local.clusterTx != p.remote.clusterTx ||
+		p.local.hiLo+p.remote.hiLo > 0 || p.areBookkeeping() {
 		return false
 	}
-	return k.All || slices.Contains(k.Collections, string(p.local.collection)) || slices.Contains(k.Collections, string(p.remote.collection))
+	return k.All || slices.Contains(k.Collections, string(p.local.collection)) ||
+		slices.Contains(k.Collections, string(p.remote.collection))
 }

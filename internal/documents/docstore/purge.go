@@ -201,7 +201,8 @@ func (s *Store) purgeableTombstones(tx storage.Tx, upto int64, limit int) (list 
 		}
 		list = append(list, deletionMarker{
 			undeleted: remains.Undeleted,
-			key:       bytes.Clone(row.Field(fieldKey)), collectionKey: bytes.Clone(row.Field(fieldCollectionKey)), etag: etag, bytes: int64(row.FieldBytes()),
+			key:       bytes.Clone(row.Field(fieldKey)), collectionKey: bytes.Clone(row.Field(fieldCollectionKey)),
+			etag: etag, bytes: int64(row.FieldBytes()),
 		})
 	}
 	return list, nil

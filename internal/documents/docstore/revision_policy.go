@@ -194,7 +194,8 @@ func parseConflictPolicy(text []byte, parseSpan spanParser) (*RevisionPolicy, er
 func (in *policyJSON) policy(where string, parseSpan spanParser) (RevisionPolicy, error) {
 	p := RevisionPolicy{Disabled: in.Disabled, PurgeOnDelete: in.PurgeOnDelete}
 	for name, n := range map[string]*int64{
-		"MinimumRevisionsToKeep": in.MinimumRevisionsToKeep, "MaximumRevisionsToDeleteUponDocumentUpdate": in.MaximumRevisionsToDeleteUponDocumentUpdate,
+		"MinimumRevisionsToKeep":                     in.MinimumRevisionsToKeep,
+		"MaximumRevisionsToDeleteUponDocumentUpdate": in.MaximumRevisionsToDeleteUponDocumentUpdate,
 	} {
 		if n != nil && *n < 0 {
 			return p, &PolicyError{Where: where, Why: fmt.Sprintf("%s is %d, but must not be negative", name, *n)}
@@ -202,7 +203,10 @@ func (in *policyJSON) policy(where string, parseSpan spanParser) (RevisionPolicy
 	}
 	if in.MinimumRevisionAgeToKeep != nil {
 		if p.KeepAge, _ = parseSpan(*in.MinimumRevisionAgeToKeep); p.KeepAge <= 0 {
-			return p, &PolicyError{Where: where, Why: fmt.Sprintf("MinimumRevisionAgeToKeep is %q, expected a time span such as 14.00:00:00", *in.MinimumRevisionAgeToKeep)}
+			return p, &PolicyError{
+				Where: where, Why: fmt.Sprintf("MinimumRevisionAgeToKeep is %q, expected a time span such as 14.00:00:00",
+					*in.MinimumRevisionAgeToKeep),
+			}
 		}
 	}
 	p.Keep = in.MinimumRevisionsToKeep

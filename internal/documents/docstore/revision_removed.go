@@ -107,7 +107,8 @@ func (w *write) recordRemoval(revision *table.Row) {
 	}
 	w.removalScope.revision = revision.Field(fieldVector)
 	r := RemovedRevision{
-		ID: string(revision.Field(fieldID)), Collection: string(revision.Field(fieldCollection)), At: w.store.now(), Scope: w.removalScope.append(nil),
+		ID: string(revision.Field(fieldID)), Collection: string(revision.Field(fieldCollection)), At: w.store.now(),
+		Scope: w.removalScope.append(nil),
 	}
 	vector, err := w.store.appendVector(nil, nil, w.state.etag+1)
 	if r.ChangeVector, w.err = string(vector), err; err == nil {
@@ -151,8 +152,10 @@ func (w *write) putRemoved(r RemovedRevision, revision []byte) {
 	binary.BigEndian.PutUint64(etag[:], uint64(w.state.etag))
 	binary.BigEndian.PutUint64(ticks[:], uint64(ticksOf(r.At)))
 	w.err = w.store.removed.Put(w.tx, [][]byte{
-		fieldKey: removedKey(appendFolded(nil, r.ID), revision), fieldID: []byte(r.ID), fieldEtag: etag[:], fieldVector: []byte(r.ChangeVector), fieldTime: ticks[:],
-		fieldFlags: docrow.AppendFlags(nil, w.store.takeBeginsFlag(), Extensions{}), fieldCollectionKey: collectionKey(r.Collection), fieldCollection: []byte(r.Collection), fieldData: r.Scope,
+		fieldKey: removedKey(appendFolded(nil, r.ID), revision), fieldID: []byte(r.ID), fieldEtag: etag[:],
+		fieldVector: []byte(r.ChangeVector), fieldTime: ticks[:],
+		fieldFlags:         docrow.AppendFlags(nil, w.store.takeBeginsFlag(), Extensions{}),
+		fieldCollectionKey: collectionKey(r.Collection), fieldCollection: []byte(r.Collection), fieldData: r.Scope,
 	})
 }
 
@@ -241,7 +244,9 @@ func (s *Store) PurgeRemovals(tx *storage.WriteTx, upto int64, limit int, canPur
 	return len(keys), err
 }
 
-func (s *Store) purgeableRemovals(tx storage.Tx, upto int64, limit int, canPurge func(vector []byte) (bool, error)) (keys [][]byte, err error) {
+func (s *Store) purgeableRemovals(
+	tx storage.Tx, upto int64, limit int, canPurge func(vector []byte) (bool, error),
+) (keys [][]byte, err error) {
 	if s.removed.Count(tx) == 0 {
 		return nil, nil
 	}

@@ -236,7 +236,8 @@ func (m *revisionMachine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
 		}
 	}
 	since := rapid.Int64Range(0, m.etag).Draw(t, "since")
-	wantRevisions(t, "revisions since", m.store.RevisionsSince(tx, since), slices.DeleteFunc(slices.Clone(m.revisions), func(r modelVersion) bool { return r.etag <= since }))
+	wantRevisions(t, "revisions since", m.store.RevisionsSince(tx, since),
+		slices.DeleteFunc(slices.Clone(m.revisions), func(r modelVersion) bool { return r.etag <= since }))
 	var bin []modelVersion
 	for _, r := range slices.Backward(m.revisions) {
 		_, recreated := m.documents[r.id]

@@ -66,7 +66,9 @@ func (w *write) putRevision() {
 		if w.verb == verbSave {
 			flags |= docrow.Forced
 		}
-		w.addRevision(revision{vector: w.vector, ticks: w.ticks, flags: flags, extensions: w.extensions, body: w.input.data, stored: w.stored})
+		w.addRevision(revision{
+			vector: w.vector, ticks: w.ticks, flags: flags, extensions: w.extensions, body: w.input.data, stored: w.stored,
+		})
 		w.purgeRevisions(w.policy)
 	}
 }
@@ -148,7 +150,8 @@ func (w *write) addRevision(r revision) {
 		return
 	}
 	fields := [documentFields][]byte{
-		fieldKey: w.revisionKey, fieldID: w.idBytes, fieldEtag: etag[:], fieldVector: r.vector, fieldTime: r.ticks[:], fieldFlags: w.revisionFlags,
+		fieldKey: w.revisionKey, fieldID: w.idBytes, fieldEtag: etag[:], fieldVector: r.vector, fieldTime: r.ticks[:],
+		fieldFlags:         w.revisionFlags,
 		fieldCollectionKey: collectionKey, fieldCollection: w.collection, fieldData: body.bytes,
 	}
 	if w.err = w.store.revisions.Put(w.tx, fields[:]); w.err != nil {
@@ -266,7 +269,8 @@ func (w *write) oldestRevision() (oldest table.Row, found bool, err error) {
 		if err != nil {
 			return row, false, err
 		}
-		if !found || cmp.Or(bytes.Compare(row.Field(fieldTime), oldest.Field(fieldTime)), bytes.Compare(row.Field(fieldVector), oldest.Field(fieldVector))) < 0 {
+		if !found || cmp.Or(bytes.Compare(row.Field(fieldTime), oldest.Field(fieldTime)),
+			bytes.Compare(row.Field(fieldVector), oldest.Field(fieldVector))) < 0 {
 			oldest, found = row, true
 		}
 		if !w.store.hasPeers() {

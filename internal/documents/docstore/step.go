@@ -249,7 +249,8 @@ func (s *Store) DocumentOfStep(tx storage.Tx, step *Step) (Document, error) {
 		return Document{ID: step.id, Etag: step.Etag, ChangeVector: changevector.Vector{}.With(tag, step.Etag, id).String()}, nil
 	}
 	return Document{
-		ID: string(step.field(fieldID)), Etag: step.Etag, ChangeVector: string(step.Vector()), LastModified: step.Time(), Collection: s.names.intern(step.field(fieldCollection)),
+		ID: string(step.field(fieldID)), Etag: step.Etag, ChangeVector: string(step.Vector()), LastModified: step.Time(),
+		Collection: s.names.intern(step.field(fieldCollection)),
 	}, nil
 }
 

@@ -64,7 +64,8 @@ func New(o Options) *Store {
 	invariant.Assert(o.Now != nil && o.Rand != nil, "a store needs a clock and a random source")
 	s := &Store{
 		tag: o.NodeTag, databaseID: o.DatabaseID, now: o.Now, rand: o.Rand,
-		documents: newDocuments(), tombstones: newTombstones(), revisions: newRevisions(), conflicts: newConflicts(), removed: newRemoved(), extensionStore: o.Extensions,
+		documents: newDocuments(), tombstones: newTombstones(), revisions: newRevisions(), conflicts: newConflicts(),
+		removed: newRemoved(), extensionStore: o.Extensions,
 		compression: o.Compression,
 	}
 	s.epochs.resume(o.DatabaseID)

@@ -360,8 +360,10 @@ func TestPut_ChecksExpectedChangeVector(t *testing.T) {
 	ok(docstore.Missing())
 	conflict("USERS/1", docstore.Missing(), "Document users/1 has change vector "+vector("1")+", but Put was called expecting that it does not exist."+aborted)
 	conflict("users/1", docstore.At(""), "Document users/1 has change vector "+vector("1")+", but Put was called expecting that it does not exist."+aborted)
-	conflict("users/1", docstore.At(vector("5")), "Document users/1 has change vector "+vector("1")+", but Put was called with change vector "+vector("5")+"."+aborted)
-	conflict("users/1", docstore.At("invalidCV"), "Document users/1 has change vector "+vector("1")+", but Put was called with change vector invalidCV."+aborted)
+	conflict("users/1", docstore.At(vector("5")),
+		"Document users/1 has change vector "+vector("1")+", but Put was called with change vector "+vector("5")+"."+aborted)
+	conflict("users/1", docstore.At("invalidCV"),
+		"Document users/1 has change vector "+vector("1")+", but Put was called with change vector invalidCV."+aborted)
 	ok(docstore.At(vector("1")))
 	ok(docstore.At(" " + vector("02"))) // another spelling of the same vector
 	ok(docstore.Any())

@@ -18,7 +18,8 @@ func order(dst []byte, i int) []byte {
 		if j > 0 {
 			dst = append(dst, ',')
 		}
-		dst = fmt.Appendf(dst, `{"Product":"products/%d-A","ProductName":"Thing number %d","Quantity":%d,"Discount":0.0,"PricePerUnit":%d.5}`, (i+j)%77, i*j%1001, j+1, i%50)
+		dst = fmt.Appendf(dst, `{"Product":"products/%d-A","ProductName":"Thing number %d","Quantity":%d,"Discount":0.0,"PricePerUnit":%d.5}`,
+			(i+j)%77, i*j%1001, j+1, i%50)
 	}
 	return fmt.Appendf(dst, `],"ShipTo":{"City":"Town %d","Country":"Nowhere"},"@metadata":{"@id":"orders/%d-A","@collection":"Orders"}}`, i%31, i)
 }
@@ -148,7 +149,8 @@ func BenchmarkCSV(b *testing.B) {
 func BenchmarkTable(b *testing.B) {
 	file := []byte("id,Name,City,Zip,Price,Stock,Active,Ordered\n")
 	for i := range 10 * orders {
-		file = fmt.Appendf(file, "%d,\"Customer, number %d\",Town %d,%05d,%d.25,%d,%t,2031-0%d-1%d\n", i, i%997, i%31, i%99991, i%113, i%1001, i%2 == 0, i%9+1, i%9)
+		file = fmt.Appendf(file, "%d,\"Customer, number %d\",Town %d,%05d,%d.25,%d,%t,2031-0%d-1%d\n", i, i%997, i%31,
+			i%99991, i%113, i%1001, i%2 == 0, i%9+1, i%9)
 	}
 	b.ReportAllocs()
 	for b.Loop() {

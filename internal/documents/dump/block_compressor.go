@@ -118,7 +118,8 @@ func (b *blockCompressor) writeUntil(remaining int) error {
 func (k *block) compress(gzip, last bool) (err error) {
 	if !gzip {
 		if k.zstd == nil {
-			k.zstd, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithLowerEncoderMem(true), zstd.WithEncoderLevel(zstd.SpeedFastest),
+			k.zstd, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithLowerEncoderMem(true),
+				zstd.WithEncoderLevel(zstd.SpeedFastest),
 				zstd.WithWindowSize(blockBytes), zstd.WithZeroFrames(true))
 		}
 		if err == nil {

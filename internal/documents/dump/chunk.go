@@ -53,7 +53,9 @@ func (d *Writer) AddAttachment(hash string, size int64, content io.Reader) error
 		}
 	}
 	if n, err := io.ReadFull(content, d.chunk[:1]); n > 0 || !errors.Is(err, io.EOF) {
-		return d.abandon(&ChunkError{Hash: hash, Msg: fmt.Sprintf("its content goes on behind %d bytes, or could not be read to its end: %v", size, err)})
+		return d.abandon(&ChunkError{
+			Hash: hash, Msg: fmt.Sprintf("its content goes on behind %d bytes, or could not be read to its end: %v", size, err),
+		})
 	}
 	return nil
 }

@@ -36,7 +36,9 @@ func parseColumn(column string) ([]string, error) {
 			return nil, &HeaderError{Column: column, Msg: "a name is empty (an empty name is written '')"}
 		}
 		if len(path) == 0 && !quoted && name[0] == '@' && name != metadataName {
-			return nil, &HeaderError{Column: column, Msg: "only @id, @collection and @metadata begin with @ (a property of that name stands in single quotes)"}
+			return nil, &HeaderError{
+				Column: column, Msg: "only @id, @collection and @metadata begin with @ (a property of that name stands in single quotes)",
+			}
 		}
 		path = append(path, name)
 		if after == "" {

@@ -112,7 +112,8 @@ func (h *formatHints) observe(item *Item, doc jsondoc.Value, origin Origin, log 
 	}
 	if origin == PlainJSON && foreign.HasExtendedJSON(doc) {
 		log.Add(foreign.Finding{
-			What:   `values such as {"$date":…} or {"$oid":…}, first in ` + item.At.String() + `, look like MongoDB's Extended JSON and were not converted`,
+			What: `values such as {"$date":…} or {"$oid":…}, first in ` + item.At.String() +
+				`, look like MongoDB's Extended JSON and were not converted`,
 			Remedy: `to convert them, set the origin to "mongodb"`,
 		})
 		h.active = false
@@ -126,7 +127,10 @@ func (h *formatHints) observe(item *Item, doc jsondoc.Value, origin Origin, log 
 // to parse, so that observe never sees its shape.
 func (h *formatHints) observeBadItem(item *Item, err error) {
 	if _, large := errors.AsType[*TooLargeError](err); large && item.Ordinal == 0 && h.active && !h.pathGiven {
-		h.shape.Finding = foreign.Finding{What: "the file is one object that is too large for a document", Remedy: "if it holds a list of documents, set the path to that list"}
+		h.shape.Finding = foreign.Finding{
+			What:   "the file is one object that is too large for a document",
+			Remedy: "if it holds a list of documents, set the path to that list",
+		}
 	}
 }
 

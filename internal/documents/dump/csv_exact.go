@@ -42,7 +42,8 @@ func (c *Columns) ObserveValues(doc jsondoc.Doc) {
 		c.roundTrip = &roundTripCheck{types: make([]ColumnType, len(c.names))}
 		for _, name := range c.names {
 			c.roundTrip.codes = append(c.roundTrip.codes, codeBytesOf(name) > 0)
-			c.roundTrip.misread = c.roundTrip.misread || !plainName.MatchString(name) || c.roundTrip.classifier.Classify([]byte(name)) != cell.Word
+			c.roundTrip.misread = c.roundTrip.misread || !plainName.MatchString(name) ||
+				c.roundTrip.classifier.Classify([]byte(name)) != cell.Word
 		}
 	}
 	if !c.roundTrip.misread {
@@ -74,7 +75,8 @@ func (c *roundTripCheck) detectedType(v jsondoc.Value) ColumnType {
 	switch v.Kind() {
 	case jsondoc.String:
 		text := v.Bytes(nil)
-		if needsJSON(text, &c.classifier) || !c.classifier.Classify(text).Has(cell.Word|cell.ISODate) || len(bytes.TrimSpace(text)) < len(text) ||
+		if needsJSON(text, &c.classifier) || !c.classifier.Classify(text).Has(cell.Word|cell.ISODate) ||
+			len(bytes.TrimSpace(text)) < len(text) ||
 			bytes.ContainsAny(text[:1], "='") || bytes.Contains(text, []byte(copyNull)) || (&row{cells: [][]byte{text}}).hasTotalsLabel() {
 			return Mixed
 		}

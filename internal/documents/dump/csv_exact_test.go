@@ -60,7 +60,8 @@ func TestCSVWriter_PutsAnObjectIntoItsOwnColumn(t *testing.T) {
 
 // lookAlikes are values that a CSV reader could mistake for other values.
 var lookAlikes = []any{
-	"x", "y z", "a;b", "a,b", "01234", "50667", "1E5", "1,5", "1.500", "TRUE", "t", "f", "NaN", "null", `\N`, `\.`, "{1,2}", "{}", `="1"`, "'=1", "Total", "", " ", " 5", `"q"`,
+	"x", "y z", "a;b", "a,b", "01234", "50667", "1E5", "1,5", "1.500", "TRUE", "t", "f", "NaN", "null", `\N`, `\.`,
+	"{1,2}", "{}", `="1"`, "'=1", "Total", "", " ", " 5", `"q"`,
 	"2024-01-31", "2024-01-31 10:00:00+00", "01/02/2024", "infinity", "(2 rows)", "a\rb", nil, true, false,
 	[]any{1},
 	map[string]any{},

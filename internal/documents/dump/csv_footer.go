@@ -35,7 +35,8 @@ func (r *row) hasTotalsLabel() bool {
 	const labelBytesMax = 20
 	for _, text := range r.cells {
 		if len(text) > 0 { // checking the first letter avoids the regular expression for most rows
-			return len(text) <= labelBytesMax && (text[0] >= 0x80 || bytes.IndexByte([]byte("gstGST"), text[0]) >= 0) && totalsLabel.Match(text)
+			return len(text) <= labelBytesMax && (text[0] >= 0x80 || bytes.IndexByte([]byte("gstGST"), text[0]) >= 0) &&
+				totalsLabel.Match(text)
 		}
 	}
 	return false

@@ -179,7 +179,9 @@ func applyOption(columns []*column, option ColumnOption) ([]*column, error) {
 		}
 	}
 	if i < 0 {
-		return nil, &OptionError{Option: "Columns", Msg: fmt.Sprintf("the file has no column %s (its columns: %s)", quote(option.Header), listHeaders(columns))}
+		return nil, &OptionError{
+			Option: "Columns", Msg: fmt.Sprintf("the file has no column %s (its columns: %s)", quote(option.Header), listHeaders(columns)),
+		}
 	}
 	for len(columns) <= i {
 		columns = append(columns, &column{index: len(columns)})

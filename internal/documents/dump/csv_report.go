@@ -15,13 +15,16 @@ func (d *csvDecoder) describe(report *Report) {
 	if d.columns == nil {
 		return
 	}
-	report.Table = TableInfo{Delimiter: string(d.delimiter), Encoding: cmp.Or(d.text.encoding.name, utf8Name), HeaderLine: int(d.layout.headerLine)}
+	report.Table = TableInfo{
+		Delimiter: string(d.delimiter), Encoding: cmp.Or(d.text.encoding.name, utf8Name), HeaderLine: int(d.layout.headerLine),
+	}
 	for name, order := range dateOrders {
 		if order == d.layout.dateOrder {
 			report.Table.DateOrder = name
 		}
 	}
-	if decimal := d.knownDecimal(0); decimal != 0 && (decimal == '.' || decimal == d.opts.Decimal || d.delimiter == ';' && !d.layout.exact) {
+	if decimal := d.knownDecimal(0); decimal != 0 &&
+		(decimal == '.' || decimal == d.opts.Decimal || d.delimiter == ';' && !d.layout.exact) {
 		report.Table.Decimal = string(decimal)
 	}
 	if d.layout.postgres {
@@ -40,7 +43,9 @@ func (d *csvDecoder) describe(report *Report) {
 			notes = append(notes, about+note)
 		}
 		if c.duplicate != "" {
-			warnings = append(warnings, fmt.Sprintf("column %s is in the header more than once: column #%d was imported as %s (rename or skip it to change that)", quote(c.duplicate), c.index+1, c.name))
+			warnings = append(warnings,
+				fmt.Sprintf("column %s is in the header more than once: column #%d was imported as %s (rename or skip it to change that)",
+					quote(c.duplicate), c.index+1, c.name))
 		}
 		if warning := d.columnWarning(c, column.Suggested); warning != "" {
 			warnings = append(warnings, about+warning)
@@ -68,7 +73,8 @@ func (d *csvDecoder) describeFile() (notes, warnings []string) {
 		notes = append(notes, `the file was read as the text format of COPY: \N is null, and escapes such as \n were decoded`)
 	}
 	if f.title != "" {
-		warn("line %d was read as the header, and the lines above it were skipped, beginning with %s: if that is wrong, set the header line", f.headerLine, quote(f.title))
+		warn("line %d was read as the header, and the lines above it were skipped, beginning with %s: if that is wrong, set the header line",
+			f.headerLine, quote(f.title))
 	}
 	switch {
 	case f.firstIsRow && f.headerLine < 0:
@@ -77,12 +83,14 @@ func (d *csvDecoder) describeFile() (notes, warnings []string) {
 		warn("line %d was read as the header, but looks like data: if the file has no header, set the header line to none", f.headerLine)
 	}
 	if short := d.rowStats.short; short.count > 0 {
-		warn("rows with fewer cells than the header were imported without their last fields (%d, the first in line %d): check that no cell is missing in the middle", short.count, short.line)
+		warn("rows with fewer cells than the header were imported without their last fields (%d, the first in line %d): check that no cell is missing in the middle",
+			short.count, short.line)
 	}
 	if f.totalsLine != 0 {
 		warn("line %d was skipped, because it holds the totals of the rows above it: to import it, change its label", f.totalsLine)
 	} else if d.rowStats.ended && d.rowStats.totalsLine != 0 {
-		warn("line %d looks like a row of totals, and was imported like the others: if it is one, remove it from the file or delete its document", d.rowStats.totalsLine)
+		warn("line %d looks like a row of totals, and was imported like the others: if it is one, remove it from the file or delete its document",
+			d.rowStats.totalsLine)
 	}
 	return notes, warnings
 }
@@ -188,7 +196,8 @@ func (d *csvDecoder) columnNote(c *column) string {
 		notes = append(notes, converted(cell.Arrays|cell.EmptyBraces, "were converted to arrays"))
 	case r.typ == Text && c.sampleKinds&^noValue == cell.Bytea:
 		notes = append(notes, converted(cell.Bytea, "were kept as strings in PostgreSQL's hex format"))
-	case r.typ == Text && !c.isKey && c.sampleKinds.Has(cell.JSONNumbers|cell.Code) && (c.sampleKinds &^ noValue).Within(numberLike&^cell.Formatted):
+	case r.typ == Text && !c.isKey && c.sampleKinds.Has(cell.JSONNumbers|cell.Code) &&
+		(c.sampleKinds &^ noValue).Within(numberLike&^cell.Formatted):
 		notes = append(notes, "imported as text, because "+textReason(c))
 	}
 	return strings.Join(slices.DeleteFunc(notes, func(s string) bool { return s == "" }), "; ")
@@ -199,20 +208,24 @@ func (d *csvDecoder) columnWarning(c *column, suggested ColumnType) string {
 	t := &c.stats
 	switch typ := c.conversion.typ; {
 	case t.misfits.count > 0 && typ == suggested:
-		return fmt.Sprintf("%s does not fit the first rows, and such cells were kept with strings (%d): set the column's type to text for one type in all documents", t.misfits, t.misfits.count)
+		return fmt.Sprintf("%s does not fit the first rows, and such cells were kept with strings (%d): set the column's type to text for one type in all documents",
+			t.misfits, t.misfits.count)
 	case t.misfits.count > 0:
 		return fmt.Sprintf("the first rows gave it the type %s, but %s does not fit; such cells were kept as they are (%d): for one type in all documents, import the file again and set the column's type to %s",
 			typ, t.misfits, t.misfits.count, suggested)
 	case t.types&(t.types-1) != 0:
-		return fmt.Sprintf("its first rows are empty, and later cells have different types: for one type in all documents, import the file again and set the column's type to %s", suggested)
+		return fmt.Sprintf("its first rows are empty, and later cells have different types: for one type in all documents, import the file again and set the column's type to %s",
+			suggested)
 	case typ == Number && t.pointAssumed && (d.delimiter == ';' || d.layout.comma) && !d.layout.point && !t.all.Has(cell.Fraction):
 		e, _ := t.example(cell.PointOrGroup)
 		return fmt.Sprintf("%s was read with a decimal point: if the point separates thousands, set the decimal separator to a comma", e)
 	case typ == Number && t.all.Has(cell.NotANumber):
 		e, _ := t.example(cell.NotANumber)
-		return fmt.Sprintf("JSON has no number for %s, so such cells were kept as strings (%d): to import it as null, set the null marker", e, e.count)
+		return fmt.Sprintf("JSON has no number for %s, so such cells were kept as strings (%d): to import it as null, set the null marker",
+			e, e.count)
 	case typ == Number && c.givenType == AutoType && isSerialDates(c):
-		return fmt.Sprintf("values such as %s look like a spreadsheet's day numbers, and were imported as numbers: if they are dates, format the cells as dates and save the file again", quote(t.samples[0]))
+		return fmt.Sprintf("values such as %s look like a spreadsheet's day numbers, and were imported as numbers: if they are dates, format the cells as dates and save the file again",
+			quote(t.samples[0]))
 	case c.givenType == AutoType && !c.isKey && (typ == Text || typ == Mixed):
 		return d.textColumnWarning(c)
 	}
@@ -227,7 +240,9 @@ var (
 // isSerialDates reports whether a column is named like a date, and holds the day numbers that
 // spreadsheets use for dates.
 func isSerialDates(c *column) bool {
-	return len(c.stats.samples) > 0 && !slices.ContainsFunc(c.stats.samples, func(s string) bool { return !serialDate.MatchString(s) }) && dateName.MatchString(c.name)
+	return len(c.stats.samples) > 0 &&
+		!slices.ContainsFunc(c.stats.samples, func(s string) bool { return !serialDate.MatchString(s) }) &&
+		dateName.MatchString(c.name)
 }
 
 // textColumnWarning returns a warning about a column that was imported as text but may be meant as

@@ -57,7 +57,10 @@ func (d *csvDecoder) findTypes() error {
 			continue
 		}
 		if e, ok := c.stats.example(cell.EitherFirst); ok {
-			return &OptionError{Option: "DateOrder", Msg: fmt.Sprintf("column %s: %s may begin with the day or with the month (set the date order to dmy or mdy)", quote(c.header), e)}
+			return &OptionError{
+				Option: "DateOrder", Msg: fmt.Sprintf("column %s: %s may begin with the day or with the month (set the date order to dmy or mdy)",
+					quote(c.header), e),
+			}
 		}
 	}
 	return nil

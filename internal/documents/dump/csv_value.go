@@ -247,7 +247,8 @@ func mismatchReason(r conversion, kind cell.Kinds) string {
 	case r.typ == Number && r.decimal == 0 && kind.Has(cell.Formatted):
 		return "can be read as two different numbers (set the decimal separator)"
 	case r.typ == Number && kind.Has(cell.Formatted|cell.JSONNumbers):
-		return fmt.Sprintf("is not a number with the decimal separator %q (correct the cell, or set the decimal separator)", string(r.decimal))
+		return fmt.Sprintf("is not a number with the decimal separator %q (correct the cell, or set the decimal separator)",
+			string(r.decimal))
 	case r.typ == Number:
 		return "is not a number" + remedy
 	case r.typ == Boolean:

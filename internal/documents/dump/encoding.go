@@ -32,7 +32,10 @@ func (wi *window) initEncoding(given string) error {
 	if given != "" {
 		e, err := htmlindex.Get(strings.NewReplacer("utf16", "utf-16", "latin-1", "latin1").Replace(strings.ToLower(given)))
 		if err != nil {
-			return &OptionError{Option: "Encoding", Msg: quote(given) + " is not a known encoding (use a name such as utf-8, utf-16, windows-1252, iso-8859-2, macintosh or shift_jis)"}
+			return &OptionError{
+				Option: "Encoding", Msg: quote(given) +
+					" is not a known encoding (use a name such as utf-8, utf-16, windows-1252, iso-8859-2, macintosh or shift_jis)",
+			}
 		}
 		wi.encoding.name, _ = htmlindex.Name(e) // cannot fail for an encoding that was found by name
 	}
@@ -189,9 +192,12 @@ func endsLineWithReturn(b []byte) bool {
 func (wi *window) describe(report *Report) {
 	e := &wi.encoding
 	if e.guessed != "" {
-		report.Warnings = append(slices.Clip(report.Warnings), fmt.Sprintf("the file is not UTF-8 and was read as %s: if %s looks wrong, set the encoding", e.name, quote(e.guessed)))
+		report.Warnings = append(slices.Clip(report.Warnings),
+			fmt.Sprintf("the file is not UTF-8 and was read as %s: if %s looks wrong, set the encoding", e.name, quote(e.guessed)))
 	}
 	if e.replaced > 0 {
-		report.Warnings = append(slices.Clip(report.Warnings), fmt.Sprintf("characters that are not valid in %s were replaced by \ufffd (%d): set the encoding that the file was saved in", e.name, e.replaced))
+		report.Warnings = append(slices.Clip(report.Warnings),
+			fmt.Sprintf("characters that are not valid in %s were replaced by \ufffd (%d): set the encoding that the file was saved in",
+				e.name, e.replaced))
 	}
 }

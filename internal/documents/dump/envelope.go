@@ -22,12 +22,15 @@ type envelope struct {
 var envelopes = []envelope{
 	{CouchDB, "rows", []string{"total_rows", "offset", "update_seq"}, "total_rows", isCouchRow},
 	{CouchDB, "results", []string{"last_seq", "pending"}, "last_seq", func(first []byte) bool {
-		return member(first, "seq") != nil && member(member(first, "doc"), "_rev") != nil || member(firstElement(member(first, "changes")), "rev") != nil
+		return member(first, "seq") != nil && member(member(first, "doc"), "_rev") != nil ||
+			member(firstElement(member(first, "changes")), "rev") != nil
 	}},
 	{CouchDB, "docs", []string{"new_edits", "bookmark", "warning", "execution_stats"}, "bookmark", func(first []byte) bool {
 		return hasPrefix(member(first, "_id"), []byte(`"`))
 	}},
-	{DynamoDB, "Items", []string{"Count", "ScannedCount", "ConsumedCapacity", "LastEvaluatedKey", "NextToken"}, "ScannedCount", func(first []byte) bool {
+	{DynamoDB, "Items", []string{
+		"Count", "ScannedCount", "ConsumedCapacity", "LastEvaluatedKey", "NextToken",
+	}, "ScannedCount", func(first []byte) bool {
 		item, err := jsondoc.Parse(first)
 		return err == nil && foreign.IsDynamoItem(item.Root())
 	}},
@@ -35,7 +38,8 @@ var envelopes = []envelope{
 
 func isCouchRow(row []byte) bool {
 	return member(row, "key") != nil &&
-		(member(member(row, "value"), "rev") != nil || member(member(row, "doc"), "_rev") != nil || string(member(row, "error")) == `"not_found"`)
+		(member(member(row, "value"), "rev") != nil || member(member(row, "doc"), "_rev") != nil ||
+			string(member(row, "error")) == `"not_found"`)
 }
 
 // envelopeOf detects an envelope at the start of b, which may be truncated. If the origin is given,

@@ -106,7 +106,8 @@ func TestNext_CollectsBadItems(t *testing.T) {
 		r := open(t, strings.NewReader(file), opts)
 		got, err := readRest(r)
 		report := r.Report()
-		if err != nil || len(got) != wantGood || len(report.Errors) != wantBad || report.Bad != int64(wantBad) || report.Read[dump.Documents] != int64(wantGood) {
+		if err != nil || len(got) != wantGood || len(report.Errors) != wantBad || report.Bad != int64(wantBad) ||
+			report.Read[dump.Documents] != int64(wantGood) {
 			t.Errorf("%s: got %d good ones, %v, and report %+v", file, len(got), err, report)
 		}
 		if r.Mark().Items != int64(wantGood+wantBad) {

@@ -149,20 +149,26 @@ func TestMongo_ConvertsEachType(t *testing.T) {
 	c := wantDocs(t, `{"_id":`+oidV+`,`+strings.Join(file, ",")+`}`, detect, dump.MongoDB, oid+" {"+strings.Join(want, ",")+"}")
 	wantReported(t, c, "dates converted to ISO 8601 strings in UTC: 5", "warnings: dates outside the years 0 to 9999")
 
-	wantDocs(t, `{"_id":ObjectId("`+oid+`"),"a":NaN,"b":+Infinity,"c":NumberLong(5),"d":"NaN ObjectId(1)"}`, detect, dump.MongoDB, oid+` {"a":"NaN","b":"Infinity","c":5,"d":"NaN ObjectId(1)"}`)
+	wantDocs(t, `{"_id":ObjectId("`+oid+`"),"a":NaN,"b":+Infinity,"c":NumberLong(5),"d":"NaN ObjectId(1)"}`, detect,
+		dump.MongoDB, oid+` {"a":"NaN","b":"Infinity","c":5,"d":"NaN ObjectId(1)"}`)
 	for _, bad := range []string{`{"$oid":"12"}`, `{"$date":"soon"}`, `{"$numberLong":"1,2"}`, `{"$binary":{"base64":"*","subType":"00"}}`} {
 		wantRejected(t, `{"_id":`+oidV+"}\n"+`{"_id":1,"a":[`+bad+`]}`, detect, `line 2, column 1 (byte 44): item 1 (Documents): field "a": `)
 	}
 }
 
 func TestMongo_KeepsKeysInEachLayout(t *testing.T) {
-	docs := []string{`{"_id":` + oidV + `}`, `{"_id":7,"a":1}`, `{"_id":{"r":"eu/w","n":{"$numberInt":"1"}}}`, `{"_id":"a\\b"}`, `{"_id":{"$uuid":"` + uuid + `"},"a":2}`}
+	docs := []string{
+		`{"_id":` + oidV + `}`, `{"_id":7,"a":1}`, `{"_id":{"r":"eu/w","n":{"$numberInt":"1"}}}`, `{"_id":"a\\b"}`, `{"_id":{"$uuid":"` + uuid + `"},"a":2}`,
+	}
 	pretty := strings.NewReplacer(`{"_id"`, "{\r\n\t\"_id\"")
 	for _, file := range []string{
-		strings.Join(docs, "\n"), "\xEF\xBB\xBF" + strings.Join(docs, ",\r\n\r\n") + ",\r\n", "[" + strings.Join(docs, ",") + ",]", "[" + strings.Join(docs, "]\n[") + "]", pretty.Replace(strings.Join(docs, "\n")),
+		strings.Join(docs, "\n"), "\xEF\xBB\xBF" + strings.Join(docs, ",\r\n\r\n") + ",\r\n",
+		"[" + strings.Join(docs, ",") + ",]", "[" + strings.Join(docs, "]\n[") + "]",
+		pretty.Replace(strings.Join(docs, "\n")),
 		strings.Join(docs, ""), strings.Join(docs, "\r"),
 	} {
-		wantDocs(t, file, detect, dump.MongoDB, oid+" {}", `~7 {"_id":7,"a":1}`, `~eu%2Fw/1 {"_id":{"r":"eu/w","n":1}}`, `~a%5Cb {"_id":"a\\b"}`, uuid+` {"a":2}`)
+		wantDocs(t, file, detect, dump.MongoDB, oid+" {}", `~7 {"_id":7,"a":1}`, `~eu%2Fw/1 {"_id":{"r":"eu/w","n":1}}`,
+			`~a%5Cb {"_id":"a\\b"}`, uuid+` {"a":2}`)
 	}
 	wantDocs(t, docs[0], dump.ReadOptions{NoIDs: true}, dump.MongoDB, `{"_id":"`+oid+`"}`)
 	wantDocs(t, docs[1], dump.ReadOptions{Origin: dump.MongoDB, Keys: []string{"a"}}, dump.MongoDB, `~1 {"_id":7,"a":1}`)
@@ -180,9 +186,12 @@ const couchRows = `{"total_rows":3,"offset":0,"rows":[
 
 func TestCouch_TakesOneDocumentFromEachRow(t *testing.T) {
 	c := wantDocs(t, couchRows, detect, dump.CouchDB, `ada {"n":1,"_attachments":{"b":{"stub":true}}} +a.txt text/plain "hi"`, "c {}")
-	wantReported(t, c, "deleted documents skipped: 1", `warnings: design documents skipped: 1 ("_design/app")`, `only their stubs: 1 ("b")`, `error skipped: 1 ("nope")`, `winning revision was imported: 1 ("c")`)
+	wantReported(t, c, "deleted documents skipped: 1", `warnings: design documents skipped: 1 ("_design/app")`,
+		`only their stubs: 1 ("b")`, `error skipped: 1 ("nope")`, `winning revision was imported: 1 ("c")`)
 	doc := `{"_id":"a","_rev":"1-967a00df"}`
-	for _, file := range []string{doc, `{"docs":[{"_id":"a"}],"new_edits":false}`, `{"results":[{"seq":"1","id":"a","changes":[{"rev":"1-a"}],"doc":` + doc + `}],"pending":0}`} {
+	for _, file := range []string{
+		doc, `{"docs":[{"_id":"a"}],"new_edits":false}`, `{"results":[{"seq":"1","id":"a","changes":[{"rev":"1-a"}],"doc":` + doc + `}],"pending":0}`,
+	} {
 		wantDocs(t, file, detect, dump.CouchDB, "a {}")
 	}
 	wantDocs(t, `{"total_rows":0,"offset":0,"rows":[]}`, detect, dump.CouchDB)
@@ -237,7 +246,8 @@ func TestPostgres_RemovesToolWrapping(t *testing.T) {
 
 func TestOpen_LeavesPlainJSONAlone(t *testing.T) {
 	for _, doc := range []string{
-		`{"_id":"` + oid + `","path":"C:\\dir"}`, `{"_id":"a","_rev":"draft"}`, `{"rows":3}`, `{"rows":[]}`, `{"Item":{"name":"x"}}`, `{"Item":{"a":{"S":"x"}},"n":1}`,
+		`{"_id":"` + oid + `","path":"C:\\dir"}`, `{"_id":"a","_rev":"draft"}`, `{"rows":3}`, `{"rows":[]}`,
+		`{"Item":{"name":"x"}}`, `{"Item":{"a":{"S":"x"}},"n":1}`,
 		`{"_id":1,"schema":{"$ref":"#/a","$id":"b"}}`, `{"docs":["a"]}`, `{"name":"order","Items":[{"S":"x"}]}`, `{"id":1,"key":"a","value":{"rev":2}}`,
 		`{"_id":` + oidV + `,"@metadata":{"@id":"a"}}`, `{"docs":[{"_id":"a"}],"@metadata":{"@id":"a"}}`,
 	} {
@@ -272,7 +282,8 @@ func TestOpen_SuggestsOptionsForUnknownShape(t *testing.T) {
 	f(hits, `path to "hits.hits"`, at("hits.hits"), dump.Elasticsearch, `users/1 {"a":1}`)
 	elastic := dump.ReadOptions{Origin: dump.Elasticsearch}
 	wantDocs(t, hits, elastic, dump.Elasticsearch, `users/1 {"a":1}`)
-	f(`{"index":{"_index":"u","_id":1}}`+"\n"+`{"a":1}`+"\n"+`{"create":{}}`+"\n"+`{"index":{}}`, `"elasticsearch"`, elastic, dump.Elasticsearch, `u/1 {"a":1}`, `{"index":{}}`)
+	f(`{"index":{"_index":"u","_id":1}}`+"\n"+`{"a":1}`+"\n"+`{"create":{}}`+"\n"+`{"index":{}}`, `"elasticsearch"`,
+		elastic, dump.Elasticsearch, `u/1 {"a":1}`, `{"index":{}}`)
 	f(`{"a":{"S":"x"},"b":{"N":"1"}}`, `"dynamodb"`, dump.ReadOptions{Origin: dump.DynamoDB}, dump.DynamoDB, `{"a":"x","b":1}`)
 
 	wantReported(t, wantDocs(t, `[{"a":{"b":[{},],"c":1}},{"a":{"b":[]}}]`, at("a.b"), dump.PlainJSON, `{}`), `properties outside of "a.b" skipped: 1 ("a.c")`)
@@ -291,7 +302,8 @@ func TestOpen_SuggestsOptionsForUnknownShape(t *testing.T) {
 }
 
 func ravenDump(content string) string {
-	return `{"BuildVersion":54,"Docs":[{"@metadata":{"@export-type":"Attachment"},"Hash":"h","Size":` + fmt.Sprint(len(content)) + `,"Tag":"d"}` + content + `,{"a":1}],` +
+	return `{"BuildVersion":54,"Docs":[{"@metadata":{"@export-type":"Attachment"},"Hash":"h","Size":` +
+		fmt.Sprint(len(content)) + `,"Tag":"d"}` + content + `,{"a":1}],` +
 		`"Tombstones":[{"Key":"a","Type":"Document","Collection":"A"},{"Key":"b","Type":"Attachment"}],` +
 		`"Indexes":[{"Type":"AutoMap","Definition":{}},{"Type":"Map","Definition":{"Name":"I"}}],"Identities":[{"Key":"a|","Value":"3"}],` +
 		`"CompareExchange":[{"Key":"k","Value":"{\"Object\":1}"}],"Counters":[{},{}],` +
@@ -302,7 +314,8 @@ func ravenDump(content string) string {
 func TestRaven_ReadsRawBytesBetweenItems(t *testing.T) {
 	c := wantDocs(t, ravenDump(" \"}\xff"), detect, dump.RavenDB, `{"Hash":"h","Size":4,"Off":0,"Data":"ICJ9/w=="}`, `{"a":1}`,
 		`{"Id":"a","Collection":"A"}`, `{"Name":"I"}`, `{"Key":"a|","Value":3}`, `{"Key":"k","Value":{"Object":1}}`, `{"Id":"a","Counters":{"Likes":5}}`)
-	wantReported(t, c, "auto-indexes skipped", `than documents skipped: 1 ("Attachment")`, `warnings: items of "Counters" skipped: 2`, `format is unknown: 1 ("a")`, `binary format: 1 ("a Heart")`)
+	wantReported(t, c, "auto-indexes skipped", `than documents skipped: 1 ("Attachment")`,
+		`warnings: items of "Counters" skipped: 2`, `format is unknown: 1 ("a")`, `binary format: 1 ("a Heart")`)
 	for size, pieces := range map[int]int{0: 1, dump.ChunkBytes: 1, dump.ChunkBytes + 1: 2} {
 		file := ravenDump(strings.Repeat("{", size))
 		if c := convertFrom(strings.NewReader(file), detect, dump.Mark{}, func(dump.Mark, int) {}); c.err != nil || c.report.Read[dump.Attachments] != int64(pieces) {
@@ -317,7 +330,10 @@ func TestRaven_ReadsRawBytesBetweenItems(t *testing.T) {
 
 // Whichever format is detected, reading in pieces and resuming at any mark yield the same result.
 func FuzzForeign(f *testing.F) {
-	for _, seed := range append([]string{couchRows, `{"Item":` + dynamoItem + `}`, ravenDump("x"), `{"_id":` + oidV + `,"a":{"$date":1},"b":NaN}`, `{"index":{}}` + "\n{}"}, postgresFiles...) {
+	for _, seed := range append([]string{
+		couchRows, `{"Item":` + dynamoItem + `}`, ravenDump("x"), `{"_id":` + oidV + `,"a":{"$date":1},"b":NaN}`, `{"index":{}}` + "\n{}",
+	},
+		postgresFiles...) {
 		f.Add([]byte(seed), uint8(0), "")
 	}
 	f.Add([]byte(`[{"a":{"b":{"c":{}}}}]`), uint8(0), "a.b")

@@ -133,7 +133,9 @@ func ParseKinds(text string) (Kinds, error) {
 		case i >= 0:
 			s |= 1 << i
 		case name != kindNone:
-			return 0, &OptionError{Option: "OperateOnTypes", Msg: "unknown item type " + quote(name) + " (available types: " + kindsInDumps.String() + ")"}
+			return 0, &OptionError{
+				Option: "OperateOnTypes", Msg: "unknown item type " + quote(name) + " (available types: " + kindsInDumps.String() + ")",
+			}
 		}
 	}
 	return s, nil

@@ -55,7 +55,8 @@ func TestOpen_RejectsUnsupportedFormats(t *testing.T) {
 	f("\xEF\xBB\xBF", "the file is empty")
 	f("\x89PNG\r\n\x1a\n\x00\x00\x00\rIHDR\x00\x00\x00\x01", "not a text file")
 	f("\xFF\xFE\x00\x00a\x00\x00\x00", "UTF-32")
-	f("PK\x03\x04\x14\x00[Content_Types].xml", `Excel workbook (.xlsx), which cannot be imported (open it in your spreadsheet program, save each sheet as "CSV UTF-8"`)
+	f("PK\x03\x04\x14\x00[Content_Types].xml",
+		`Excel workbook (.xlsx), which cannot be imported (open it in your spreadsheet program, save each sheet as "CSV UTF-8"`)
 	f("PK\x03\x04\x14\x00mimetypeapplication/vnd.oasis.opendocument.spreadsheet", "(.ods)")
 	f("\xD0\xCF\x11\xE0\xA1\xB1\x1A\xE1\x00\x00\x00\x00", "(.xls, ")
 	f("PK\x03\x04", "ZIP archive")
@@ -225,11 +226,14 @@ func TestCSV_FormattedNumbers(t *testing.T) {
 	for cell, want := range map[string]string{
 		"3,50": "3.50", "-0,5": "-0.5", "1.234.567,8": "1234567.8", "1.500": "1500", "12": "12", "\u22123,25": "-3.25", "1\u00a0500": "1500", "1'500": "1500",
 		"1 234 567": "1234567", "3.25": `"3.25"`, "007": `"007"`, "007,5": `"007,5"`, "0.500": `"0.500"`, "1.50.000": `"1.50.000"`, "1.500 000": `"1.500 000"`,
-		"1234.500": `"1234.500"`, "1,": `"1,"`, ",5": `",5"`, "1,2,3": `"1,2,3"`, "31.01.2026": `"31.01.2026"`, "true": "true", "-": `"-"`, "1.5000": `"1.5000"`,
+		"1234.500": `"1234.500"`, "1,": `"1,"`, ",5": `",5"`, "1,2,3": `"1,2,3"`, "31.01.2026": `"31.01.2026"`,
+		"true": "true", "-": `"-"`, "1.5000": `"1.5000"`,
 	} {
 		f(',', cell, want)
 	}
-	for cell, want := range map[string]string{"1,234.50": "1234.50", "1,500": "1500", "3.50": "3.50", "1e+3": "1e+3", "3,50": `"3,50"`, "1.234,5": `"1.234,5"`} {
+	for cell, want := range map[string]string{
+		"1,234.50": "1234.50", "1,500": "1500", "3.50": "3.50", "1e+3": "1e+3", "3,50": `"3,50"`, "1.234,5": `"1.234,5"`,
+	} {
 		f('.', cell, want)
 	}
 	if _, err := dump.Open(strings.NewReader("a"), dump.ReadOptions{Decimal: ';'}); err == nil {

@@ -18,12 +18,18 @@ var otherFormats = []struct {
 	pattern    *regexp.Regexp
 	what, hint string
 }{
-	{regexp.MustCompile(`(?s)^PK\x03\x04.*(\[Content_Types\]\.xml|xl/(work|_rels|theme|styles))`), "an Excel workbook (.xlsx)", hintSaveAsCSV},
+	{
+		regexp.MustCompile(`(?s)^PK\x03\x04.*(\[Content_Types\]\.xml|xl/(work|_rels|theme|styles))`),
+		"an Excel workbook (.xlsx)", hintSaveAsCSV,
+	},
 	{regexp.MustCompile(`(?s)^PK\x03\x04.*opendocument\.spreadsheet`), "an OpenDocument spreadsheet (.ods)", hintSaveAsCSV},
 	{regexp.MustCompile(`^PK\x03\x04`), "a ZIP archive", "unpack it and import the files in it; if it is a spreadsheet, " + hintSaveAsCSV},
 	{regexp.MustCompile(`(?i)^\s*<(\?xml|!doctype|html|table)\b`), "XML or HTML", "if it is a spreadsheet, " + hintSaveAsCSV},
 	{regexp.MustCompile(`^%PDF-`), "a PDF document", "export the data as CSV from the program that created it"},
-	{regexp.MustCompile(`^SQLite format 3\x00`), "a SQLite database", "export each table with: sqlite3 -header -csv FILE 'select * from NAME'"},
+	{
+		regexp.MustCompile(`^SQLite format 3\x00`), "a SQLite database",
+		"export each table with: sqlite3 -header -csv FILE 'select * from NAME'",
+	},
 	{regexp.MustCompile(`^PAR1\x15`), "a Parquet file", "convert it to CSV or JSON Lines"},
 	{regexp.MustCompile(`^PGCOPY\n`), "in the binary format of PostgreSQL's COPY", hintCopyCSV},
 	{regexp.MustCompile(`^(PGDMP|--\r?\n-- PostgreSQL database)`), "the output of pg_dump", hintCopyCSV},
@@ -45,7 +51,9 @@ func rejectOtherFormats(t *window) error {
 	b := t.lookAhead(sniffBytes)
 	b = b[:min(len(b), sniffBytes)]
 	if hasPrefix(b, []byte("\xD0\xCF\x11\xE0")) { // a regular expression cannot match invalid UTF-8
-		return &FormatError{Msg: "the file is an Excel workbook (.xls, or .xlsx with a password), which cannot be imported", Hint: hintSaveAsCSV}
+		return &FormatError{
+			Msg: "the file is an Excel workbook (.xls, or .xlsx with a password), which cannot be imported", Hint: hintSaveAsCSV,
+		}
 	}
 	for _, f := range otherFormats {
 		if f.pattern.Match(b) {

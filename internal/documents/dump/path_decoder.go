@@ -155,7 +155,9 @@ func (d *pathDecoder) member(inList bool) (found bool, err error) {
 		d.push(']', true)
 		d.found = true
 	case last:
-		err = &SyntaxError{At: d.text.position(0), Msg: "the value at the path " + quote(d.givenPath) + " is neither an array nor an object"}
+		err = &SyntaxError{
+			At: d.text.position(0), Msg: "the value at the path " + quote(d.givenPath) + " is neither an array nor an object",
+		}
 	default:
 		err = &SyntaxError{At: d.text.position(0), Msg: quote(name) + " is not an object", Hint: "the path ends at the list of documents"}
 	}
@@ -175,7 +177,9 @@ func (d *pathDecoder) recordSkipped(name string) {
 // a DynamoDB scan stopped before the end of the table.
 func (d *pathDecoder) end() error {
 	if slices.Contains(d.skipped, "LastEvaluatedKey") || slices.Contains(d.skipped, "NextToken") {
-		d.log.Add(foreign.Finding{What: "the scan stopped before the end of the table", Remedy: "run it again without --max-items and --no-paginate"})
+		d.log.Add(foreign.Finding{
+			What: "the scan stopped before the end of the table", Remedy: "run it again without --max-items and --no-paginate",
+		})
 	}
 	return io.EOF
 }

@@ -34,7 +34,8 @@ func (d *dumpDecoder) isRavenDump() bool {
 	}
 	const oldestBuild = 40 // RavenDB 4.0
 	b := d.text.lookAhead(3)
-	own := d.report.BuildVersion == BuildVersion && (hasPrefix(b, []byte(",\n")) || hasPrefix(b, []byte(",\r\n")) || !hasPrefix(b, []byte(",")))
+	own := d.report.BuildVersion == BuildVersion &&
+		(hasPrefix(b, []byte(",\n")) || hasPrefix(b, []byte(",\r\n")) || !hasPrefix(b, []byte(",")))
 	return d.report.BuildVersion >= oldestBuild && !own
 }
 

@@ -74,7 +74,10 @@ func drawValue(depth int) *rapid.Generator[any] {
 		rapid.Just[any](nil), rapid.Map(rapid.Bool(), toAny[bool]), rapid.Map(rapid.Int32(), toAny[int32]),
 		rapid.Map(rapid.SampledFrom([]json.Number{"0", "-0.0", "1e3", "12345678901234567890.10"}), toAny[json.Number]),
 		rapid.Map(rapid.String(), toAny[string]),
-		rapid.Map(rapid.SampledFrom([]string{"", "12", "007", "true", "null", "[1]", "[1", "{", "\"q\"", " 5", "5 ", "a\r\nb", "a,b", "x\x01", "]", "}", "\\", "-"}), toAny[string]),
+		rapid.Map(rapid.SampledFrom([]string{
+			"", "12", "007", "true", "null", "[1]", "[1", "{", "\"q\"", " 5", "5 ", "a\r\nb", "a,b", "x\x01", "]", "}", "\\", "-",
+		}),
+			toAny[string]),
 	)
 	if depth == 0 {
 		return leaf

@@ -54,7 +54,8 @@ func ParseColumnType(name string) (ColumnType, error) {
 		return Text, nil
 	}
 	return AutoType, &OptionError{
-		Option: "Columns", Msg: fmt.Sprintf("%s is not a column type (use one of: %s)", quote(name), strings.Join(columnTypeNames[:], ", ")),
+		Option: "Columns", Msg: fmt.Sprintf("%s is not a column type (use one of: %s)", quote(name),
+			strings.Join(columnTypeNames[:], ", ")),
 	}
 }
 
@@ -100,7 +101,9 @@ func (o *ReadOptions) checkTable() error {
 		return &OptionError{Option: "Decimal", Msg: "the decimal mark is a comma or a point"}
 	}
 	if _, ok := dateOrders[o.DateOrder]; !ok {
-		return &OptionError{Option: "DateOrder", Msg: quote(o.DateOrder) + " is not a date order (use dmy for 31/01/2024, or mdy for 01/31/2024)"}
+		return &OptionError{
+			Option: "DateOrder", Msg: quote(o.DateOrder) + " is not a date order (use dmy for 31/01/2024, or mdy for 01/31/2024)",
+		}
 	}
 	if o.HeaderLine < -1 {
 		return &OptionError{Option: "HeaderLine", Msg: "lines count from 1, and -1 means that there is no header"}

@@ -92,7 +92,8 @@ func TestTable_InfersTypePerColumn(t *testing.T) {
 
 	wantTable(t, "Zip,ShipTo.PostalCode,Phone No.,Tel,Unzip\n50667,1010,5550123,12,12345\n", options{},
 		`{"Zip":"50667","ShipTo":{"PostalCode":"1010"},"Phone No.":"5550123","Tel":12,"Unzip":12345}`, "")
-	wantTable(t, "OrderDate,Stock\n45322,45322\n", options{}, `{"OrderDate":45322,"Stock":45322}`, `column "OrderDate": values such as "45322" look like a spreadsheet's day numbers`)
+	wantTable(t, "OrderDate,Stock\n45322,45322\n", options{}, `{"OrderDate":45322,"Stock":45322}`,
+		`column "OrderDate": values such as "45322" look like a spreadsheet's day numbers`)
 	wantTable(t, "@id,@collection,a\nx,X,12e4567\n", options{}, `{"@metadata":{"@id":"x","@collection":"X"},"a":"12e4567"}`, "")
 	wantTable(t, "\"a\",\"b\"\n\"1\",\"x\"\n", options{}, `{"a":"1","b":"x"}`, "every cell of the file is in quotes")
 	wantTable(t, "@id,@collection,a\n1,A,01\n2,A,2\n", options{},
@@ -122,7 +123,8 @@ func TestTable_GivenTypes(t *testing.T) {
 	f(typed("a", dump.Mixed), `1|01|TRUE|"2"`, `1|"01"|"TRUE"|"2"`)
 	f(typed("a", dump.JSON), `1|"""x"""`, `1|"x"`)
 	f(typed("a", dump.List), `{1}|{}`, `[1]|[]`)
-	f(typed("a", dump.Date), `01/02/2024|1/31/2024 1:05 PM|2024/3/4|5-Mar-2024|"May 6, 2024"`, `"2024-01-02"|"2024-01-31T13:05:00"|"2024-03-04"|"2024-03-05"|"2024-05-06"`)
+	f(typed("a", dump.Date), `01/02/2024|1/31/2024 1:05 PM|2024/3/4|5-Mar-2024|"May 6, 2024"`,
+		`"2024-01-02"|"2024-01-31T13:05:00"|"2024-03-04"|"2024-03-05"|"2024-05-06"`)
 	f(options{DateOrder: "dmy"}, `01.02.2024|"31.01.2024 23:59:01"`, `"2024-02-01"|"2024-01-31T23:59:01"`)
 	f(options{Null: "n/a"}, `1|n/a`, `1|null`)
 
@@ -180,7 +182,8 @@ func TestTable_DetectsEncodingAndLayout(t *testing.T) {
 	f(strings.ReplaceAll(clean, ",", "|")+"(2 rows)\n", "")
 
 	wantTable(t, "a,b\nx,1\ny,2\nTotal,9\n", options{}, `{"a":"x","b":1} {"a":"y","b":2} {"a":"Total","b":9}`, "line 4 looks like a row of totals")
-	wantTable(t, "a,b,c\n1,2\n3\n", options{}, `{"a":1,"b":2} {"a":3}`, "fewer cells than the header were imported without their last fields (2, the first in line 2)")
+	wantTable(t, "a,b,c\n1,2\n3\n", options{}, `{"a":1,"b":2} {"a":3}`,
+		"fewer cells than the header were imported without their last fields (2, the first in line 2)")
 	wantTable(t, "a\n1,2\n", typed("#2", dump.Text), `{"a":1,"Column2":"2"}`, "")
 	wantTable(t, "Name\nSmith; John\nDoe; Jane\n", options{}, `{"Name":"Smith; John"} {"Name":"Doe; Jane"}`, "")
 	wantTable(t, ",a\n0,5\n1,6\n", options{}, `{"Column1":0,"a":5} {"Column1":1,"a":6}`, "")
@@ -210,7 +213,9 @@ func TestTable_Headers(t *testing.T) {
 	if _, report := readTable(t, "a,,b,\n1,,2,\n", options{}); len(report.Columns) != 3 || len(report.Notes) != 0 {
 		t.Errorf("got %+v and %q", report.Columns, report.Notes)
 	}
-	opts := options{Columns: []dump.ColumnOption{{Header: "k", Name: "@id"}, {Header: "#3", Name: "x.y"}, {Header: "#3", Type: dump.Text}, {Header: "s", Type: dump.Skip}}}
+	opts := options{
+		Columns: []dump.ColumnOption{{Header: "k", Name: "@id"}, {Header: "#3", Name: "x.y"}, {Header: "#3", Type: dump.Text}, {Header: "s", Type: dump.Skip}},
+	}
 	report := wantTable(t, "k,z,z,s,\n1,01,3,4,\n2,5,,4,\n", opts, `{"@metadata":{"@id":"1"},"z":"01","x":{"y":"3"}} {"@metadata":{"@id":"2"},"z":"5"}`, "")
 	want := []dump.Column{
 		{Header: "k", Name: "@id", Type: dump.Text, Suggested: dump.Text, Samples: []string{"1", "2"}},
@@ -227,9 +232,11 @@ func TestTable_Headers(t *testing.T) {
 func TestTable_FromPostgreSQL(t *testing.T) {
 	const (
 		header = "ok,note,at,atz,tags,grid,j,b\n"
-		rows   = `t,"",2024-01-31 10:00:00.5,2024-01-01 02:00:00.123456+05:30,"{7,""b c"",NULL,""NULL"",""q\""\\""}","{{1,2},{3,4}}","{""a"": 1}",\xdead` + "\n" +
+		rows   = `t,"",2024-01-31 10:00:00.5,2024-01-01 02:00:00.123456+05:30,"{7,""b c"",NULL,""NULL"",""q\""\\""}","{{1,2},{3,4}}","{""a"": 1}",\xdead` +
+			"\n" +
 			"f,\"a\tb\",infinity,2024-01-31 08:00:00+00,{},{},\"\"\"s\"\"\",\n"
-		text = "t\t\t2024-01-31 10:00:00.5\t2024-01-01 02:00:00.123456+05:30\t" + `{7,"b c",NULL,"NULL","q\\"\\\\"}` + "\t{{1,2},{3,4}}\t{\"a\": 1}\t\\\\xdead\n" +
+		text = "t\t\t2024-01-31 10:00:00.5\t2024-01-01 02:00:00.123456+05:30\t" + `{7,"b c",NULL,"NULL","q\\"\\\\"}` +
+			"\t{{1,2},{3,4}}\t{\"a\": 1}\t\\\\xdead\n" +
 			"f\ta\\tb\tinfinity\t2024-01-31 08:00:00+00\t{}\t{}\t\"s\"\t\\N\n"
 		want = `{"ok":true,"note":"","at":"2024-01-31T10:00:00.5","atz":"2023-12-31T20:30:00.1234560Z","tags":["7","b c",null,"NULL","q\"\\"],"grid":[[1,2],[3,4]],"j":{"a":1},"b":"\\xdead"} ` +
 			`{"ok":false,"note":"a\tb","at":"infinity","atz":"2024-01-31T08:00:00.0000000Z","tags":[],"grid":[],"j":"s"`
@@ -267,7 +274,8 @@ func TestTable_KeepsMisfitsAfterSample(t *testing.T) {
 	opts := typed("pad", dump.Skip)
 	const want = `{"n":"007","e":5} {"n":2,"e":"05"}`
 	got, report := readTable(t, file, opts)
-	if n, e := report.Columns[0], report.Columns[1]; !strings.HasSuffix(got, `{"n":1} `+want) || n.Type != dump.Number || n.Misfits != 1 || n.Suggested != dump.Text || e.Suggested != dump.Text {
+	if n, e := report.Columns[0], report.Columns[1]; !strings.HasSuffix(got, `{"n":1} `+want) || n.Type != dump.Number ||
+		n.Misfits != 1 || n.Suggested != dump.Text || e.Suggested != dump.Text {
 		t.Errorf("got %s with %+v and %+v", got, n, e)
 	}
 	if w := report.Warnings; len(w) != 2 || !strings.Contains(w[0], `column "n": the first rows gave it the type number, but "007" in line 34 does not fit`) {

@@ -32,7 +32,8 @@ func (s *Store) Put(tx *storage.WriteTx, r *Receipt, etag int64, now time.Time) 
 	binary.BigEndian.PutUint64(numbers[:], uint64(etag))
 	binary.BigEndian.PutUint64(numbers[8:], uint64(now.Unix()))
 	return s.rows.Put(tx, [][]byte{
-		fieldWriter: []byte(r.Writer), fieldEtag: numbers[:8], fieldStored: numbers[8:], FieldPosition: []byte(r.Position), fieldOutcome: r.AppendOutcome(nil),
+		fieldWriter: []byte(r.Writer), fieldEtag: numbers[:8], fieldStored: numbers[8:],
+		FieldPosition: []byte(r.Position), fieldOutcome: r.AppendOutcome(nil),
 	})
 }
 

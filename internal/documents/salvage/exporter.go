@@ -123,7 +123,10 @@ func (e *exporter) wantContents(d *docrow.Document, at page.No, to *output) {
 		if d.Flags&docrow.Revision != 0 {
 			what = "a revision's"
 		}
-		e.run.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: at, Reason: fmt.Sprintf("%s attachment %q is lost: its content is not there as a whole", what, a.Name)})
+		e.run.report.addDamagedValue(ValueDamage{
+			ID: d.ID, Verified: true, Page: at,
+			Reason: fmt.Sprintf("%s attachment %q is lost: its content is not there as a whole", what, a.Name),
+		})
 	}
 }
 

@@ -67,7 +67,8 @@ func decodeHeader(b []byte) (h header, problem string) {
 		return header{}, "the checksum does not agree"
 	}
 	version := binary.LittleEndian.Uint32(b[headerVersionOff:])
-	if version < headerVersionPlain || version > headerVersionEncrypted || binary.LittleEndian.Uint32(b[headerPageSizeOff:]) != page.SizeBytes {
+	if version < headerVersionPlain || version > headerVersionEncrypted ||
+		binary.LittleEndian.Uint32(b[headerPageSizeOff:]) != page.SizeBytes {
 		return header{}, fmt.Sprintf("format %d, which this version does not read", version)
 	}
 	return header{

@@ -75,7 +75,8 @@ func (i *pageImages) readBatch(file int, off int64, env journal.EnvID) (next int
 		return page.SizeBytes
 	}
 	b, err := f.readAt(off, int(start)+int(size))
-	if err != nil || journal.EnvID(b[imagesEnvOff:imagesTxOff]) != env || xxh3.Hash(b[imagesEnvOff:]) != binary.LittleEndian.Uint64(b[imagesHashOff:]) {
+	if err != nil || journal.EnvID(b[imagesEnvOff:imagesTxOff]) != env ||
+		xxh3.Hash(b[imagesEnvOff:]) != binary.LittleEndian.Uint64(b[imagesHashOff:]) {
 		return page.SizeBytes
 	}
 	tx, at := binary.LittleEndian.Uint64(b[imagesTxOff:]), start

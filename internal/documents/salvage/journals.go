@@ -62,7 +62,8 @@ func (sa *salvager) findRecords() (all []recordRef) {
 		sa.opts.Progress(sa.doneBytes, sa.totalBytes)
 	}
 	if sa.records.newerVersion > 0 {
-		sa.reportJournalProblem("there are transactions of journal format %d, this version reads up to %d: salvage with the version that wrote them", sa.records.newerVersion, journal.Version)
+		sa.reportJournalProblem("there are transactions of journal format %d, this version reads up to %d: salvage with the version that wrote them",
+			sa.records.newerVersion, journal.Version)
 	}
 	sa.report.Journals.Records = len(all)
 	return all

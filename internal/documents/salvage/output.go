@@ -28,7 +28,10 @@ type output struct {
 }
 
 // outputOrder is the order in which an import needs the members.
-var outputOrder = [...]dump.Kind{dump.Attachments, dump.Documents, dump.CounterGroups, dump.TimeSeriesDeletedRanges, dump.TimeSeries, dump.RevisionDocuments, dump.Conflicts}
+var outputOrder = [...]dump.Kind{
+	dump.Attachments, dump.Documents, dump.CounterGroups, dump.TimeSeriesDeletedRanges, dump.TimeSeries,
+	dump.RevisionDocuments, dump.Conflicts,
+}
 
 // add adds an item, whose JSON text appendJSON appends.
 func (o *output) add(kind dump.Kind, appendJSON func(dst []byte) []byte) (err error) {

@@ -132,7 +132,11 @@ func (o *OutputReport) extensionSummary() string {
 	for _, part := range []struct {
 		what string
 		n    int64
-	}{{"revisions", o.Revisions}, {"counters", o.Counters}, {"time series", o.TimeSeries}, {"attachments", o.Attachments}, {"versions in conflict", o.Versions}, {"deleted ranges of time series", o.DeletedRanges}} {
+	}{
+		{"revisions", o.Revisions}, {"counters", o.Counters}, {"time series", o.TimeSeries},
+		{"attachments", o.Attachments}, {"versions in conflict", o.Versions},
+		{"deleted ranges of time series", o.DeletedRanges},
+	} {
 		if part.n > 0 {
 			fmt.Fprintf(&text, ", %s: %d", part.what, part.n)
 		}

@@ -67,7 +67,8 @@ func (r *rowRef) samePart(o *rowRef) bool {
 
 func compareRefs(a, b rowRef) int {
 	return cmp.Or(
-		cmp.Compare(a.group.Hi, b.group.Hi), cmp.Compare(a.group.Lo, b.group.Lo), cmp.Compare(a.kind, b.kind), cmp.Compare(a.position, b.position),
+		cmp.Compare(a.group.Hi, b.group.Hi), cmp.Compare(a.group.Lo, b.group.Lo), cmp.Compare(a.kind, b.kind),
+		cmp.Compare(a.position, b.position),
 		cmp.Compare(a.rank, b.rank), cmp.Compare(a.page, b.page), cmp.Compare(a.sum, b.sum),
 	)
 }

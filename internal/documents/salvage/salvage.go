@@ -116,7 +116,8 @@ func (sa *salvager) checkAndLockDir() error {
 		return &NothingFoundError{Dir: sa.opts.Dir}
 	}
 	if slices.Contains(names, swapName) {
-		sa.report.note("a compaction was about to end: %s is an environment too, perhaps the newer one; it can be salvaged by itself", path.Join(sa.opts.Dir, compactName))
+		sa.report.note("a compaction was about to end: %s is an environment too, perhaps the newer one; it can be salvaged by itself",
+			path.Join(sa.opts.Dir, compactName))
 	}
 	if !slices.Contains(names, lockName) {
 		return nil // a server would have created the lock file; salvage creates nothing here
@@ -194,7 +195,9 @@ func (sa *salvager) initDecryption() (err error) {
 func (sa *salvager) newScan(report *Report, found func(foundRow) error) *scan {
 	before := sa.doneBytes
 	return &scan{
-		data: sa.data, overlay: sa.overlay, opener: sa.opener, images: sa.images, dictionaries: &sa.dictionaries, syncedTx: sa.syncedTx(), report: report, nextPage: sa.nextPage, gaplessFromTx: sa.gaplessFromTx, onRow: found, overflows: newOverflowTracker(),
+		data: sa.data, overlay: sa.overlay, opener: sa.opener, images: sa.images, dictionaries: &sa.dictionaries,
+		syncedTx: sa.syncedTx(), report: report, nextPage: sa.nextPage, gaplessFromTx: sa.gaplessFromTx,
+		onRow: found, overflows: newOverflowTracker(),
 		progress: func(done int64) {
 			sa.doneBytes = before + min(done, max(0, sa.report.DataBytes))
 			sa.opts.Progress(sa.doneBytes, sa.totalBytes)
@@ -216,7 +219,9 @@ func (sa *salvager) syncedTx() uint64 {
 func (sa *salvager) firstPass() error {
 	sa.resolver = &versionResolver{max: sa.opts.ResolverRowsMax, temp: tempFile{fs: sa.opts.FS, name: path.Join(sa.opts.Out, "rows.tmp")}}
 	refsMax := sa.opts.ResolverRowsMax/refsDivisor + 1
-	for name, target := range map[string]*sorter{"belongings.tmp": &sa.refs.documents, "revisions.tmp": &sa.refs.revisions, "chunks.tmp": &sa.refs.chunks} {
+	for name, target := range map[string]*sorter{
+		"belongings.tmp": &sa.refs.documents, "revisions.tmp": &sa.refs.revisions, "chunks.tmp": &sa.refs.chunks,
+	} {
 		*target = sorter{max: refsMax, temp: tempFile{fs: sa.opts.FS, name: path.Join(sa.opts.Out, name)}}
 	}
 	s := sa.newScan(sa.report, func(f foundRow) error { return errors.Join(sa.resolver.add(f), sa.refs.addDocument(f)) })
@@ -226,7 +231,9 @@ func (sa *salvager) firstPass() error {
 	}
 	s.overflows.reportMissing(sa.report)
 	if sa.opener != nil && sa.data != nil && len(sa.report.Pages.Sound) == 0 {
-		return &KeyError{Dir: sa.opts.Dir, Why: "the key does not decrypt any page: it is the wrong key, or the ID of the environment is lost"}
+		return &KeyError{
+			Dir: sa.opts.Dir, Why: "the key does not decrypt any page: it is the wrong key, or the ID of the environment is lost",
+		}
 	}
 	sa.reportGaps(s.fileTx)
 	sa.reportLostTail(s.newestTx)

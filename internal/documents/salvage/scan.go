@@ -283,7 +283,8 @@ func (s *scan) recordDamagedRun(no page.No) {
 		return
 	}
 	p, err := s.data.page(no)
-	if err != nil || len(p) < page.SizeBytes || page.Number(p) != no || page.KindOf(p) != page.Overflow || page.OverflowBytes(p) > page.OverflowBytesMax {
+	if err != nil || len(p) < page.SizeBytes || page.Number(p) != no || page.KindOf(p) != page.Overflow ||
+		page.OverflowBytes(p) > page.OverflowBytesMax {
 		return
 	}
 	s.damagedEnd = max(s.damagedEnd, no+page.No(page.RunLen(p)))

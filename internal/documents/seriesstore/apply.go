@@ -113,7 +113,9 @@ func (s *Store) mergeVectors(tx *storage.WriteTx, at SeriesID, first, last times
 func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, r *table.Row, collection string) (WriteResult, error) {
 	seriesKey := bytes.Clone(r.Field(seriesrow.FieldSeriesKey))
 	document, name, _ := seriesrow.SplitSeriesKey(seriesKey)
-	g := rangeTombstone{round: seriesrow.DecodeRound(r.Field(seriesrow.FieldTo)), vector: bytes.Clone(r.Field(seriesrow.FieldDeletedVector))}
+	g := rangeTombstone{
+		round: seriesrow.DecodeRound(r.Field(seriesrow.FieldTo)), vector: bytes.Clone(r.Field(seriesrow.FieldDeletedVector)),
+	}
 	var err error
 	if g.span, err = decodeDeleted(r); err != nil {
 		return WriteResult{}, err

@@ -55,7 +55,9 @@ func (c *checker) checkSegments() {
 		if !same {
 			seriesKey = bytes.Clone(row.Field(seriesrow.FieldSeriesKey))
 			if _, ok, err := c.store.anyRecord(c.tx, seriesKey); err == nil && !ok {
-				c.report(&CorruptError{Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "a segment of a series that has no record"})
+				c.report(&CorruptError{
+					Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "a segment of a series that has no record",
+				})
 			}
 		}
 		key, err := timeseries.DecodeKey(row.Field(seriesrow.FieldKey))
@@ -70,7 +72,9 @@ func (c *checker) checkSegments() {
 		case key.At != segment.Start():
 			c.report(&CorruptError{Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "a segment under the key of another"})
 		case same && key.At < last:
-			c.report(&CorruptError{Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "segments that overlap at " + key.At.String()})
+			c.report(&CorruptError{
+				Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "segments that overlap at " + key.At.String(),
+			})
 		}
 		last = segment.End()
 	}
@@ -101,7 +105,9 @@ func (c *checker) checkDeletedRanges() {
 			return
 		}
 		if r, err := decodeDeleted(&row); err != nil || r.empty() {
-			c.report(&CorruptError{Where: deletedTable, SeriesKey: string(row.Field(seriesrow.FieldSeriesKey)), Reason: fmt.Sprintf("no range: %v", err)})
+			c.report(&CorruptError{
+				Where: deletedTable, SeriesKey: string(row.Field(seriesrow.FieldSeriesKey)), Reason: fmt.Sprintf("no range: %v", err),
+			})
 		}
 	}
 }

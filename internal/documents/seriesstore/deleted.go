@@ -94,7 +94,9 @@ type tombstoneKey struct{ seriesKey, etag []byte }
 
 // purgeable returns up to limit of the oldest deleted ranges whose etag is at most upTo and whose
 // change vector canPurge accepts.
-func (s *Store) purgeable(tx storage.Tx, upTo int64, limit int, canPurge func(vector []byte) (bool, error)) (list []tombstoneKey, err error) {
+func (s *Store) purgeable(
+	tx storage.Tx, upTo int64, limit int, canPurge func(vector []byte) (bool, error),
+) (list []tombstoneKey, err error) {
 	for row, err := range s.deleted.Ascend(tx, etagIndex, numberField(0)) {
 		if err != nil {
 			return nil, err

@@ -42,7 +42,9 @@ type PolicyResult struct {
 // ApplyPolicy rolls up a series into the next one, if c says so, and then removes the entries that
 // have exceeded their retention. It does a bounded amount of work. Entries are removed only after
 // their rollup has been written.
-func (s *Store) ApplyPolicy(tx *storage.WriteTx, at SeriesID, c *timeseries.CollectionConfiguration, now timeseries.Instant) (PolicyResult, error) {
+func (s *Store) ApplyPolicy(
+	tx *storage.WriteTx, at SeriesID, c *timeseries.CollectionConfiguration, now timeseries.Instant,
+) (PolicyResult, error) {
 	seriesKey := seriesrow.AppendSeriesKey(nil, at.Document, at.Name)
 	r, ok, err := s.anyRecord(tx, seriesKey)
 	if err != nil || !ok {

@@ -14,7 +14,8 @@ import (
 // View returns a view of a series. A missing series has no entries. The view reads from pages of
 // tx, and is valid as long as they are.
 func (s *Store) View(tx storage.Tx, document []byte, name string) timeseries.View {
-	return timeseries.NewView(&segmentSource{store: s, tx: tx, seriesKey: seriesrow.AppendSeriesKey(nil, document, name)}, timeseries.KindOf(name))
+	return timeseries.NewView(&segmentSource{store: s, tx: tx, seriesKey: seriesrow.AppendSeriesKey(nil, document, name)},
+		timeseries.KindOf(name))
 }
 
 // RowVersion is the etag and the change vector of a segment or a deleted range. Vector points into
@@ -183,7 +184,8 @@ func (s *segmentSource) AtOrBefore(key timeseries.Key) (timeseries.Key, []byte, 
 func (s *segmentSource) Before(key timeseries.Key) (timeseries.Key, []byte, error) {
 	from := s.rowKey(key)
 	for row, err := range s.store.segments.Descend(s.tx, "", from) {
-		if err == nil && bytes.Equal(row.Field(seriesrow.FieldKey), from[len(s.seriesKey):]) && bytes.Equal(row.Field(seriesrow.FieldSeriesKey), s.seriesKey) {
+		if err == nil && bytes.Equal(row.Field(seriesrow.FieldKey), from[len(s.seriesKey):]) &&
+			bytes.Equal(row.Field(seriesrow.FieldSeriesKey), s.seriesKey) {
 			continue
 		}
 		return s.open(&row, err)

@@ -49,7 +49,9 @@ func (r *Record) append(dst []byte) []byte {
 func decodeRecord(seriesKey, value []byte) (Record, error) {
 	document, name, ok := seriesrow.SplitSeriesKey(seriesKey)
 	if !ok || len(value) < recordHeaderBytes || value[0] != recordVersion {
-		return Record{}, &CorruptError{Where: recordsTree, SeriesKey: string(seriesKey), Reason: "unknown version, too short, or in no place"}
+		return Record{}, &CorruptError{
+			Where: recordsTree, SeriesKey: string(seriesKey), Reason: "unknown version, too short, or in no place",
+		}
 	}
 	instant := func(off int) timeseries.Instant { return timeseries.Instant(binary.BigEndian.Uint64(value[off:])) }
 	r := Record{

@@ -166,11 +166,14 @@ func (s *Store) change(tx *storage.WriteTx, at SeriesID, touched span, mode writ
 	if !mode.keepsRollups() {
 		r.touched = r.touched.union(touched)
 	}
-	out := WriteResult{Changed: true, Created: !exists && r.Entries > 0, Removed: exists && r.Entries == 0, Name: r.Name, Vector: string(w.vector)}
+	out := WriteResult{
+		Changed: true, Created: !exists && r.Entries > 0, Removed: exists && r.Entries == 0, Name: r.Name, Vector: string(w.vector),
+	}
 	if r.Entries == 0 {
 		err := s.finishEmptySeries(tx, w.seriesKey, &r, mode)
 		if err == nil && mode == modeRollup { // the dead entries that would have replicated the deletion are gone too
-			err = s.addTombstone(tx, bytes.Clone(w.seriesKey), span{from: timeseries.InstantMin, to: timeseries.InstantMax}, w.round, s.stamp)
+			err = s.addTombstone(tx, bytes.Clone(w.seriesKey),
+				span{from: timeseries.InstantMin, to: timeseries.InstantMax}, w.round, s.stamp)
 		}
 		return out, err
 	}
@@ -194,7 +197,8 @@ func (s *Store) recordFor(tx storage.Tx, seriesKey []byte, at SeriesID, touched 
 		r.touched = emptySpan()
 	}
 	return Record{
-		Document: string(at.Document), Name: at.Name, Collection: at.Collection, Start: touched.from, End: touched.to, touched: r.touched, fingerprint: r.fingerprint,
+		Document: string(at.Document), Name: at.Name, Collection: at.Collection, Start: touched.from, End: touched.to,
+		touched: r.touched, fingerprint: r.fingerprint,
 	}, false, nil
 }
 
@@ -232,7 +236,8 @@ func (r *Record) updateBounds(v timeseries.View, touched span, mode writeMode) e
 }
 
 func (s *Store) putRecord(tx *storage.WriteTx, seriesKey []byte, r *Record) error {
-	invariant.Assert(r.Entries > 0 || r.Entries == 0 && (r.fingerprint != 0 || !r.touched.empty()), "series %q has %d entries", seriesKey, r.Entries)
+	invariant.Assert(r.Entries > 0 || r.Entries == 0 && (r.fingerprint != 0 || !r.touched.empty()),
+		"series %q has %d entries", seriesKey, r.Entries)
 	tree, err := tx.WriteTree(recordsTree)
 	if err != nil {
 		return err

@@ -234,10 +234,13 @@ func TestAggregate_MergesRollupEntries(t *testing.T) {
 func TestAggregate_FillsGaps(t *testing.T) {
 	f := func(how timeseries.Fill, want ...float64) {
 		t.Helper()
-		q := timeseries.Query{Frame: timeseries.Frame{Millis: second}, Measures: []timeseries.Measure{{Kind: timeseries.Max}, {Kind: timeseries.Count}}, Fill: how}
+		q := timeseries.Query{
+			Frame: timeseries.Frame{Millis: second}, Measures: []timeseries.Measure{{Kind: timeseries.Max}, {Kind: timeseries.Count}}, Fill: how,
+		}
 		var got []float64
 		for i, b := range collectBuckets(t, q, false,
-			timeseries.Entry{At: 0, Values: []float64{10, 1}}, timeseries.Entry{At: 4*second + 1, Values: []float64{30}}, timeseries.Entry{At: 5 * second, Values: []float64{0}}) {
+			timeseries.Entry{At: 0, Values: []float64{10, 1}}, timeseries.Entry{At: 4*second + 1, Values: []float64{30}},
+			timeseries.Entry{At: 5 * second, Values: []float64{0}}) {
 			got = append(got, b.Results[0][0])
 			filled := how != timeseries.FillNone && i > 0 && i < 4
 			if (b.Entries == 0) != filled || (b.Results[1][0] == 0) != filled || how != timeseries.FillNone && b.From != timeseries.Instant(i)*second {

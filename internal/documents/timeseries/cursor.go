@@ -166,7 +166,8 @@ func (c *Cursor) readDecimal(state *columnState) {
 // finish checks that the decoder's final state matches the header.
 func (c *Cursor) finish() {
 	h := c.segment.header
-	if c.entry.At != h.end() || c.step != h.step || c.count != h.lastValues || c.tag != h.lastTag || c.entry.Round != h.lastRound || c.bits.off != h.bits {
+	if c.entry.At != h.end() || c.step != h.step || c.count != h.lastValues || c.tag != h.lastTag ||
+		c.entry.Round != h.lastRound || c.bits.off != h.bits {
 		c.fail("the stream ends elsewhere than the head says")
 	}
 }

@@ -56,7 +56,9 @@ func (s *Series) MergeIncoming(in *Incoming) (Change, error) {
 	if target.ok && target.key == first && in.entries == nil && target.segment.extends(in.Segment) {
 		return Change{}, nil
 	}
-	storeAsIs := in.entries == nil && (!target.ok || target.key.Compare(last) > 0 || target.lastKey(s.kind).Compare(first) < 0 || target.key == first && in.extends(target.segment))
+	storeAsIs := in.entries == nil &&
+		(!target.ok || target.key.Compare(last) > 0 || target.lastKey(s.kind).Compare(first) < 0 ||
+			target.key == first && in.extends(target.segment))
 	if storeAsIs && target.ok && target.key.Compare(first) <= 0 {
 		next, _, err := keyOrNil(s.store.After(target.key))
 		if err != nil {
@@ -88,7 +90,8 @@ func (s Segment) Extends(old []byte) bool {
 }
 
 func (s Segment) extends(old Segment) bool {
-	if old.header.start != s.header.start || old.header.columns > s.header.columns || old.header.tags > s.header.tags || old.header.bits > s.header.bits || old.header.hasRounds && !s.header.hasRounds {
+	if old.header.start != s.header.start || old.header.columns > s.header.columns || old.header.tags > s.header.tags ||
+		old.header.bits > s.header.bits || old.header.hasRounds && !s.header.hasRounds {
 		return false
 	}
 	for i := range old.header.columns {

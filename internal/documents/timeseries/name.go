@@ -31,7 +31,8 @@ func CheckWritable(name string) error {
 func CheckRolledUp(entries []Entry) error {
 	for _, e := range entries {
 		if len(e.Values)%rollupFields != 0 {
-			return invalidf("an entry of a rolled up series has %d values, expected six for each original one: first, last, min, max, sum and count", len(e.Values))
+			return invalidf("an entry of a rolled up series has %d values, expected six for each original one: first, last, min, max, sum and count",
+				len(e.Values))
 		}
 	}
 	return nil

@@ -107,7 +107,8 @@ func TestConfiguration_RejectsInvalidPolicies(t *testing.T) {
 	f(collection(none, policy("A", ever, ever)), "aggregation time of the policy 'A' must be greater than zero")
 	f(collection(none, policy("A", seconds(-1), seconds(5))), "retention time of the policy 'A' must be greater than zero")
 	f(&timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"X": nil}}, "is empty")
-	f(&timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"X": {RawPolicy: timeseries.RawPolicy{Name: "x"}}}}, "must have 'rawpolicy'")
+	f(&timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"X": {RawPolicy: timeseries.RawPolicy{Name: "x"}}}},
+		"must have 'rawpolicy'")
 	f(collection(none, make([]timeseries.Policy, timeseries.PoliciesMax+1)...), "at most 64")
 	// Valid configurations.
 	f(collection(months(1), policy("By27Days", ever, days(27))), "")

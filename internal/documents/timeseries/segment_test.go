@@ -62,7 +62,10 @@ func TestSegment_KeepsEveryBitOfValues(t *testing.T) {
 }
 
 func TestSegment_KeepsEveryBitOfDecimals(t *testing.T) {
-	values := []float64{0, math.Copysign(0, -1), 0.1, 0.2, 0.30000000000000004, 0.3, -0.001, 999_999_999_999.999, 1e12, -1e12, 1e12 - 1, 131.071, 262.143, 0, 0.0005, 99.99, 100}
+	values := []float64{
+		0, math.Copysign(0, -1), 0.1, 0.2, 0.30000000000000004, 0.3, -0.001, 999_999_999_999.999, 1e12, -1e12, 1e12 - 1,
+		131.071, 262.143, 0, 0.0005, 99.99, 100,
+	}
 	var want []timeseries.Entry
 	for i, a := range values {
 		for j, b := range values {

@@ -76,7 +76,9 @@ func (b *builder) between(c *rql.Between) predicate {
 		high: b.bound(b.value(c.High), c.High, "NULL", true),
 	}
 	if s.low != nil && s.high != nil && (s.low.value.Kind() == jsondoc.Number) != (s.high.value.Kind() == jsondoc.Number) {
-		b.reject(c.High.Position(), "a range cannot begin with a "+kindName(s.low.value)+" and end with a "+kindName(s.high.value), "give both bounds in one kind")
+		b.reject(c.High.Position(),
+			"a range cannot begin with a "+kindName(s.low.value)+" and end with a "+kindName(s.high.value),
+			"give both bounds in one kind")
 	}
 	return f.within(s)
 }

@@ -202,6 +202,7 @@ func TestNew_RejectsInvalidConditions(t *testing.T) {
 	f("regex(A, '(')", "", "line 1, column 33: invalid pattern: missing closing ): `(`; its syntax is that of RE2")
 	f("count() > 5", "", "line 1, column 24: count() is neither a field nor id(); write the field first: Total > 5")
 	f("o = 5", "", "line 1, column 24: o is the whole document; name one of its fields: o.Name")
-	f("moreLikeThis($p)", "", "line 1, column 24: moreLikeThis() cannot be answered by looking at one document; an index answers it: use it in the where clause")
+	f("moreLikeThis($p)", "",
+		"line 1, column 24: moreLikeThis() cannot be answered by looking at one document; an index answers it: use it in the where clause")
 	f("A = cmpxchg('k')", "", "line 1, column 28: cmpxchg('k') cannot stand here; write a text, a number, true, false, null or a parameter")
 }

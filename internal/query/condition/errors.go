@@ -41,7 +41,9 @@ func CheckLength(v rql.Value, text, function string, limit int) error {
 	if len(text) <= limit {
 		return nil
 	}
-	return &InvalidError{v.Position(), fmt.Sprintf("%s() looks for a text of %d bytes", function, len(text)), fmt.Sprintf("it can have %d", limit)}
+	return &InvalidError{
+		v.Position(), fmt.Sprintf("%s() looks for a text of %d bytes", function, len(text)), fmt.Sprintf("it can have %d", limit),
+	}
 }
 
 // ParameterError reports a query parameter that has no value, or whose value is invalid where it is

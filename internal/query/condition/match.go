@@ -32,7 +32,8 @@ func (b *builder) match(c *rql.Match) predicate {
 	case rql.Regex:
 		matches = b.pattern(arg, f.mode, c.Text.Position())
 	default:
-		return b.reject(c.Pos, "lucene() cannot be answered by looking at one document", "use it in the where clause; or search(…) for words, startsWith(…) and regex(…) for parts of texts")
+		return b.reject(c.Pos, "lucene() cannot be answered by looking at one document",
+			"use it in the where clause; or search(…) for words, startsWith(…) and regex(…) for parts of texts")
 	}
 	return f.matching(func(v jsondoc.Value) bool {
 		text, ok := textOf(v, f.mode)

@@ -117,7 +117,8 @@ func splitLine(path []Point) (parts []part) {
 		}
 		seam := max(from, to) - 180
 		middle := atLongitude(a, b, seam)
-		parts = append(parts, part{points: []Point{{a.X - from, a.Y}, {seam - from, middle.Y}}}, part{points: []Point{{seam - to, middle.Y}, {b.X - to, b.Y}}})
+		parts = append(parts, part{points: []Point{{a.X - from, a.Y}, {seam - from, middle.Y}}},
+			part{points: []Point{{seam - to, middle.Y}, {b.X - to, b.Y}}})
 	}
 	return parts
 }

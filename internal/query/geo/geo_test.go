@@ -158,7 +158,10 @@ func TestGrid_CoversTheShape(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	for _, text := range []string{"POINT (30 10)", "POLYGON ((0 0, 10 0, 10 10, 0 0), (4 4, 6 4, 6 6, 4 4))", "GEOMETRYCOLLECTION (CIRCLE (1 2 d=3), MULTIPOINT Z (1 2 3))", "ENVELOPE (1, 2, 4, 3)"} {
+	for _, text := range []string{
+		"POINT (30 10)", "POLYGON ((0 0, 10 0, 10 10, 0 0), (4 4, 6 4, 6 6, 4 4))",
+		"GEOMETRYCOLLECTION (CIRCLE (1 2 d=3), MULTIPOINT Z (1 2 3))", "ENVELOPE (1, 2, 4, 3)",
+	} {
 		f.Add(text)
 	}
 	house, _ := geo.Parse("ENVELOPE (0, 10, 10, 0)")

@@ -57,7 +57,8 @@ func spreadBits(v uint64) uint64 {
 // CellsAround returns at most four cells that together cover b, none much larger than b.
 func (g Grid) CellsAround(b Box) []Cell {
 	low, high := Point{b.MinX, b.MinY}, Point{b.MaxX, b.MaxY}
-	extent := max(cellIndex(high.X, g.Box.MinX, g.Box.MaxX)-cellIndex(low.X, g.Box.MinX, g.Box.MaxX), cellIndex(high.Y, g.Box.MinY, g.Box.MaxY)-cellIndex(low.Y, g.Box.MinY, g.Box.MaxY))
+	extent := max(cellIndex(high.X, g.Box.MinX, g.Box.MaxX)-cellIndex(low.X, g.Box.MinX, g.Box.MaxX),
+		cellIndex(high.Y, g.Box.MinY, g.Box.MaxY)-cellIndex(low.Y, g.Box.MinY, g.Box.MaxY))
 	level := gridBits
 	for level > 0 && extent >= 1<<(gridBits-level) {
 		level--

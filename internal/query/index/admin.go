@@ -21,7 +21,8 @@ func (s *spec) definition() *Definition {
 	a := s.automatic
 	var fields []string
 	d := &Definition{
-		Name: a.Name, LockMode: a.LockMode, Priority: a.Priority, State: a.State, DeploymentMode: DeployParallel, SourceType: SourceDocuments, Type: AutoMapType(a.Requirements),
+		Name: a.Name, LockMode: a.LockMode, Priority: a.Priority, State: a.State, DeploymentMode: DeployParallel,
+		SourceType: SourceDocuments, Type: AutoMapType(a.Requirements),
 		Fields: map[string]FieldOptions{},
 	}
 	for _, f := range a.Requirements.Fields {

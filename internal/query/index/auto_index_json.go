@@ -47,7 +47,8 @@ const (
 // JSON returns the definition as it is stored in the database record.
 func (a *AutoDefinition) JSON() []byte {
 	out := autoDefinitionJSON{
-		Type: AutoMapType(a.Requirements), Name: a.Name, Collection: a.Requirements.Collection, Priority: a.Priority, State: a.State, LockMode: a.LockMode,
+		Type: AutoMapType(a.Requirements), Name: a.Name, Collection: a.Requirements.Collection, Priority: a.Priority,
+		State: a.State, LockMode: a.LockMode,
 		MapFields: map[string]*autoFieldJSON{}, GroupByFields: map[string]*autoFieldJSON{},
 	}
 	for _, f := range a.Requirements.Fields {

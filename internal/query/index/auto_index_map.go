@@ -42,14 +42,18 @@ func newAutoMap(n Requirements) *autoMap {
 	at := map[string]int{}
 	for _, f := range n.Fields {
 		if f.Kind == Point || f.Kind == WKT {
-			m.fields = append(m.fields, autoMapPath{path: f.Path, relativePath: f.Path, longitude: f.Longitude, kind: f.Kind, names: []string{f.Name()}})
+			m.fields = append(m.fields, autoMapPath{
+				path: f.Path, relativePath: f.Path, longitude: f.Longitude, kind: f.Kind, names: []string{f.Name()},
+			})
 			continue
 		}
 		i, ok := at[f.Path]
 		if !ok {
 			i = len(m.fields)
 			at[f.Path] = i
-			m.fields = append(m.fields, autoMapPath{path: f.Path, relativePath: strings.TrimPrefix(f.Path, metadataPath), names: []string{f.Path}})
+			m.fields = append(m.fields, autoMapPath{
+				path: f.Path, relativePath: strings.TrimPrefix(f.Path, metadataPath), names: []string{f.Path},
+			})
 		}
 		if f.Kind != Plain {
 			m.fields[i].names = append(m.fields[i].names, f.Name())

@@ -38,7 +38,9 @@ func TestAutoDefinition_MapReduceNames(t *testing.T) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
-	f("Auto/Orders/ByCountReducedByShipTo.Country", Requirements{GroupBy: []GroupKey{{Path: "ShipTo.Country"}}, Fields: []RequiredField{{Path: "ShipTo.Country"}}})
+	f("Auto/Orders/ByCountReducedByShipTo.Country", Requirements{
+		GroupBy: []GroupKey{{Path: "ShipTo.Country"}}, Fields: []RequiredField{{Path: "ShipTo.Country"}},
+	})
 	f("Auto/Orders/ByCountAndTotalReducedByCompanyAndEmployee",
 		Requirements{GroupBy: []GroupKey{{Path: "Employee"}, {Path: "Company"}}, Fields: []RequiredField{{Kind: Sum, Path: "Total"}, {Kind: Count}}})
 	f("Auto/Orders/ByCountReducedByArray(Lines[].Product)", Requirements{GroupBy: []GroupKey{{Path: "Lines[].Product", Array: true}}})

@@ -115,7 +115,8 @@ func (b *batch) processChanges(ctx context.Context, tx *storage.ReadTx) error {
 		is  Step
 		run func(context.Context, *storage.ReadTx) error
 	}{
-		{StepRemove, b.processTombstones}, {StepRefer, b.findChangedReferences}, {StepRefer, b.findChangedValues}, {StepMap, b.processRemaps}, {StepMap, b.mapChangedExtensions}, {StepMap, b.mapChangedDocuments},
+		{StepRemove, b.processTombstones}, {StepRefer, b.findChangedReferences}, {StepRefer, b.findChangedValues},
+		{StepMap, b.processRemaps}, {StepMap, b.mapChangedExtensions}, {StepMap, b.mapChangedDocuments},
 	} {
 		err := step.run(ctx, tx)
 		if b.meter.lap(step.is); err != nil || b.full {
@@ -311,14 +312,17 @@ func (b *batch) recordFailure(id, action string, err error) {
 		b.failures = slices.Delete(b.failures, 0, 1)
 	}
 	text := err.Error()
-	b.failures = append(b.failures, Failure{Timestamp: b.x.set.o.Now().UTC(), Document: id, Action: action, Error: text[:min(len(text), failureBytesMax)]})
+	b.failures = append(b.failures, Failure{
+		Timestamp: b.x.set.o.Now().UTC(), Document: id, Action: action, Error: text[:min(len(text), failureBytesMax)],
+	})
 }
 
 // commit writes the buffered entries and the progress in one transaction.
 func (b *batch) commit(ctx context.Context) error {
 	defer b.pipeline.rollback()
 	x := b.x
-	if !b.changed && b.pipeline.tx == nil && b.exchangeIndex == x.exchangeIndex && b.next.extensionEtag == x.progress.extensionEtag && slices.Equal(b.next.cursors, x.progress.cursors) {
+	if !b.changed && b.pipeline.tx == nil && b.exchangeIndex == x.exchangeIndex &&
+		b.next.extensionEtag == x.progress.extensionEtag && slices.Equal(b.next.cursors, x.progress.cursors) {
 		return nil
 	}
 	b.next.indexedAt = b.meter.last.UTC()
@@ -333,7 +337,8 @@ func (b *batch) commit(ctx context.Context) error {
 	if err := x.sink.flush(ctx, tx, b); err != nil {
 		return fmt.Errorf("write rows: %w", err)
 	}
-	if err := errors.Join(putProgress(tx, &b.next), putFailures(tx, b.failures), putLinks(tx, b.links), putRemap(tx, b.remap), putItemChanges(tx, b.extensions.changes), putExchangeIndex(tx, b.exchangeIndex)); err != nil {
+	if err := errors.Join(putProgress(tx, &b.next), putFailures(tx, b.failures), putLinks(tx, b.links),
+		putRemap(tx, b.remap), putItemChanges(tx, b.extensions.changes), putExchangeIndex(tx, b.exchangeIndex)); err != nil {
 		return err
 	}
 	b.meter.lap(StepWrite)

@@ -17,11 +17,14 @@ func BenchmarkBuild(b *testing.B) {
 		batch := map[string]string{}
 		for i := from; i < from+1000; i++ {
 			batch[fmt.Sprintf("orders/%07d", i)] = fmt.Sprintf(`{"Company":"companies/%d","Employee":"employees/%d","Freight":%d.25,"OrderedAt":"1998-05-%02dT00:00:00.0000000",`+
-				`"ShipTo":{"City":"City %d","Country":"Mexico","PostalCode":"05033"},"Lines":[{"Product":"products/%d","Quantity":%d,"PricePerUnit":36,"Discount":0.15}]}`, i%91, i%9, i%997, 1+i%28, i%70, i%77, i%50)
+				`"ShipTo":{"City":"City %d","Country":"Mexico","PostalCode":"05033"},"Lines":[{"Product":"products/%d","Quantity":%d,"PricePerUnit":36,"Discount":0.15}]}`,
+				i%91, i%9, i%997, 1+i%28, i%70, i%77, i%50)
 		}
 		s.put("Orders", batch)
 	}
-	requirements := index.Requirements{Collection: "Orders", Fields: []index.RequiredField{{Path: "Company"}, {Path: "Employee"}, {Path: "ShipTo.City"}, {Path: "Freight"}}}
+	requirements := index.Requirements{
+		Collection: "Orders", Fields: []index.RequiredField{{Path: "Company"}, {Path: "Employee"}, {Path: "ShipTo.City"}, {Path: "Freight"}},
+	}
 	_, missing := s.indexes.Find(requirements)
 	automatic, err := json.Marshal(map[string]json.RawMessage{missing.Name: missing.JSON()})
 	must(b, err)

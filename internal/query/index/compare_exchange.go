@@ -133,7 +133,8 @@ func (c *mapContext) CompareExchange(key string) (jsondoc.Value, bool, error) {
 	case key == "":
 		return jsondoc.Value{}, false, nil
 	case len(key) > exchangeKeyBytesMax || strings.IndexByte(key, 0) >= 0:
-		return jsondoc.Value{}, false, fmt.Errorf("%.40q is no key of a compare-exchange value: these have %d bytes at most, and none is zero", key, exchangeKeyBytesMax)
+		return jsondoc.Value{}, false, fmt.Errorf("%.40q is no key of a compare-exchange value: these have %d bytes at most, and none is zero",
+			key, exchangeKeyBytesMax)
 	}
 	object, _, found, err := c.exchange.Get(key)
 	if err != nil {

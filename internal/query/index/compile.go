@@ -63,7 +63,10 @@ func (s *Set) compileDefinition(p *program, sp spec) error {
 			}
 			kind := m.Source().Kind
 			if p.add(m); kind != p.kind {
-				return &DefinitionError{Name: d.Name, Why: "its maps read " + kindNames[p.kind] + " and " + kindNames[kind] + "; an index reads one of them, so make two indexes"}
+				return &DefinitionError{
+					Name: d.Name, Why: "its maps read " + kindNames[p.kind] + " and " + kindNames[kind] +
+						"; an index reads one of them, so make two indexes",
+				}
 			}
 			for _, name := range m.Fields() {
 				if !slices.Contains(p.fields, name) {
@@ -113,7 +116,9 @@ func (s *Set) compilerFor(d *Definition) (compiler, error) {
 	if text, ok := d.Configuration["Indexing.MaxStepsForScript"]; ok {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 {
-			return compiler{}, &DefinitionError{Name: d.Name, Why: "Indexing.MaxStepsForScript is " + strconv.Quote(text) + ", not a number of steps"}
+			return compiler{}, &DefinitionError{
+				Name: d.Name, Why: "Indexing.MaxStepsForScript is " + strconv.Quote(text) + ", not a number of steps",
+			}
 		}
 		options.Limits.Steps = n
 	}

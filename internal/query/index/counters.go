@@ -68,5 +68,6 @@ func (b *batch) mapCounter(ctx context.Context, d docstore.Document, itemKey str
 		return err
 	}
 	b.extensions.changes = append(b.extensions.changes, itemChange{itemKey, appendTotal(c.Total)})
-	return b.mapItem(ctx, d, itemReferences{id: extensionItemID(itemKey), itemKey: itemKey}, value.Root(), b.x.program.extensionMaps(d.Collection, c.Name))
+	return b.mapItem(ctx, d, itemReferences{id: extensionItemID(itemKey), itemKey: itemKey}, value.Root(),
+		b.x.program.extensionMaps(d.Collection, c.Name))
 }

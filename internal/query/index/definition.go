@@ -160,7 +160,8 @@ func (d *Definition) SameEntries(other *Definition) bool {
 func (d *Definition) fingerprint() string {
 	same := Definition{
 		Name: strings.ToLower(d.Name), Reduce: d.Reduce, Maps: slices.Sorted(slices.Values(d.Maps)),
-		Fields: maps.Clone(d.Fields), Configuration: d.Configuration, AdditionalSources: d.AdditionalSources, AdditionalAssemblies: d.AdditionalAssemblies,
+		Fields: maps.Clone(d.Fields), Configuration: d.Configuration, AdditionalSources: d.AdditionalSources,
+		AdditionalAssemblies:     d.AdditionalAssemblies,
 		OutputReduceToCollection: d.OutputReduceToCollection, ReduceOutputIndex: d.ReduceOutputIndex,
 		PatternForOutputReduceToCollectionReferences: d.PatternForOutputReduceToCollectionReferences,
 		PatternReferencesCollectionName:              d.PatternReferencesCollectionName,

@@ -61,15 +61,18 @@ type clientFieldOptions struct {
 func (d *Definition) forClient() *clientDefinition {
 	s := &clientDefinition{
 		Name: d.Name, Maps: notNil(d.Maps), Reduce: stringOrNull(d.Reduce), Fields: map[string]clientFieldOptions{},
-		Configuration: notNilMap(d.Configuration), AdditionalSources: notNilMap(d.AdditionalSources), AdditionalAssemblies: notNil(d.AdditionalAssemblies), CompoundFields: []string{},
+		Configuration: notNilMap(d.Configuration), AdditionalSources: notNilMap(d.AdditionalSources),
+		AdditionalAssemblies: notNil(d.AdditionalAssemblies), CompoundFields: []string{},
 		OutputReduceToCollection: stringOrNull(d.OutputReduceToCollection), ReduceOutputIndex: d.ReduceOutputIndex,
 		PatternForOutputReduceToCollectionReferences: stringOrNull(d.PatternForOutputReduceToCollectionReferences),
 		PatternReferencesCollectionName:              stringOrNull(d.PatternReferencesCollectionName),
-		LockMode:                                     d.LockMode, Priority: d.Priority, State: d.State, DeploymentMode: d.DeploymentMode, Type: d.Type, SourceType: d.SourceType,
+		LockMode:                                     d.LockMode, Priority: d.Priority, State: d.State,
+		DeploymentMode: d.DeploymentMode, Type: d.Type, SourceType: d.SourceType,
 	}
 	for name, o := range d.Fields {
 		s.Fields[name] = clientFieldOptions{
-			Indexing: stringOrNull(o.Indexing), Storage: stringOrNull(o.Storage), Analyzer: stringOrNull(o.Analyzer), TermVector: stringOrNull(o.TermVector), Suggestions: o.Suggestions,
+			Indexing: stringOrNull(o.Indexing), Storage: stringOrNull(o.Storage), Analyzer: stringOrNull(o.Analyzer),
+			TermVector: stringOrNull(o.TermVector), Suggestions: o.Suggestions,
 			Spatial: o.Spatial.withDefaults(),
 		}
 	}
@@ -83,8 +86,9 @@ func (s *SpatialOptions) withDefaults() *SpatialOptions {
 	}
 	or := func(bound *float64, fallback float64) *float64 { return cmp.Or(bound, &fallback) }
 	return &SpatialOptions{
-		Type: cmp.Or(s.Type, "Geography"), Strategy: cmp.Or(s.Strategy, "GeohashPrefixTree"), MaxTreeLevel: s.level(), Units: cmp.Or(s.Units, defaultUnits),
-		MinX: or(s.MinX, -180), MaxX: or(s.MaxX, 180), MinY: or(s.MinY, -90), MaxY: or(s.MaxY, 90),
+		Type: cmp.Or(s.Type, "Geography"), Strategy: cmp.Or(s.Strategy, "GeohashPrefixTree"), MaxTreeLevel: s.level(),
+		Units: cmp.Or(s.Units, defaultUnits),
+		MinX:  or(s.MinX, -180), MaxX: or(s.MaxX, 180), MinY: or(s.MinY, -90), MaxY: or(s.MaxY, 90),
 	}
 }
 

@@ -26,7 +26,8 @@ func TestDefinition_ClientJSONHasEveryProperty(t *testing.T) {
 			t.Errorf("%s changes in a round trip through ClientJSON", text)
 		}
 	}
-	f(`{"Name":"A","Maps":["map('U', u => u)"]}`, `{"Name":"A","Maps":["map('U', u => u)"],"Reduce":null,"Fields":{},"Configuration":{},"AdditionalSources":{},"AdditionalAssemblies":[],
+	f(`{"Name":"A","Maps":["map('U', u => u)"]}`,
+		`{"Name":"A","Maps":["map('U', u => u)"],"Reduce":null,"Fields":{},"Configuration":{},"AdditionalSources":{},"AdditionalAssemblies":[],
 		"CompoundFields":[],"OutputReduceToCollection":null,"ReduceOutputIndex":null,"PatternForOutputReduceToCollectionReferences":null,"PatternReferencesCollectionName":null,
 		"LockMode":"Unlock","Priority":"Normal","State":"Normal","DeploymentMode":"Parallel","Type":"JavaScriptMap","SourceType":"Documents","ArchivedDataProcessingBehavior":null}`)
 	f(`{"Name":"A","Maps":["map('U', u => u)"],"Reduce":"groupBy(x => x.n).aggregate(g => g)","Fields":{"n":{"Indexing":"Search"},"p":{"Spatial":{"MinX":0}}},
@@ -34,7 +35,8 @@ func TestDefinition_ClientJSONHasEveryProperty(t *testing.T) {
 		`{"Name":"A","Maps":["map('U', u => u)"],"Reduce":"groupBy(x => x.n).aggregate(g => g)","Fields":{
 			"n":{"Indexing":"Search","Storage":null,"Analyzer":null,"TermVector":null,"Suggestions":false,"Spatial":null},
 			"p":{"Indexing":null,"Storage":null,"Analyzer":null,"TermVector":null,"Suggestions":false,
-				"Spatial":{"Type":"Geography","Strategy":"GeohashPrefixTree","MaxTreeLevel":9,"MinX":0,"MaxX":180,"MinY":-90,"MaxY":90,"Units":"`+defaultUnits+`"}}},
+				"Spatial":{"Type":"Geography","Strategy":"GeohashPrefixTree","MaxTreeLevel":9,"MinX":0,"MaxX":180,"MinY":-90,"MaxY":90,"Units":"`+
+			defaultUnits+`"}}},
 		"Configuration":{},"AdditionalSources":{"S":"function f() {}"},"AdditionalAssemblies":[],
 		"CompoundFields":[],"OutputReduceToCollection":"Sums","ReduceOutputIndex":3,"PatternForOutputReduceToCollectionReferences":null,"PatternReferencesCollectionName":null,
 		"LockMode":"Unlock","Priority":"High","State":"Normal","DeploymentMode":"Parallel","Type":"JavaScriptMapReduce","SourceType":"Documents","ArchivedDataProcessingBehavior":null}`)
@@ -43,10 +45,12 @@ func TestDefinition_ClientJSONHasEveryProperty(t *testing.T) {
 // Unknown properties that a client has put into the database record are preserved.
 func TestClientDefinitionsJSON_KeepsUnknownProperties(t *testing.T) {
 	var got map[string]map[string]any
-	if err := json.Unmarshal(ClientDefinitionsJSON([]byte(`{"A":{"Name":"A","Maps":["map('U', u => u)"],"Odd":{"a":[1]},"IndexType":"Map"},"B":{"Name":"B"}}`)), &got); err != nil {
+	if err := json.Unmarshal(ClientDefinitionsJSON([]byte(`{"A":{"Name":"A","Maps":["map('U', u => u)"],"Odd":{"a":[1]},"IndexType":"Map"},"B":{"Name":"B"}}`)),
+		&got); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(map[string]any{"a": []any{1.0}}, got["A"]["Odd"]); diff != "" || got["A"]["IndexType"] != "Map" || got["A"]["AdditionalSources"] == nil {
+	if diff := cmp.Diff(map[string]any{"a": []any{1.0}}, got["A"]["Odd"]); diff != "" || got["A"]["IndexType"] != "Map" ||
+		got["A"]["AdditionalSources"] == nil {
 		t.Errorf("got %v", got["A"])
 	}
 	if diff := cmp.Diff(map[string]any{"Name": "B"}, got["B"]); diff != "" {

@@ -239,5 +239,6 @@ type DryRunTimeoutError struct {
 func (e *DryRunTimeoutError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *DryRunTimeoutError) Error() string {
-	return fmt.Sprintf("%s took longer than the %s that a test has: try fewer documents", map[Step]string{StepMap: "mapping", StepReduce: "reducing"}[e.Step], e.Limit)
+	return fmt.Sprintf("%s took longer than the %s that a test has: try fewer documents",
+		map[Step]string{StepMap: "mapping", StepReduce: "reducing"}[e.Step], e.Limit)
 }

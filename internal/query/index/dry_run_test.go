@@ -52,7 +52,8 @@ func TestDryRun_ReturnsEntriesAndResults(t *testing.T) {
 		`2 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`, `o/2 Map line 1, column 89: divided by zero`)
 	s.want(s.dryRunLines(d, index.Sample{Count: 1}), `1 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`)
 	s.want(s.dryRunLines(d, index.Sample{IDs: []string{"c/1", "O/1", "none"}}),
-		`1 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`, `c/1 Map no map covers documents in Companies`, `none Map the document does not exist`)
+		`1 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`,
+		`c/1 Map no map covers documents in Companies`, `none Map the document does not exist`)
 	s.want(s.collection("Made"))
 	if len(s.indexes.All()) > 0 {
 		t.Error("the dry run created an index")
@@ -66,7 +67,8 @@ func TestDryRun_EnforcesTimeLimit(t *testing.T) {
 	for id := range 3 {
 		s.put("Orders", map[string]string{fmt.Sprint("o/", id): `{"N":1}`})
 	}
-	err := s.indexes.DryRun(t.Context(), definition(t, `{"Name":"A","Maps":["map('Orders', o => { for (let i = 0; i < 1e6; i++) ; return { N: o.N } })"]}`), index.Sample{Count: 10}, func(run *index.DryRun) error {
+	err := s.indexes.DryRun(t.Context(), definition(t,
+		`{"Name":"A","Maps":["map('Orders', o => { for (let i = 0; i < 1e6; i++) ; return { N: o.N } })"]}`), index.Sample{Count: 10}, func(run *index.DryRun) error {
 		if run.End != index.EndTime || run.Documents == 3 {
 			t.Errorf("it mapped %d documents, and ended with %s", run.Documents, run.End)
 		}
@@ -122,7 +124,8 @@ func TestDryRun_CanBeSearched(t *testing.T) {
 func TestDryRun_EnforcesSizeLimit(t *testing.T) {
 	s := openShop(t)
 	s.put("Orders", map[string]string{"o/1": fmt.Sprintf(`{"Text":%q}`, strings.Repeat("x", 3<<20)), "o/2": `{"Text":"y"}`})
-	lines := s.dryRunLines(definition(t, `{"Name":"A","Maps":["from o in docs.Orders select new { o.Text }"],"Fields":{"Text":{"Indexing":"No"}}}`), index.Sample{IDs: []string{"o/1", "o/2"}})
+	lines := s.dryRunLines(definition(t, `{"Name":"A","Maps":["from o in docs.Orders select new { o.Text }"],"Fields":{"Text":{"Indexing":"No"}}}`),
+		index.Sample{IDs: []string{"o/1", "o/2"}})
 	if lines[0] != "1 Bytes" || len(lines) != 2 {
 		t.Errorf("got %d lines, and %s", len(lines), lines[0])
 	}

@@ -131,7 +131,8 @@ func (s *SpatialOptions) entryOptions() (*entry.Spatial, string) {
 		return fmt.Sprintf("Spatial has %q; it can be %s", value, strings.Join(known, ", "))
 	}
 	for _, reason := range []string{
-		oneOf(s.Type, "Geography", "Cartesian"), oneOf(s.Strategy, "GeohashPrefixTree", "QuadPrefixTree", "BoundingBox"), oneOf(s.Units, defaultUnits, "Miles"),
+		oneOf(s.Type, "Geography", "Cartesian"), oneOf(s.Strategy, "GeohashPrefixTree", "QuadPrefixTree", "BoundingBox"),
+		oneOf(s.Units, defaultUnits, "Miles"),
 	} {
 		if reason != "" {
 			return nil, reason

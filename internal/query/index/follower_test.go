@@ -52,7 +52,8 @@ func TestFollowers_HoldTombstonesDuringBatch(t *testing.T) {
 		o.Documents = m
 	})
 	defer s.close()
-	must(t, s.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders select new { City = LoadDocument(o.Company, \"Companies\").City }"]}}`), nil))
+	must(t, s.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders select new { City = LoadDocument(o.Company, \"Companies\").City }"]}}`),
+		nil))
 	s.put("Companies", map[string]string{"companies/1": `{"City":"Rome"}`})     // etag 1
 	s.put("Orders", map[string]string{"orders/1": `{"Company":"companies/1"}`}) // etag 2; the delete gets 3
 	if got := <-horizon; got >= 3 {

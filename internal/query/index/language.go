@@ -47,7 +47,9 @@ func typeOf(d *Definition) (Type, SourceType) {
 			source = SourceCounters
 		}
 	}
-	types := map[language][2]Type{javaScript: {TypeJavaScriptMap, TypeJavaScriptMapReduce}, cSharp: {TypeMap, TypeMapReduce}}[languageOf(d.Maps[0])]
+	types := map[language][2]Type{
+		javaScript: {TypeJavaScriptMap, TypeJavaScriptMapReduce}, cSharp: {TypeMap, TypeMapReduce},
+	}[languageOf(d.Maps[0])]
 	if d.Reduce != "" {
 		return types[1], source
 	}

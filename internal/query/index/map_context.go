@@ -67,7 +67,8 @@ func (c *mapContext) reset(d docstore.Document) {
 // index's own output.
 func (c *mapContext) Load(id, collection string) (entry.Item, bool, error) {
 	if c.isOwnOutput(key(collection)) {
-		return entry.Item{}, false, fmt.Errorf("documents in %s are derived from this index, so it would depend on its own output; load them without tracking, or use another index", collection)
+		return entry.Item{}, false, fmt.Errorf("documents in %s are derived from this index, so it would depend on its own output; load them without tracking, or use another index",
+			collection)
 	}
 	if id != "" {
 		c.addReference(reference{id: string(docstore.Folded(id)), collection: key(collection)})
@@ -140,7 +141,8 @@ func (c *mapContext) Attachment(id, name string) (content []byte, found bool, er
 		return nil, false, c.recordError(err)
 	}
 	if a.Length > attachmentBytesMax {
-		return nil, false, fmt.Errorf("attachment %q of %q has %d bytes; maps can look at %d at most", name, id, a.Length, attachmentBytesMax)
+		return nil, false, fmt.Errorf("attachment %q of %q has %d bytes; maps can look at %d at most", name, id,
+			a.Length, attachmentBytesMax)
 	}
 	r, err := c.store.Blobs().Open(c.tx, a.Hash)
 	if err != nil {

@@ -87,7 +87,8 @@ func openShopOn(t testing.TB, fs *memfs.FS, change ...func(*index.Options)) *sho
 	engine := script.New(script.Options{RuntimesMax: 1})
 	s.env, s.store = env, bundle.New(bundle.Options{NodeTag: "A", DatabaseID: "0123456789012345678901", Now: now, Rand: rand.New(rand.NewPCG(3, 4))})
 	o := index.Options{
-		Database: "shop", DatabaseID: "0123456789012345678901", FS: fs, Dir: "db/Indexes", Now: now, Rand: rand.New(rand.NewPCG(5, 6)), Documents: s, Scripts: engine, OutputWriter: s,
+		Database: "shop", DatabaseID: "0123456789012345678901", FS: fs, Dir: "db/Indexes", Now: now,
+		Rand: rand.New(rand.NewPCG(5, 6)), Documents: s, Scripts: engine, OutputWriter: s,
 		Storage: index.StorageOptions{ManualFlush: true},
 	}
 	for _, fn := range change {
@@ -186,7 +187,8 @@ func TestMapReduce_AutoIndex(t *testing.T) {
 	}
 
 	s.put("Orders", map[string]string{
-		"orders/1": `{"Company":"A","Freight":1.5}`, "orders/2": `{"Company":"A","Freight":2}`, "orders/3": `{"Company":"b","Freight":9}`, "orders/4": `{"Freight":0}`,
+		"orders/1": `{"Company":"A","Freight":1.5}`, "orders/2": `{"Company":"A","Freight":2}`,
+		"orders/3": `{"Company":"b","Freight":9}`, "orders/4": `{"Freight":0}`,
 	})
 	s.put("Others", map[string]string{"others/1": `{"Company":"A","Freight":100}`})
 	byFreight := inverted.Order{By: inverted.ByDouble, Field: "sum(Freight)", Descending: true}
@@ -257,7 +259,8 @@ func TestMapReduce_OutputDocuments(t *testing.T) {
 
 func TestMapReduce_RejectsOutputCycles(t *testing.T) {
 	s := openShop(t)
-	must(t, s.indexes.ApplyDefinitions([]byte("{"+totalsDefinition("A", "Orders", "Day", "Days")+","+totalsDefinition("B", "Days", "Month", "Months")+"}"), nil))
+	must(t, s.indexes.ApplyDefinitions([]byte("{"+totalsDefinition("A", "Orders", "Day", "Days")+","+totalsDefinition("B", "Days", "Month", "Months")+"}"),
+		nil))
 	f := func(text, want string) {
 		t.Helper()
 		d, err := index.ParseDefinition([]byte(text[strings.Index(text, ":")+1:]))
@@ -267,7 +270,8 @@ func TestMapReduce_RejectsOutputCycles(t *testing.T) {
 		}
 	}
 	f(totalsDefinition("C", "Orders", "Day", "Orders"), `the index would index its own output: Orders, read by "C"`)
-	f(totalsDefinition("C", "Months", "Year", "Orders"), `Orders, read by "A", which makes documents of Days, read by "B", which makes documents of Months, read by "C"`)
+	f(totalsDefinition("C", "Months", "Year", "Orders"),
+		`Orders, read by "A", which makes documents of Days, read by "B", which makes documents of Months, read by "C"`)
 	s.put("Years", map[string]string{"y": `{"Year":1}`})
 	f(totalsDefinition("C", "Months", "Year", "Years"), "there are documents in Years already")
 }

@@ -14,7 +14,9 @@ import (
 func TestMissingFieldsAsNull(t *testing.T) {
 	s := openShop(t)
 	s.put("Orders", map[string]string{"o/1": `{"Lines":[{},{"A":1},{"B":2}]}`, "o/2": `{"Lines":[{"A":1,"B":null}]}`})
-	for _, mapText := range []string{"from o in docs.Orders from l in o.Lines select new { l.A, l.B }", "map('Orders', o => o.Lines.map(l => ({ A: l.A, B: l.B })))"} {
+	for _, mapText := range []string{
+		"from o in docs.Orders from l in o.Lines select new { l.A, l.B }", "map('Orders', o => o.Lines.map(l => ({ A: l.A, B: l.B })))",
+	} {
 		for setting, want := range map[string]int{"true": 3, "false": 1} {
 			x := s.define("A", fmt.Sprintf(`{"Name":"A","Maps":[%q],"Configuration":{"Indexing.IndexMissingFieldsAsNull":%q}}`, mapText, setting))
 			if got := s.count(x, inverted.Equal{Field: "B", Value: value(t, "null")}); got != want {

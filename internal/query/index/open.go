@@ -25,7 +25,8 @@ const (
 func (s *Set) storageOptions(dir string) storage.Options {
 	o := s.o.Storage
 	return storage.Options{
-		FS: s.o.FS, Dir: path.Join(s.o.Dir, dir), Logger: s.o.Logger, Now: s.o.Now, Rand: rand.New(rand.NewPCG(s.o.Rand.Uint64(), s.o.Rand.Uint64())), Encryption: s.o.Encryption,
+		FS: s.o.FS, Dir: path.Join(s.o.Dir, dir), Logger: s.o.Logger, Now: s.o.Now,
+		Rand: rand.New(rand.NewPCG(s.o.Rand.Uint64(), s.o.Rand.Uint64())), Encryption: s.o.Encryption,
 		JournalBytesMin: journalBytesMin, JournalBytesMax: journalBytesMax, FlushAboveBytes: flushAboveBytes, PoolBytesMax: poolBytesMax,
 		CompressAboveBytes: o.CompressAboveBytes, SyncEvery: o.SyncEvery, SlowIOAfter: o.SlowIOAfter, NoMapping: o.NoMapping,
 		MaxUnflushedBytes: o.MaxUnflushedBytes, ManualFlush: o.ManualFlush,
@@ -41,7 +42,10 @@ var errMismatch = errors.New("the index is of other documents")
 //
 // An unusable index is returned too. It reports its error to every query.
 func (s *Set) openIndex(sp spec, dir string) *Index {
-	x := &Index{set: s, dir: dir, wakeCh: make(chan struct{}, 1), stopped: make(chan struct{}), changed: make(chan struct{}), stop: func() {}, program: &program{}, history: newHistory()}
+	x := &Index{
+		set: s, dir: dir, wakeCh: make(chan struct{}, 1), stopped: make(chan struct{}), changed: make(chan struct{}),
+		stop: func() {}, program: &program{}, history: newHistory(),
+	}
 	x.openedAt, x.paused = s.o.Now().UnixNano(), s.paused.Load()
 	err := s.openEnvironment(x, sp, s.storageOptions(dir))
 	if errors.Is(err, errMismatch) {
@@ -120,7 +124,8 @@ func (x *Index) loadOrInit(sp spec) error {
 	x.createdAt, x.progress = x.set.o.Now().UTC(), &progress{}
 	return x.env.Update(func(tx *storage.WriteTx) error {
 		createdAt := binary.BigEndian.AppendUint64(nil, uint64(x.createdAt.UnixNano()))
-		return errors.Join(putMeta(tx, databaseKey, []byte(x.set.o.DatabaseID)), putMeta(tx, specKey, sp.json()), putMeta(tx, createdAtKey, createdAt))
+		return errors.Join(putMeta(tx, databaseKey, []byte(x.set.o.DatabaseID)), putMeta(tx, specKey, sp.json()),
+			putMeta(tx, createdAtKey, createdAt))
 	})
 }
 

@@ -116,7 +116,9 @@ func (x *Index) writePendingOutput(ctx context.Context) (more bool, err error) {
 	var failures []Failure
 	for i := range docs {
 		if err := docs[i].Err; err != nil {
-			failures = append(failures, Failure{Timestamp: x.set.o.Now().UTC(), Document: docs[i].ID, Action: actionReduce, Error: err.Error()})
+			failures = append(failures, Failure{
+				Timestamp: x.set.o.Now().UTC(), Document: docs[i].ID, Action: actionReduce, Error: err.Error(),
+			})
 		}
 	}
 	return true, x.env.Update(func(tx *storage.WriteTx) error {
@@ -269,7 +271,8 @@ func (s *Set) checkOutputCollectionEmpty(d *Definition) error {
 	}
 	return s.o.Documents.View(func(tx *storage.ReadTx) error {
 		for _, err := range s.store.InCollection(tx, d.OutputReduceToCollection, 0) {
-			return firstError(err, &DefinitionError{Name: d.Name, Why: "OutputReduceToCollection: there are documents in " + d.OutputReduceToCollection +
+			return firstError(err, &DefinitionError{Name: d.Name, Why: "OutputReduceToCollection: there are documents in " +
+				d.OutputReduceToCollection +
 				" already; delete them, or name another collection"})
 		}
 		return nil

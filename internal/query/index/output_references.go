@@ -87,7 +87,8 @@ func (o *outputRefPattern) idOf(result jsondoc.Doc) (string, error) {
 		}
 		text, ok := linq.Format(v, p.layout)
 		if !ok {
-			return "", fmt.Errorf("no document lists the result %.200s: the format %q does not suit its %s", result.Text(), p.layout, p.field)
+			return "", fmt.Errorf("no document lists the result %.200s: the format %q does not suit its %s",
+				result.Text(), p.layout, p.field)
 		}
 		id.WriteString(text)
 	}

@@ -29,7 +29,8 @@ type pipelinedWriter struct {
 func (b *batch) flushChunk() (err error) {
 	x, a := b.x, &b.pipeline
 	sink, ok := x.sink.(mapSink)
-	if !ok || sink.writer.DocumentCount() <= min(chunkDocuments, x.set.o.BatchBytesMax/chunkBytesPerDocument) || x.spec.Load().priority() == PriorityLow {
+	if !ok || sink.writer.DocumentCount() <= min(chunkDocuments, x.set.o.BatchBytesMax/chunkBytesPerDocument) ||
+		x.spec.Load().priority() == PriorityLow {
 		return nil
 	}
 	b.meter.lap(StepMap)

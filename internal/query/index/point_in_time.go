@@ -15,7 +15,9 @@ func (s *Set) openInMemory(sp spec, documents DocumentSource) (*Index, error) {
 	private := &Set{o: s.o, store: s.store}
 	private.o.Documents, private.o.Changes = documents, nil
 	private.list.Store(s.list.Load()) // needed to reject maps that load the index's own output
-	x := &Index{set: private, stopped: make(chan struct{}), changed: make(chan struct{}), stop: func() {}, log: s.o.Logger, program: &program{}}
+	x := &Index{
+		set: private, stopped: make(chan struct{}), changed: make(chan struct{}), stop: func() {}, log: s.o.Logger, program: &program{},
+	}
 	close(x.stopped)
 	s.mu.Lock()
 	o := s.storageOptions("aside")

@@ -66,7 +66,9 @@ func appendProgress(dst []byte, p *progress) []byte {
 // decodeProgress decodes the output of appendProgress. The error is a *CorruptError.
 func decodeProgress(src []byte) (*progress, error) {
 	if len(src) == 0 || src[0] == 0 || src[0] > progressVersion {
-		return nil, &CorruptError{What: "progress", Why: fmt.Sprintf("it is of version %d, this program reads up to %d", append(src, 0)[0], progressVersion)}
+		return nil, &CorruptError{
+			What: "progress", Why: fmt.Sprintf("it is of version %d, this program reads up to %d", append(src, 0)[0], progressVersion),
+		}
 	}
 	r := decoder{src: src[1:]}
 	p := &progress{maps: attemptCounts{r.varint(), r.varint()}}

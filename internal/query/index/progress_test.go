@@ -9,7 +9,9 @@ import (
 
 // Progress records of version 1, which have no counts for groups, can still be decoded.
 func TestProgress_FirstVersion(t *testing.T) {
-	want := &progress{maps: attemptCounts{7, 2}, indexedAt: time.Unix(5, 0).UTC(), extensionEtag: 3, cursors: []cursor{{collection: "a", documentEtag: 4, tombstoneEtag: 1}}}
+	want := &progress{
+		maps: attemptCounts{7, 2}, indexedAt: time.Unix(5, 0).UTC(), extensionEtag: 3, cursors: []cursor{{collection: "a", documentEtag: 4, tombstoneEtag: 1}},
+	}
 	text := appendProgress(nil, want)
 	first := append([]byte{1}, text[1:3]...)
 	first = append(first, text[5:]...) // skip the two bytes of the group counts

@@ -119,7 +119,10 @@ func Open(o Options) *Set {
 	o.BatchBytesMax = cmp.Or(o.BatchBytesMax, batchBytesMax)
 	o.DryRunTimeMax = cmp.Or(o.DryRunTimeMax, dryRunTimeMax)
 	o.PointInTimeBytesMax = cmp.Or(o.PointInTimeBytesMax, pointInTimeBytesMax)
-	s := &Set{o: o, store: o.Documents.Store(), maintenanceCh: make(chan struct{}, 1), builtCh: make(chan struct{}, 1), inMemorySlots: make(chan struct{}, dryRunsMax)}
+	s := &Set{
+		o: o, store: o.Documents.Store(), maintenanceCh: make(chan struct{}, 1), builtCh: make(chan struct{}, 1),
+		inMemorySlots: make(chan struct{}, dryRunsMax),
+	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.presence = schema.NewPresence(s.store.Documents(), o.Documents.View)
 	s.list.Store(&indexList{})

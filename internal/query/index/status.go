@@ -110,8 +110,9 @@ func (x *Index) stats(detailed bool) (Stats, error) {
 	status, _ := x.currentStatus()
 	sp := x.spec.Load()
 	st := Stats{
-		Name: x.listedName(), Definition: sp.definition(), Paused: status.paused, Err: status.err, Stale: true, MaxEntriesPerDocument: x.maxEntriesPerItem.Load(),
-		MappedPerSecond: status.speed.perSecond, CreatedAt: x.createdAt, State: x.state(status),
+		Name: x.listedName(), Definition: sp.definition(), Paused: status.paused, Err: status.err, Stale: true,
+		MaxEntriesPerDocument: x.maxEntriesPerItem.Load(),
+		MappedPerSecond:       status.speed.perSecond, CreatedAt: x.createdAt, State: x.state(status),
 	}
 	st.Type = st.Definition.Type
 	if at := x.queriedAt.Load(); at != 0 {
@@ -185,7 +186,9 @@ func (sn *Snapshot) collectionProgress(documents storage.Tx, stale bool) ([]Coll
 	}
 	var list []CollectionProgress
 	add := func(c cursor) error {
-		p := CollectionProgress{Name: displayName(c.collection), DocumentEtag: c.documentEtag, TombstoneEtag: c.tombstoneEtag, Referenced: c.referenced}
+		p := CollectionProgress{
+			Name: displayName(c.collection), DocumentEtag: c.documentEtag, TombstoneEtag: c.tombstoneEtag, Referenced: c.referenced,
+		}
 		if c.collection == "" {
 			p.Name = "@all_docs"
 		}

@@ -42,7 +42,9 @@ func BenchmarkMap(b *testing.B) {
 }
 
 func BenchmarkReduce(b *testing.B) {
-	d, err := jsmap.CompileReduce(newEngine(b), nil, `groupBy(x => x.Company).aggregate(g => ({ Company: g.key, Count: g.values.reduce((a, v) => a + v.Count, 0) }))`, nil, jsmap.Options{})
+	d, err := jsmap.CompileReduce(newEngine(b), nil,
+		`groupBy(x => x.Company).aggregate(g => ({ Company: g.key, Count: g.values.reduce((a, v) => a + v.Count, 0) }))`,
+		nil, jsmap.Options{})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -35,7 +35,8 @@ func findMapCalls(text string) ([]mapCall, error) {
 		all = append(all, c)
 	}
 	if len(all) == 0 {
-		return nil, newCompileError(text, 0, "there is no map in the text", "write map('Collection', document => ({ Name: document.Name }))")
+		return nil, newCompileError(text, 0, "there is no map in the text",
+			"write map('Collection', document => ({ Name: document.Name }))")
 	}
 	return all, nil
 }
@@ -77,13 +78,15 @@ func readCall(text string, tokens []javascript.Token, i int) (mapCall, error) {
 		args = args[2:]
 	}
 	if len(names) > 2 || len(names) != 1 && c.source.Kind == entry.Documents {
-		return c, newCompileError(text, tokens[i].Off, "map needs the name of a collection and a function", "write map('Collection', document => ({ Name: document.Name }))")
+		return c, newCompileError(text, tokens[i].Off, "map needs the name of a collection and a function",
+			"write map('Collection', document => ({ Name: document.Name }))")
 	}
 	if len(args) > 0 && args[len(args)-1].Is(",") {
 		args = args[:len(args)-1]
 	}
 	if !slices.ContainsFunc(args, func(t javascript.Token) bool { return t.Is("=>") || t.Text == "function" }) && len(args) != 1 {
-		return c, newCompileError(text, tokens[i].Off, "map needs a function", "functions are written document => ({ Name: document.Name })")
+		return c, newCompileError(text, tokens[i].Off, "map needs a function",
+			"functions are written document => ({ Name: document.Name })")
 	}
 	// without a name, counters and time series of all collections are read
 	if len(names) > 0 && names[0] != "@all_docs" {
@@ -120,7 +123,8 @@ func shapeOf(function []javascript.Token) shape {
 	s, variable, objects := shape{}, false, 0
 	for i := 0; i < len(function); i++ {
 		t := function[i]
-		result := t.Is("=>") || t.Text == "return" && t.Kind == javascript.Name || t.Text == "push" || t.Text == "concat" || t.Is("?") || t.Is(":")
+		result := t.Is("=>") || t.Text == "return" && t.Kind == javascript.Name || t.Text == "push" ||
+			t.Text == "concat" || t.Is("?") || t.Is(":")
 		if !result {
 			continue
 		}
@@ -134,7 +138,8 @@ func shapeOf(function []javascript.Token) shape {
 			objects++
 			s.add(function, k)
 			i = closingBracket(function, k)
-		case t.Text == "return" && function[k].Kind == javascript.Name && !slices.Contains([]string{"null", "undefined", "return"}, function[k].Text):
+		case t.Text == "return" && function[k].Kind == javascript.Name &&
+			!slices.Contains([]string{"null", "undefined", "return"}, function[k].Text):
 			variable = true
 		}
 	}
@@ -155,7 +160,8 @@ func (s *shape) add(tokens []javascript.Token, i int) {
 			k = closingBracket(tokens, k)
 		case t.Is("..."):
 			s.dynamic = true
-		case first && (t.Kind == javascript.Name || t.Kind == javascript.String) && (tokens[k+1].Is(":") || tokens[k+1].Is(",") || tokens[k+1].Is("}")):
+		case first && (t.Kind == javascript.Name || t.Kind == javascript.String) &&
+			(tokens[k+1].Is(":") || tokens[k+1].Is(",") || tokens[k+1].Is("}")):
 			name := t.Text
 			if t.Kind == javascript.String {
 				name = unquote(name)

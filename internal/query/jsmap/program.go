@@ -43,7 +43,9 @@ func compile(engine *script.Engine, sources map[string]string, text, epilogue st
 	return nil, err
 }
 
-func compileWith(engine *script.Engine, sources map[string]string, text, epilogue string, rewrite func(string) script.RewrittenSource) (*program, error) {
+func compileWith(
+	engine *script.Engine, sources map[string]string, text, epilogue string, rewrite func(string) script.RewrittenSource,
+) (*program, error) {
 	p := &program{}
 	var b strings.Builder
 	b.WriteString(library)

@@ -30,7 +30,8 @@ func CompileReduce(engine *script.Engine, sources map[string]string, text string
 	tokens := javascript.Tokens(text)
 	at := slices.IndexFunc(tokens, func(t javascript.Token) bool { return t.Kind == javascript.Name && t.Text == "aggregate" })
 	if at < 0 || !slices.ContainsFunc(tokens[:at], func(t javascript.Token) bool { return t.Text == "groupBy" }) {
-		return nil, newCompileError(text, 0, "a reduce needs groupBy and aggregate", "write groupBy(x => x.Key).aggregate(g => ({ Key: g.key, … }))")
+		return nil, newCompileError(text, 0, "a reduce needs groupBy and aggregate",
+			"write groupBy(x => x.Key).aggregate(g => ({ Key: g.key, … }))")
 	}
 	d := &Reduce{engine: engine, options: o, shape: shapeOf(tokens[at+1:]), native: nativeReduceOf(tokens)}
 	for _, m := range maps {
@@ -41,10 +42,12 @@ func CompileReduce(engine *script.Engine, sources map[string]string, text string
 		}
 	}
 	var err error
-	if d.key, err = compile(engine, sources, text, keyPrelude+"const $f = $groups[0].key; return function () { return $key($f(this)); };"); err != nil {
+	if d.key, err = compile(engine, sources, text,
+		keyPrelude+"const $f = $groups[0].key; return function () { return $key($f(this)); };"); err != nil {
 		return nil, err
 	}
-	epilogue := keyPrelude + "const $g = $groups[0]; return function (args, ...values) { return $g.reduce({ key: $key($g.key(values[0])), values }); };"
+	epilogue := keyPrelude +
+		"const $g = $groups[0]; return function (args, ...values) { return $g.reduce({ key: $key($g.key(values[0])), values }); };"
 	if d.reduce, err = compile(engine, sources, text, epilogue); err != nil {
 		return nil, err
 	}

@@ -30,7 +30,8 @@ func missingCommas(tokens []javascript.Token) (missing []script.Insertion) {
 		if opens(t) || code && !t.EndsValue {
 			open = append(open, t.Is("{") && i > 0 && precedesObject(tokens[i-1]))
 		}
-		if t.NewLine && len(open) > 0 && open[len(open)-1] && i > 0 && (tokens[i-1].EndsValue || tokens[i-1].Is("}")) && i+1 < len(tokens) &&
+		if t.NewLine && len(open) > 0 && open[len(open)-1] && i > 0 && (tokens[i-1].EndsValue || tokens[i-1].Is("}")) &&
+			i+1 < len(tokens) &&
 			(t.Kind == javascript.Name || t.Kind == javascript.String) && tokens[i+1].Is(":") {
 			last := tokens[i-1]
 			missing = append(missing, script.Insertion{Off: last.Off + len(last.Text), Text: ","})

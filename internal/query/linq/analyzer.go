@@ -54,7 +54,8 @@ func (p *analyzerParser) findClass(name string) {
 		p.advance()
 	}
 	if p.err == nil {
-		p.fail(0, fmt.Sprintf("Could not find type '%s' in given assembly.", name), "the text must have a class with the name of the analyzer")
+		p.fail(0, fmt.Sprintf("Could not find type '%s' in given assembly.", name),
+			"the text must have a class with the name of the analyzer")
 	}
 }
 
@@ -66,7 +67,8 @@ func (p *analyzerParser) class(name string) terms.Recipe {
 		if typ = baseType(typ); typ != "Analyzer" {
 			a, ok := terms.Find(typ)
 			if !ok {
-				p.fail(off, "there is no analyzer "+typ+" to derive from", "derive from Analyzer, or from one that every server has, such as StandardAnalyzer")
+				p.fail(off, "there is no analyzer "+typ+" to derive from",
+					"derive from Analyzer, or from one that every server has, such as StandardAnalyzer")
 			}
 			p.base = a
 		}
@@ -110,7 +112,8 @@ func (p *analyzerParser) baseRecipe() terms.Recipe {
 }
 
 var modifiers = map[string]bool{
-	"public": true, "private": true, "protected": true, "internal": true, "static": true, "readonly": true, "const": true, "override": true, "sealed": true, "virtual": true,
+	"public": true, "private": true, "protected": true, "internal": true, "static": true, "readonly": true,
+	"const": true, "override": true, "sealed": true, "virtual": true,
 }
 
 // member parses a field, the constructor or a method.
@@ -148,7 +151,8 @@ func (p *analyzerParser) member(class string) {
 		p.tokenStream = body
 	case "ReusableTokenStream": // produces the same terms, by contract
 	default:
-		p.fail(off, "the method "+name+" is not run here", "an analyzer is composed in TokenStream alone, of the filters that the server has")
+		p.fail(off, "the method "+name+" is not run here",
+			"an analyzer is composed in TokenStream alone, of the filters that the server has")
 	}
 }
 
@@ -227,7 +231,8 @@ func (p *analyzerParser) statement() {
 	if p.acceptWord("this") {
 		p.expect(".", hint)
 	}
-	if p.tok.kind != tokenName || slices.Contains([]string{"if", "for", "foreach", "while", "switch", "throw", "try", "using", "lock"}, p.tok.text) {
+	if p.tok.kind != tokenName ||
+		slices.Contains([]string{"if", "for", "foreach", "while", "switch", "throw", "try", "using", "lock"}, p.tok.text) {
 		p.unexpected("a variable or return", hint)
 		return
 	}

@@ -105,7 +105,8 @@ func TestCompileAnalyzer_Refuses(t *testing.T) {
 // position.
 func FuzzCompileAnalyzer(f *testing.F) {
 	f.Add(analyzerClass("StandardAnalyzer", `public Names() : base(Version.LUCENE_30, new HashSet<string> { "von" }) { }`))
-	f.Add(analyzerClass("Analyzer", `public override TokenStream TokenStream(string f, TextReader r) { var a = new NGramTokenizer(r, 1, 2); return new StopFilter(a, _s); } string _s = "";`))
+	f.Add(analyzerClass("Analyzer",
+		`public override TokenStream TokenStream(string f, TextReader r) { var a = new NGramTokenizer(r, 1, 2); return new StopFilter(a, _s); } string _s = "";`))
 	f.Fuzz(func(t *testing.T, source string) {
 		if _, err := linq.CompileAnalyzer("Names", source); err != nil {
 			wantPosition(t, source, err)

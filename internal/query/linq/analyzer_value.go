@@ -215,7 +215,8 @@ func (p *analyzerParser) construct(off int, typ string, args []analyzerValue) an
 // luceneTokenizers maps Lucene classes to the equivalent tokenizers. tokenizerSteps lists the
 // filters that some of them imply.
 var luceneTokenizers = map[string]string{
-	"StandardTokenizer": "Standard", "ClassicTokenizer": "Standard", "LetterTokenizer": "Letter", "LowerCaseTokenizer": "Letter", "WhitespaceTokenizer": "Whitespace",
+	"StandardTokenizer": "Standard", "ClassicTokenizer": "Standard", "LetterTokenizer": "Letter",
+	"LowerCaseTokenizer": "Letter", "WhitespaceTokenizer": "Whitespace",
 	"KeywordTokenizer": "Keyword", "LowerCaseKeywordTokenizer": "Keyword", "NGramTokenizer": "Keyword", "EdgeNGramTokenizer": "Keyword",
 }
 

@@ -176,7 +176,9 @@ func remainder(a, b value) value {
 func truncate(a value) value { return rounded(a, 0, dec.ToZero) }
 
 // floatRoundings holds the float64 function for each rounding mode.
-var floatRoundings = [...]func(float64) float64{dec.ToEven: math.RoundToEven, dec.AwayFromZero: math.Round, dec.ToZero: math.Trunc, dec.Down: math.Floor, dec.Up: math.Ceil}
+var floatRoundings = [...]func(float64) float64{
+	dec.ToEven: math.RoundToEven, dec.AwayFromZero: math.Round, dec.ToZero: math.Trunc, dec.Down: math.Floor, dec.Up: math.Ceil,
+}
 
 // rounded rounds a to at most the given number of fractional digits.
 func rounded(a value, places int, mode dec.Rounding) value {

@@ -45,7 +45,8 @@ func BenchmarkMap(b *testing.B) {
 }
 
 func BenchmarkReduce(b *testing.B) {
-	d, err := linq.CompileReduce(`from r in results group r by r.Company into g select new { Company = g.Key, Count = g.Sum(x => x.Count), Total = g.Sum(x => x.Total) }`, nil)
+	d, err := linq.CompileReduce(`from r in results group r by r.Company into g select new { Company = g.Key, Count = g.Sum(x => x.Count), Total = g.Sum(x => x.Total) }`,
+		nil)
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -163,7 +163,8 @@ func (c *compiler) builtin(n *callNode, name string, f builtin, target node) exp
 	var lambdas []lambda
 	kinds := f.args
 	for _, a := range c.positional(name, n.args) {
-		for len(kinds) > 1 && (kinds[0] == 'V' && isFunction(a) || kinds[0] == 'F' && !isFunction(a)) && strings.ContainsAny(kinds[1:], "vVfF") {
+		for len(kinds) > 1 && (kinds[0] == 'V' && isFunction(a) || kinds[0] == 'F' && !isFunction(a)) &&
+			strings.ContainsAny(kinds[1:], "vVfF") {
 			kinds = kinds[1:] // an optional parameter was omitted
 		}
 		if kinds == "" {

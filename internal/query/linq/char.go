@@ -80,7 +80,8 @@ func lastIndex(c call) value {
 var charFunctions = map[string]builtin{
 	"IsDigit": charPredicate(unicode.IsDigit), "IsNumber": charPredicate(unicode.IsNumber), "IsLetter": charPredicate(unicode.IsLetter),
 	"IsLetterOrDigit": charPredicate(func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }),
-	"IsWhiteSpace":    charPredicate(unicode.IsSpace), "IsUpper": charPredicate(unicode.IsUpper), "IsLower": charPredicate(unicode.IsLower), "IsPunctuation": charPredicate(unicode.IsPunct),
+	"IsWhiteSpace":    charPredicate(unicode.IsSpace), "IsUpper": charPredicate(unicode.IsUpper),
+	"IsLower": charPredicate(unicode.IsLower), "IsPunctuation": charPredicate(unicode.IsPunct),
 	"ToUpper": {"v", textMethods["ToUpper"].run}, "ToUpperInvariant": {"v", textMethods["ToUpper"].run},
 	"ToLower": {"v", textMethods["ToLower"].run}, "ToLowerInvariant": {"v", textMethods["ToLower"].run},
 }

@@ -18,7 +18,8 @@ func compareTimes(a, b value) (order int, ok bool) {
 // mayBeTime is a cheap check for whether s could be a date or a time span. It runs for every string
 // that is compared or concatenated.
 func mayBeTime(s string) bool {
-	return len(s) >= len("10:30:00") && (isDigit(s[0]) || s[0] == '-' && isDigit(s[1])) && (s[4] == '-' || s[len(s)-3] == ':' || s[len(s)-8] == '.')
+	return len(s) >= len("10:30:00") && (isDigit(s[0]) || s[0] == '-' && isDigit(s[1])) &&
+		(s[4] == '-' || s[len(s)-3] == ':' || s[len(s)-8] == '.')
 }
 
 func isTime(k kind) bool { return k == date || k == dateOnly || k == timeOnly || k == timeSpan }

@@ -28,7 +28,8 @@ func (c *compiler) newValue(n *newNode) expr {
 	at := n.at()
 	constructor, ok := constructors[n.typ]
 	if !ok || !slices.Contains(constructor.args, len(evals)) {
-		return c.fail(at, "'new "+n.typ+"' with these parameters is not supported", "there are new DateTime(year, month, day), and new TimeSpan(days, hours, minutes, seconds)")
+		return c.fail(at, "'new "+n.typ+"' with these parameters is not supported",
+			"there are new DateTime(year, month, day), and new TimeSpan(days, hours, minutes, seconds)")
 	}
 	return expr{eval: func(r *run) value {
 		args := make([]value, len(evals))
@@ -92,7 +93,8 @@ func newDateTime(args []value) (value, bool) {
 		return value{}, false
 	}
 	p = append(p, 0, 0, 0, 0)
-	return dateValue(time.Date(int(p[0]), time.Month(p[1]), int(p[2]), int(p[3]), int(p[4]), int(p[5]), int(p[6])*1_000_000, time.UTC)), true
+	return dateValue(time.Date(int(p[0]), time.Month(p[1]), int(p[2]), int(p[3]), int(p[4]), int(p[5]),
+		int(p[6])*1_000_000, time.UTC)), true
 }
 
 // newDateTimeOffset creates a date from another date, or from the arguments of newDateTime. An

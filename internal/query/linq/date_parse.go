@@ -152,7 +152,10 @@ func (r *dateReader) date() (value, bool) {
 	if h, ok := f['h']; ok {
 		hour = h%12 + f['p']
 	}
-	v, ok := newDateTime([]value{intValue(int64(f['y'])), intValue(int64(f['M'])), intValue(int64(f['d'])), intValue(int64(hour)), intValue(int64(f['m'])), intValue(int64(f['s']))})
+	v, ok := newDateTime([]value{
+		intValue(int64(f['y'])), intValue(int64(f['M'])), intValue(int64(f['d'])), intValue(int64(hour)),
+		intValue(int64(f['m'])), intValue(int64(f['s'])),
+	})
 	v.num, v.scale, v.high = v.num+int64(f['f']), r.zone.scale, r.zone.high
 	return v, ok && r.rest == "" && v.utcTicks() >= 0 && v.utcTicks() <= dateTicksMax
 }

@@ -30,8 +30,10 @@ var mathFunctions = map[string]builtin{
 		return c.calculate(c.at, c.calculate(c.at, c.this(), c.arg(1), greater), c.arg(2), lesser)
 	}},
 
-	"Sqrt": floatFunction(math.Sqrt), "Cbrt": floatFunction(math.Cbrt), "Exp": floatFunction(math.Exp), "Log10": floatFunction(math.Log10), "Log2": floatFunction(math.Log2),
-	"Sin": floatFunction(math.Sin), "Cos": floatFunction(math.Cos), "Tan": floatFunction(math.Tan), "Asin": floatFunction(math.Asin), "Acos": floatFunction(math.Acos), "Atan": floatFunction(math.Atan),
+	"Sqrt": floatFunction(math.Sqrt), "Cbrt": floatFunction(math.Cbrt), "Exp": floatFunction(math.Exp),
+	"Log10": floatFunction(math.Log10), "Log2": floatFunction(math.Log2),
+	"Sin": floatFunction(math.Sin), "Cos": floatFunction(math.Cos), "Tan": floatFunction(math.Tan),
+	"Asin": floatFunction(math.Asin), "Acos": floatFunction(math.Acos), "Atan": floatFunction(math.Atan),
 	"Sinh": floatFunction(math.Sinh), "Cosh": floatFunction(math.Cosh), "Tanh": floatFunction(math.Tanh),
 	"Atan2": {"vv", func(c call) value { return c.floats(math.Atan2) }},
 	"Pow":   {"vv", func(c call) value { return c.floats(math.Pow) }},
@@ -88,7 +90,10 @@ func (c call) floats(fn func(a, b float64) float64) value {
 }
 
 // roundings maps the names of .NET's MidpointRounding to rounding modes.
-var roundings = map[string]dec.Rounding{"ToEven": dec.ToEven, "AwayFromZero": dec.AwayFromZero, "ToZero": dec.ToZero, "ToNegativeInfinity": dec.Down, "ToPositiveInfinity": dec.Up}
+var roundings = map[string]dec.Rounding{
+	"ToEven": dec.ToEven, "AwayFromZero": dec.AwayFromZero, "ToZero": dec.ToZero, "ToNegativeInfinity": dec.Down,
+	"ToPositiveInfinity": dec.Up,
+}
 
 // round rounds to the given number of fractional digits, or to an integer. By default, halves are
 // rounded to even, as in .NET.

@@ -44,9 +44,11 @@ func CompileReduce(text string, fields []string) (*Reduce, error) {
 	last := len(clauses) - 1
 	switch names, ok := sourceNames(clauses[0].value); {
 	case !ok || len(names) != 1 || names[0] != "results":
-		c.fail(clauses[0].value.at(), "a reduce goes through results", "it begins with from r in results group r by …, or results.GroupBy(…)")
+		c.fail(clauses[0].value.at(), "a reduce goes through results",
+			"it begins with from r in results group r by …, or results.GroupBy(…)")
 	case at < 0 || clauses[last].kind != selectClause:
-		c.fail(clauses[last].at(), "a reduce needs group and select", "it is written from r in results group r by r.Key into g select new { … }")
+		c.fail(clauses[last].at(), "a reduce needs group and select",
+			"it is written from r in results group r by r.Key into g select new { … }")
 	default:
 		d.compile(c, clauses, at)
 		d.check(c, clauses, at, fields)
@@ -128,7 +130,8 @@ func (d *Reduce) check(c *compiler, clauses []clause, at int, fields []string) {
 			continue
 		}
 		if name := k.path.members[0].name; !slices.Contains(d.names, name) {
-			c.fail(end, "the results lack '"+name+"', by which they are grouped", "reduce results are reduced again, so they must include the key: "+name+" = g.Key")
+			c.fail(end, "the results lack '"+name+"', by which they are grouped",
+				"reduce results are reduced again, so they must include the key: "+name+" = g.Key")
 		}
 	}
 	if fields == nil {
@@ -136,12 +139,14 @@ func (d *Reduce) check(c *compiler, clauses []clause, at int, fields []string) {
 	}
 	for _, name := range fields {
 		if !slices.Contains(d.names, name) {
-			c.fail(end, "the results lack '"+name+"', which the maps give", "maps and reduce must return the same fields: "+strings.Join(fields, ", "))
+			c.fail(end, "the results lack '"+name+"', which the maps give",
+				"maps and reduce must return the same fields: "+strings.Join(fields, ", "))
 		}
 	}
 	for _, name := range d.names {
 		if !slices.Contains(fields, name) {
-			c.fail(end, "the results have '"+name+"', which the maps do not give", "maps and reduce must return the same fields: "+strings.Join(fields, ", "))
+			c.fail(end, "the results have '"+name+"', which the maps do not give",
+				"maps and reduce must return the same fields: "+strings.Join(fields, ", "))
 		}
 	}
 }

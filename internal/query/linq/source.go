@@ -53,7 +53,8 @@ func (c *compiler) collections(args []node) []string {
 func (c *compiler) source(n node) entry.Source {
 	names, ok := sourceNames(n)
 	if !ok {
-		c.fail(n.at(), "a map cannot begin with this", "it begins with docs.Collection, counters.Collection.Name or timeSeries.Collection.Name")
+		c.fail(n.at(), "a map cannot begin with this",
+			"it begins with docs.Collection, counters.Collection.Name or timeSeries.Collection.Name")
 		return entry.Source{}
 	}
 	s, partsMax := entry.Source{}, 2

@@ -38,7 +38,8 @@ var statics = withClasses(map[string]builtin{
 	"object.Equals": {"vv", func(c call) value { return boolValue(equal(c.this(), c.arg(1))) }},
 	"double.IsNaN":  {"v", func(call) value { return boolValue(false) }}, // NaN never occurs
 
-	"Convert.ToString": {"vV", func(c call) value { return c.convert(toText, "text") }}, "Convert.ToBoolean": {"v", func(c call) value { return c.convert(toBool, "truth value") }},
+	"Convert.ToString":   {"vV", func(c call) value { return c.convert(toText, "text") }},
+	"Convert.ToBoolean":  {"v", func(c call) value { return c.convert(toBool, "truth value") }},
 	"Convert.ToDateTime": {"vV", func(c call) value { return c.convert(toDateTime, "date") }},
 })
 
@@ -66,7 +67,9 @@ func withClasses(all map[string]builtin) map[string]builtin {
 // numberConversions returns the functions of the class Convert that produce numbers.
 func numberConversions() map[string]builtin {
 	all := map[string]builtin{}
-	for names, to := range map[string]conversion{"Int16 Int32 Int64 UInt16 UInt32 UInt64 Byte SByte": toRoundedInteger, "Decimal": toDecimal, "Double Single": toDouble} {
+	for names, to := range map[string]conversion{
+		"Int16 Int32 Int64 UInt16 UInt32 UInt64 Byte SByte": toRoundedInteger, "Decimal": toDecimal, "Double Single": toDouble,
+	} {
 		for name := range strings.FieldsSeq(names) {
 			all["To"+name] = builtin{"vV", func(c call) value { return c.convert(to, "number") }}
 		}

@@ -27,7 +27,10 @@ const (
 )
 
 func (k kind) String() string {
-	return [...]string{"nothing", "null", "a truth value", "a number", "a number", "a number", "a text", "a date", "a date", "a time", "a time span", "a list", "an object"}[k]
+	return [...]string{
+		"nothing", "null", "a truth value", "a number", "a number", "a number", "a text", "a date", "a date", "a time",
+		"a time span", "a list", "an object",
+	}[k]
 }
 
 // value is the value of any expression. It is passed by value, and the memory that it points to is

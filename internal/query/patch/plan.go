@@ -151,8 +151,9 @@ func (r *Runner) runScript(ctx context.Context, tx storage.Tx, p *Plan, c *Chang
 	now := r.Now()
 	h := &host{tx: tx, store: r.Store, state: state, values: p.request.Values, plan: p, now: now}
 	result, err := r.Engine.Run(ctx, program, script.Input{
-		Document: p.original.Data, ID: p.request.ID, Args: c.Args, Host: h, Limits: limits, Urgent: state.Urgent, Background: state.Background,
-		Now: now, Seed: uint64(now.UnixNano()),
+		Document: p.original.Data, ID: p.request.ID, Args: c.Args, Host: h, Limits: limits, Urgent: state.Urgent,
+		Background: state.Background,
+		Now:        now, Seed: uint64(now.UnixNano()),
 	})
 	if err != nil {
 		return nil, err

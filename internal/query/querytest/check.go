@@ -54,7 +54,8 @@ func (m Model) Check(t rapid.TB, q Query, ids []string) {
 	orders := ordersOf(q.Parsed)
 	for i := 1; i < len(ids); i++ {
 		if orders.compare(m.row(ids[i-1]), m.row(ids[i])) > 0 {
-			t.Fatalf("%s\nwith %s\n%s is wrongly sorted before %s\n%s", q.Text, q.Params.Text(), ids[i-1], ids[i], m.describeDifference(ids[i-1:i+1], nil))
+			t.Fatalf("%s\nwith %s\n%s is wrongly sorted before %s\n%s", q.Text, q.Params.Text(), ids[i-1], ids[i],
+				m.describeDifference(ids[i-1:i+1], nil))
 		}
 	}
 }

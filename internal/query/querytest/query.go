@@ -20,7 +20,10 @@ type Query struct {
 
 // paths lists the fields that queries use. Lines[].P and Lines.P select the same values of a
 // document, but are different field names.
-var paths = []string{"Name", "Total", "At", "Any", "Tags", "Tags[]", "Lines[].N", "Lines[].P", "Lines.P", "Box", "Box.In", "Lines", "Notes", "Gone", "t.Name", "t.Box.In"}
+var paths = []string{
+	"Name", "Total", "At", "Any", "Tags", "Tags[]", "Lines[].N", "Lines[].P", "Lines.P", "Box", "Box.In", "Lines",
+	"Notes", "Gone", "t.Name", "t.Box.In",
+}
 
 // DrawQuery draws a query over the model's documents. Most values in its conditions are taken from
 // those documents.
@@ -144,7 +147,10 @@ var searches = append([]string{"fox*", "*OX", "*er*", "*", `"fox the heron"`, `"
 func (g *queryGenerator) byID(string) string {
 	ids := append(g.model.IDs(), "things/0", "")
 	id := oneOf(g.t, ids, "id")
-	form := oneOf(g.t, []string{"id() = %", "id() != %", "id() in (%, 'THINGS/1')", "startsWith(id(), %)", "id(t) > %", "id() <= %", "exact(id() = %)"}, "form")
+	form := oneOf(g.t, []string{
+		"id() = %", "id() != %", "id() in (%, 'THINGS/1')", "startsWith(id(), %)", "id(t) > %", "id() <= %", "exact(id() = %)",
+	},
+		"form")
 	return strings.Replace(form, "%", g.literalOrParam(quote(strings.ToUpper(id))), 1)
 }
 
@@ -154,7 +160,8 @@ func (g *queryGenerator) rare(path string) string {
 	case 0:
 		return "true"
 	case 1:
-		return "fuzzy(" + path + " = " + g.literalOrParam(quote(g.text(path))) + ", " + oneOf(g.t, []string{"0.5", "1", "0.7"}, "similarity") + ")"
+		return "fuzzy(" + path + " = " + g.literalOrParam(quote(g.text(path))) + ", " +
+			oneOf(g.t, []string{"0.5", "1", "0.7"}, "similarity") + ")"
 	case 2:
 		return "proximity(search(Notes, 'fox heron'), " + oneOf(g.t, []string{"0", "1", "3"}, "distance") + ")"
 	case 3:
@@ -194,7 +201,8 @@ func (g *queryGenerator) text(path string) string {
 
 // literalOrParam returns the RQL for the JSON value v: either a literal or a new parameter.
 func (g *queryGenerator) literalOrParam(v string) string {
-	literal := v == "null" || v == "true" || v == "false" || v[0] != '"' && v[0] != '[' && v[0] != '{' || v[0] == '"' && !strings.ContainsAny(v, `\'`)
+	literal := v == "null" || v == "true" || v == "false" || v[0] != '"' && v[0] != '[' && v[0] != '{' ||
+		v[0] == '"' && !strings.ContainsAny(v, `\'`)
 	if literal && !chance(g.t, 3, "parameter") {
 		return v
 	}

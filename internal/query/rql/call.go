@@ -44,7 +44,10 @@ type functionSet struct {
 
 var (
 	conditionFunctions = functionSet{
-		[]valueFunction{{"id", optionalAlias}, {"key", noArgs}, {"count", noArgs}, {"sum", onePath}, {"cmpxchg", oneValue}, {"now", noArgs}, {"today", noArgs}},
+		[]valueFunction{
+			{"id", optionalAlias}, {"key", noArgs}, {"count", noArgs}, {"sum", onePath}, {"cmpxchg", oneValue},
+			{"now", noArgs}, {"today", noArgs},
+		},
 		boolFunctions[:],
 		conditionFunctionHints,
 		"conditions compare stored field values; compute other values in an index",

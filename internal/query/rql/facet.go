@@ -46,7 +46,8 @@ func (p *parser) facetArg(f *Facet) {
 
 func (p *parser) checkFacetForm(at Pos, ok bool) {
 	if !ok {
-		p.fail(at, "a facet is over one field, over ranges of one field, or over a set-up document", "write several facets: select facet(A), facet(B)")
+		p.fail(at, "a facet is over one field, over ranges of one field, or over a set-up document",
+			"write several facets: select facet(A), facet(B)")
 	}
 }
 

@@ -293,8 +293,11 @@ func drawSpatial(t *rapid.T) rql.Condition {
 func drawGroupKey(t *rapid.T) rql.GroupKey { return rql.GroupKey{Path: drawPath(t), Array: maybe(t)} }
 
 func drawOrderItem(t *rapid.T) rql.OrderItem {
-	by := oneOf[rql.Value](t, "by", drawPath(t), &rql.Call{Name: "id"}, &rql.Call{Name: "score"}, &rql.Call{Name: "random", Args: []rql.Value{drawTextOrParam(t)}},
-		&rql.Call{Name: "custom", Args: []rql.Value{drawPath(t), drawTextOrParam(t)}}, &rql.Call{Name: "spatial.distance", Args: []rql.Value{drawSpatialField(t), drawShape(t), drawNumber(t)}})
+	by := oneOf[rql.Value](t, "by", drawPath(t), &rql.Call{Name: "id"}, &rql.Call{Name: "score"},
+		&rql.Call{Name: "random", Args: []rql.Value{drawTextOrParam(t)}},
+		&rql.Call{Name: "custom", Args: []rql.Value{drawPath(t), drawTextOrParam(t)}}, &rql.Call{
+			Name: "spatial.distance", Args: []rql.Value{drawSpatialField(t), drawShape(t), drawNumber(t)},
+		})
 	return rql.OrderItem{By: by, As: rql.OrderType(rapid.IntRange(0, 4).Draw(t, "as")), Desc: maybe(t)}
 }
 
@@ -330,10 +333,15 @@ func drawSelect(t *rapid.T) *rql.Select {
 }
 
 func drawSelectItem(t *rapid.T) rql.SelectItem {
-	v := oneOf[rql.Selected](t, "selected", drawPath(t), drawNumber(t), drawParam(t), &rql.Call{Name: "count"}, &rql.Call{Name: "counter", Args: []rql.Value{drawTextOrParam(t)}},
+	v := oneOf[rql.Selected](t, "selected", drawPath(t), drawNumber(t), drawParam(t), &rql.Call{Name: "count"},
+		&rql.Call{Name: "counter", Args: []rql.Value{drawTextOrParam(t)}},
 		&rql.Call{Name: "suggest", Args: []rql.Value{drawPath(t), drawTextOrParam(t)}}, drawTimeSeries(t),
 		&rql.Facet{Field: drawPath(t), Aggregations: []rql.FacetAggregation{{Func: "sum", Path: drawPath(t), Alias: drawName(t)}}, Options: drawParam(t)},
-		&rql.Facet{Ranges: []rql.Condition{&rql.Compare{Left: drawPath(t), Op: rql.Less, Right: drawNumber(t)}, &rql.Between{Operand: drawPath(t), Low: drawNumber(t), High: drawParam(t)}}})
+		&rql.Facet{
+			Ranges: []rql.Condition{
+				&rql.Compare{Left: drawPath(t), Op: rql.Less, Right: drawNumber(t)}, &rql.Between{Operand: drawPath(t), Low: drawNumber(t), High: drawParam(t)},
+			},
+		})
 	item := rql.SelectItem{Value: v}
 	if maybe(t) {
 		item.Alias = drawName(t)
@@ -343,11 +351,16 @@ func drawSelectItem(t *rapid.T) rql.SelectItem {
 
 func drawInclude(t *rapid.T) rql.Include {
 	plain := &rql.Path{Segments: []rql.Segment{{Name: drawIdent(t)}, {Name: "b"}}}
-	return oneOf[rql.Include](t, "include", &rql.IncludePath{Path: drawPath(t)}, &rql.IncludeCounters{}, &rql.IncludeCounters{Source: plain, Names: []rql.Value{drawTextOrParam(t)}},
+	return oneOf[rql.Include](t, "include", &rql.IncludePath{Path: drawPath(t)}, &rql.IncludeCounters{},
+		&rql.IncludeCounters{Source: plain, Names: []rql.Value{drawTextOrParam(t)}},
 		&rql.IncludeCounters{Names: []rql.Value{drawTextOrParam(t), drawTextOrParam(t)}}, &rql.IncludeTimeSeries{Name: drawTextOrParam(t)},
-		&rql.IncludeTimeSeries{Source: plain, Name: drawTextOrParam(t), Range: rql.IncludeRange{Kind: rql.RangeLast, Count: drawNumber(t), Unit: drawTextOrParam(t)}},
+		&rql.IncludeTimeSeries{
+			Source: plain, Name: drawTextOrParam(t), Range: rql.IncludeRange{Kind: rql.RangeLast, Count: drawNumber(t), Unit: drawTextOrParam(t)},
+		},
 		&rql.IncludeTimeSeries{Name: drawTextOrParam(t), Range: rql.IncludeRange{Kind: rql.RangeBetween, From: drawTextOrParam(t), To: &rql.NullLit{}}},
-		&rql.IncludeCompareExchange{Path: drawPath(t)}, &rql.IncludeRevisions{Args: []rql.Value{drawTextOrParam(t), plain}}, &rql.IncludeExplanations{}, &rql.IncludeTimings{},
+		&rql.IncludeCompareExchange{Path: drawPath(t)},
+		&rql.IncludeRevisions{Args: []rql.Value{drawTextOrParam(t), plain}}, &rql.IncludeExplanations{},
+		&rql.IncludeTimings{},
 		&rql.IncludeHighlight{Field: drawPath(t), FragmentLength: drawNumber(t), FragmentCount: drawParam(t), Options: drawParam(t)})
 }
 

@@ -47,7 +47,8 @@ func (l *lexer) strEscaped(start Pos, i int, q byte) string {
 			r, n := unescape(l.text[i:])
 			if n == 0 {
 				l.moveTo(i)
-				l.fail(l.pos, "unknown escape sequence in a string", `write \\ for a backslash; the escapes are \' \" \\ \/ \b \f \n \r \t \u0000`)
+				l.fail(l.pos, "unknown escape sequence in a string",
+					`write \\ for a backslash; the escapes are \' \" \\ \/ \b \f \n \r \t \u0000`)
 				return ""
 			}
 			b = utf8.AppendRune(b, r)

@@ -21,7 +21,8 @@ func (p *parser) paging(c clauseKind, at Pos, q *Query) {
 
 func (p *parser) setOffset(at Pos, v Value, l *Limit) {
 	if l.Offset != nil {
-		p.fail(at, "a second offset; the first is at "+l.Offset.Position().LineColumn(), "write limit offset, size or limit size offset offset")
+		p.fail(at, "a second offset; the first is at "+l.Offset.Position().LineColumn(),
+			"write limit offset, size or limit size offset offset")
 		return
 	}
 	l.Offset = v

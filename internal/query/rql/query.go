@@ -89,7 +89,8 @@ func (p *parser) clauses(q *Query) {
 
 func (p *parser) checkClause(c clauseKind, seen *[clauseCount]Pos) {
 	if first := seen[c]; first.Line != 0 {
-		p.fail(p.tok.pos, fmt.Sprintf("duplicate '%s' clause; the first is at %s", clauseWords[c], first.LineColumn()), "use each clause only once")
+		p.fail(p.tok.pos, fmt.Sprintf("duplicate '%s' clause; the first is at %s", clauseWords[c], first.LineColumn()),
+			"use each clause only once")
 	}
 	other := noClause
 	switch c {

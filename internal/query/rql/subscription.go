@@ -47,7 +47,8 @@ func (p *parser) rejectClause(c clauseKind) {
 	case clauseGroupBy:
 		p.reject(at, "group by", "it sends documents one by one; to aggregate them, use a map-reduce index")
 	case clauseOrderBy:
-		p.reject(at, "order by", "documents arrive in the order of their last change; to keep related ones in order, set the option OrderBy")
+		p.reject(at, "order by",
+			"documents arrive in the order of their last change; to keep related ones in order, set the option OrderBy")
 	case clauseFilter:
 		p.reject(at, "filter", "write the condition after where")
 	case clauseLimit, clauseOffset, clauseFilterLimit:
@@ -84,7 +85,8 @@ func (p *parser) checkCondition(c Condition) {
 	switch c := c.(type) {
 	case *Compare:
 		if call, ok := c.Right.(*Call); ok && p.findDeclaration(call.Name) == nil && (call.Name == "now" || call.Name == "today") {
-			p.reject(call.Pos, call.Name+"()", "a document is checked when it changes, not when time passes; to deliver it later, set the option Delayed")
+			p.reject(call.Pos, call.Name+"()",
+				"a document is checked when it changes, not when time passes; to deliver it later, set the option Delayed")
 		}
 	case *Search:
 		p.reject(c.Pos, "search()", searchHint)

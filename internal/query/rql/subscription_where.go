@@ -148,7 +148,8 @@ func readExpression(text string, ends func(javascript.Token) bool) expression {
 		t := s.Next()
 		complete := last.EndsValue || last.Is("}")
 		switch {
-		case !inside && (t.Kind == javascript.End && !t.Invalid || t.Is(")") || t.Is(",") || t.Is(";") || (complete || x.end == 0 && !isCallOrMember(text, t)) && ends(t)):
+		case !inside && (t.Kind == javascript.End && !t.Invalid || t.Is(")") || t.Is(",") || t.Is(";") ||
+			(complete || x.end == 0 && !isCallOrMember(text, t)) && ends(t)):
 			if !complete {
 				x.fail(t.Off, "expected a value", "")
 				x.ambiguous = true
@@ -189,9 +190,11 @@ func (x *expression) checkToken(last, t javascript.Token) {
 	case isName && t.Text[0] == '$' && !last.Is(".") && !last.Is("?."):
 		x.fail(t.Off, "a subscription cannot use parameters", "write the value in the query")
 	case t.Is("(") && last.Kind == javascript.Name && last.Text == "in" && !last.EndsValue:
-		x.fail(last.Off, "in (…) needs a field on its left, and cannot be part of a JavaScript expression", "in JavaScript write ['a', 'b'].includes(value)")
+		x.fail(last.Off, "in (…) needs a field on its left, and cannot be part of a JavaScript expression",
+			"in JavaScript write ['a', 'b'].includes(value)")
 		x.ambiguous = true
-	case last.EndsValue && (t.Kind == javascript.Number || t.Kind == javascript.String || isName && t.Text != "in" && t.Text != "instanceof"):
+	case last.EndsValue && (t.Kind == javascript.Number || t.Kind == javascript.String ||
+		isName && t.Text != "in" && t.Text != "instanceof"):
 		x.fail(t.Off, "expected an operator", "inside a JavaScript expression write &&, || and ! for and, or and not")
 		x.ambiguous = true
 	}

@@ -21,7 +21,8 @@ func (p *parser) timeSeries() *TimeSeries {
 	for p.tok.kind == tokenIdent {
 		i := p.seriesClause()
 		if i < 0 {
-			p.expectedHint("a clause or the end of the time series", didYouMean(p.tok.text, append(seriesClauses[:], "between", "last", "first")...))
+			p.expectedHint("a clause or the end of the time series",
+				didYouMean(p.tok.text, append(seriesClauses[:], "between", "last", "first")...))
 			return t
 		}
 		if seen[i] {
@@ -203,7 +204,8 @@ func (p *parser) timeAggregate() TimeAggregate {
 	name := p.ident("an aggregate like min()")
 	f, ok := timeFunc(name)
 	if !ok && p.err == nil {
-		p.fail(a.Pos, "unknown aggregate '"+name+"' of a time series", cmp.Or(didYouMean(name, timeFuncNames[:]...), "there are "+strings.Join(timeFuncNames[:], ", ")))
+		p.fail(a.Pos, "unknown aggregate '"+name+"' of a time series",
+			cmp.Or(didYouMean(name, timeFuncNames[:]...), "there are "+strings.Join(timeFuncNames[:], ", ")))
 	}
 	a.Func = f
 	p.openParen()

@@ -75,7 +75,9 @@ func (p *Presence) Hints(ctx context.Context, source Source, names QueryFields, 
 
 // computeHints is the slow path of Hints. It reuses hints from the current period if the collection
 // has not changed since.
-func (p *Presence) computeHints(ctx context.Context, source Source, names QueryFields, period int64, last cachedHints, recent bool) ([]Hint, error) {
+func (p *Presence) computeHints(
+	ctx context.Context, source Source, names QueryFields, period int64, last cachedHints, recent bool,
+) ([]Hint, error) {
 	v := cachedHints{period: period}
 	err := p.withCollection(source, func(c Collection) (err error) {
 		v.state, err = c.currentState()
@@ -170,7 +172,8 @@ func (h *hintBuilder) fieldHint(ctx context.Context, path string, indexed bool) 
 			return err
 		}
 		if field.suggestion.dotted {
-			message := fmt.Sprintf("%q is read as a path. For the field with this name, give the collection an alias, as in: as d where d.%s", path, QuoteName(path))
+			message := fmt.Sprintf("%q is read as a path. For the field with this name, give the collection an alias, as in: as d where d.%s",
+				path, QuoteName(path))
 			hint = new(NewHint(UnknownField, strings.Clone(path), "", message))
 			return nil
 		}

@@ -106,7 +106,8 @@ func TestDescribe_IsBounded(t *testing.T) {
 	}
 	deep := strings.Repeat(`{"d":`, 20) + "1" + strings.Repeat("}", 20)
 	s.put(1, func(int) (int, string) {
-		return 1, `"Map":{` + names(3000) + `},"Deep":` + deep + `,"Long":"` + strings.Repeat("ä", 500) + `","` + strings.Repeat("x", 2000) + `":1,` + names(3000)
+		return 1, `"Map":{` + names(3000) + `},"Deep":` + deep + `,"Long":"` + strings.Repeat("ä", 500) + `","` +
+			strings.Repeat("x", 2000) + `":1,` + names(3000)
 	})
 	d, fields := s.describe(0)
 	if !d.Truncated || len(d.Fields) != schema.FieldsMax || fields["Deep"+strings.Repeat(".d", schema.DepthMax)] != nil || fields["Deep.d.d"] == nil {

@@ -32,7 +32,9 @@ func (h *hintBuilder) updateSuggestion(ctx context.Context, c Collection, field 
 			return err
 		}
 	}
-	field.suggestion = suggestion{computed: true, period: h.period, state: current, collection: h.sample.Collection, path: h.sample.nearest(path)}
+	field.suggestion = suggestion{
+		computed: true, period: h.period, state: current, collection: h.sample.Collection, path: h.sample.nearest(path),
+	}
 	field.suggestion.dotted = strings.Contains(path, ".") && h.sample.root.fields[path] != nil
 	return nil
 }

@@ -13,7 +13,8 @@ import (
 func order() string {
 	var lines []string
 	for i := range 6 {
-		lines = append(lines, fmt.Sprintf(`{"Product":"products/%d-A","ProductName":"Queso Cabrales %d","PricePerUnit":%d.50,"Quantity":12,"Discount":0.05}`, i, i, 14+i))
+		lines = append(lines, fmt.Sprintf(`{"Product":"products/%d-A","ProductName":"Queso Cabrales %d","PricePerUnit":%d.50,"Quantity":12,"Discount":0.05}`,
+			i, i, 14+i))
 	}
 	return `{"Company":"companies/85-A","Employee":"employees/5-A","Freight":32.38,"Lines":[` + strings.Join(lines, ",") +
 		`],"OrderedAt":"1996-07-04T00:00:00.0000000","RequireAt":"1996-08-01T00:00:00.0000000","n":1,"x":1,"ShipTo":{"City":"Reims","Country":"France","Line1":"59 rue de l'Abbaye","Line2":null,"Location":{"Latitude":49.25,"Longitude":4.03},"PostalCode":"51100","Region":null},"ShipVia":"shippers/3-A","ShippedAt":"1996-07-16T00:00:00.0000000","@metadata":{"@collection":"Orders"}}`

@@ -72,9 +72,12 @@ func TestRun_PatchesDocument(t *testing.T) {
 	f(`{"a":9007199254740992,"b":9007199254740993}`, ``, `this.c = this.a; this.b`, `{"a":9007199254740992,"b":9007199254740993,"c":9007199254740992}`)
 	f(`{"a":9007199254740992,"b":9007199254740993}`, ``, `this.b; this.c = this.a`, `{"a":9007199254740992,"b":9007199254740993,"c":9007199254740992}`)
 	f(`{"a":1}`, `{"big":9223372036854775807}`, `this.a = args.big`, `{"a":9223372036854775807}`)
-	f(`{"a":369553424691494913}`, `{"o":369553424691494915}`, `this.b = this.a; delete this.a; this.c = args.o`, `{"b":369553424691494913,"c":369553424691494915}`)
+	f(`{"a":369553424691494913}`, `{"o":369553424691494915}`, `this.b = this.a; delete this.a; this.c = args.o`,
+		`{"b":369553424691494913,"c":369553424691494915}`)
 	f(`{"a":369553424691494913}`, `{"o":369553424691494915}`, `this.a = args.o`, `{"a":369553424691494915}`)
-	f(`{"a":369553424691494913}`, `{"o":369553424691494915}`, `this.a = [args.o, args.o + 0]; let x = args.o; x++; this.x = x`, `{"a":[369553424691494915,369553424691494900],"x":369553424691494900}`)
+	f(`{"a":369553424691494913}`, `{"o":369553424691494915}`,
+		`this.a = [args.o, args.o + 0]; let x = args.o; x++; this.x = x`,
+		`{"a":[369553424691494915,369553424691494900],"x":369553424691494900}`)
 	f(`{"a":1}`, ``, `this.a = 9007199254740993n`, `{"a":9007199254740993}`)
 	f(`{"a":{"x":{"y":1.0,"z":2.0}},"b":{"k":1.0}}`, ``, `this.a.x.y = 3`, `{"a":{"x":{"y":3,"z":2.0}},"b":{"k":1.0}}`)
 
@@ -90,11 +93,14 @@ func TestRun_PatchesDocument(t *testing.T) {
 		`{"a":{"b":1},"e":"TypeError","f":"TypeError"}`)
 	f(`{"a":{"b":1}}`, ``, `Object.defineProperty(this.a, 'b', {value: 5})`, `{"a":{"b":5}}`)
 	f(`{"a":{"b":1}}`, ``, `Object.assign(this.a, {c: 2}); this.d = {...this.a, b: undefined}`, `{"a":{"b":1,"c":2},"d":{"c":2}}`)
-	f(`{"a":{}}`, ``, `this.a.b = {toString: 1, constructor: 2}; this.toString = 's'; this.valueOf = 1`, `{"a":{"b":{"toString":1,"constructor":2}},"toString":"s","valueOf":1}`)
+	f(`{"a":{}}`, ``, `this.a.b = {toString: 1, constructor: 2}; this.toString = 's'; this.valueOf = 1`,
+		`{"a":{"b":{"toString":1,"constructor":2}},"toString":"s","valueOf":1}`)
 	f(`{"__proto__":{"x":1},"constructor":3}`, ``, `this.p = this.__proto__.x + this.constructor; this.__proto__ = 2`, `{"__proto__":2,"constructor":3,"p":4}`)
 
 	// Values that have no JSON form, or a custom one.
 	f(`{"a":1}`, ``, `this.a = undefined; this.f = function(){}; this.l = [undefined, () => 1, NaN, -0, 1e21, 1e-7]`, `{"l":[null,null,null,0,1e+21,1e-7]}`)
-	f(`{}`, ``, `this.d = new Date(Date.UTC(2024, 0, 2)); this.m = new Map([[1, 2]]); this.s = new String('x')`, `{"d":"2024-01-02T00:00:00.000Z","m":{},"s":"x"}`)
-	f(`{"s":"é\ud83d\ude00\ud800\u0000\"\\/"}`, ``, `this.t = this.s + '\u2028'`, "{\"s\":\"é😀\\ud800\\u0000\\\"\\\\/\",\"t\":\"é😀\\ud800\\u0000\\\"\\\\/\u2028\"}")
+	f(`{}`, ``, `this.d = new Date(Date.UTC(2024, 0, 2)); this.m = new Map([[1, 2]]); this.s = new String('x')`,
+		`{"d":"2024-01-02T00:00:00.000Z","m":{},"s":"x"}`)
+	f(`{"s":"é\ud83d\ude00\ud800\u0000\"\\/"}`, ``, `this.t = this.s + '\u2028'`,
+		"{\"s\":\"é😀\\ud800\\u0000\\\"\\\\/\",\"t\":\"é😀\\ud800\\u0000\\\"\\\\/\u2028\"}")
 }

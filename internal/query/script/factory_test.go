@@ -12,7 +12,8 @@ import (
 // not mistaken for one of the current document.
 func TestRun_Factory(t *testing.T) {
 	e := newEngine(t, 1)
-	p, err := e.Compile(`let n = 0, last; return function (args, more) { const was = last; last = this.o; return [++n, this.o.x, more.y, was ? was.x : null]; }`, script.Factory)
+	p, err := e.Compile(`let n = 0, last; return function (args, more) { const was = last; last = this.o; return [++n, this.o.x, more.y, was ? was.x : null]; }`,
+		script.Factory)
 	if err != nil {
 		t.Fatal(err)
 	}

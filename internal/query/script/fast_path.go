@@ -54,9 +54,10 @@ const (
 // The statement forms. Go's regular expressions have no backreferences, so parseStep checks that
 // repeated paths are equal.
 var (
-	constStatement          = regexp.MustCompile(`^const (` + namePattern + `) ?= ?(this|args\.` + namePattern + `)$`)
-	assignStatement         = regexp.MustCompile(`^` + pathPattern + ` ?= ?` + operandPattern + `$`)
-	addOrSetStatement       = regexp.MustCompile(`^` + pathPattern + ` = ` + pathPattern + ` \? ` + pathPattern + ` \+ ` + operandPattern + ` : ` + operandPattern + `$`)
+	constStatement    = regexp.MustCompile(`^const (` + namePattern + `) ?= ?(this|args\.` + namePattern + `)$`)
+	assignStatement   = regexp.MustCompile(`^` + pathPattern + ` ?= ?` + operandPattern + `$`)
+	addOrSetStatement = regexp.MustCompile(`^` + pathPattern + ` = ` + pathPattern + ` \? ` + pathPattern + ` \+ ` +
+		operandPattern + ` : ` + operandPattern + `$`)
 	incrementStatement      = regexp.MustCompile(`^` + pathPattern + `(\+\+|--)$`)
 	compoundAssignStatement = regexp.MustCompile(`^` + pathPattern + ` ?([-+*/])= ?` + operandPattern + `$`)
 	arithmeticStatement     = regexp.MustCompile(`^` + pathPattern + ` ?= ?` + pathPattern + ` ?([-+*/]) ?` + operandPattern + `$`)
@@ -170,7 +171,8 @@ func isInherited(name string) bool {
 
 // runFast runs p without the engine. If that is not possible, it returns false and has no effect.
 func (p *Program) runFast(in *Input) (Result, bool) {
-	if len(p.fastSteps) == 0 || len(in.Document) == 0 || len(in.Document) > fastDocumentBytesMax || in.Document.Root().Kind() != jsondoc.Object {
+	if len(p.fastSteps) == 0 || len(in.Document) == 0 || len(in.Document) > fastDocumentBytesMax ||
+		in.Document.Root().Kind() != jsondoc.Object {
 		return Result{}, false
 	}
 	doc := in.Document

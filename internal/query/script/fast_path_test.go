@@ -19,7 +19,9 @@ func TestRun_FastPathMatchesEngine(tt *testing.T) {
 		"null", "true", "false", `""`, `"x"`, `"é\n"`, `[]`, `[1.0,2]`, `{}`, `{"a":1.0}`, `{"b":{"a":2.0}}`,
 	}
 	names := []string{"a", "b", "c", "$d", "toString"}
-	literals := []string{"0", "-1", "1.50", "0.1", "123456789012345678", "1e3", "'x'", `"é"`, `"it's"`, `'\n'`, "'a;b'", "''", "true", "null", "undefined", "[1]"}
+	literals := []string{
+		"0", "-1", "1.50", "0.1", "123456789012345678", "1e3", "'x'", `"é"`, `"it's"`, `'\n'`, "'a;b'", "''", "true", "null", "undefined", "[1]",
+	}
 	operators := []string{"+", "-", "*", "/"}
 	rapid.Check(tt, func(t *rapid.T) {
 		draw := func(list []string) string { return rapid.SampledFrom(list).Draw(t, "") }

@@ -211,7 +211,9 @@ func (r *runtime) deleteProperty(_ *libc.TLS, _ uintptr, obj lib.TJSValue, prop 
 	return lib.XJS_DeleteProperty(r.tls, r.ctx, obj, prop, 0)
 }
 
-func (r *runtime) defineOwnProperty(_ *libc.TLS, _ uintptr, obj lib.TJSValue, prop lib.TJSAtom, v, getter, setter lib.TJSValue, flags int32) int32 {
+func (r *runtime) defineOwnProperty(
+	_ *libc.TLS, _ uintptr, obj lib.TJSValue, prop lib.TJSAtom, v, getter, setter lib.TJSValue, flags int32,
+) int32 {
 	o := r.materialize(obj)
 	if o == nil {
 		return -1

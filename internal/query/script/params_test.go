@@ -37,7 +37,9 @@ func TestPatch_DollarNamesReferToArgs(t *testing.T) {
 func TestPatch_MembersOfMissingValuesAreUndefined(t *testing.T) {
 	e := newEngine(t, 1)
 	in := script.Input{Document: parse(t, `{"a":1}`)}
-	for _, source := range []string{`this.items.push(1)`, `this.items.splice(0, 1);`, `if (this.b.c) this.a = 2`, `this.items.filter(x => x > 1).forEach(x => { this.a = x })`} {
+	for _, source := range []string{
+		`this.items.push(1)`, `this.items.splice(0, 1);`, `if (this.b.c) this.a = 2`, `this.items.filter(x => x > 1).forEach(x => { this.a = x })`,
+	} {
 		if got, err := patch(t, e, source, in); err != nil || string(got.Document) != `{"a":1}` {
 			t.Errorf("%s: got %s, %v", source, got.Document, err)
 		}

@@ -328,7 +328,9 @@ func (u *run) length(array lib.TJSValue) (uint32, error) {
 // originalElement returns the element of origin that item, the number at index i, came from, if
 // any. That is the element at the same index or, because elements shift when others are removed,
 // any element with the same value. *numbers is an index of origin by value, built on first use.
-func originalElement(origin jsondoc.Value, i int, item lib.TJSValue, numbers *map[float64]jsondoc.Value) (original jsondoc.Value, hasOrigin bool) {
+func originalElement(
+	origin jsondoc.Value, i int, item lib.TJSValue, numbers *map[float64]jsondoc.Value,
+) (original jsondoc.Value, hasOrigin bool) {
 	var f float64
 	switch tagOf(item) {
 	case lib.EJS_TAG_INT:

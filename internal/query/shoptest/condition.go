@@ -35,10 +35,15 @@ func (f field[T]) existsIn(x T) bool {
 // orderFields returns the fields of orders that queries use, with the alias o.
 func orderFields() []field[document] {
 	at := func(path string, pool []string) field[document] {
-		return field[document]{"o." + path, func(d document) []any { return valuesAt(d.body, path) }, pool, func(d document) bool { return existsAt(d.body, path) }}
+		return field[document]{
+			"o." + path, func(d document) []any { return valuesAt(d.body, path) }, pool,
+			func(d document) bool { return existsAt(d.body, path) },
+		}
 	}
 	return []field[document]{
-		at("At.Year", []string{`2023`, `2024`, `"2024"`, `null`}), at("Company", companies), at("Freight", numbers), at("Size", numbers), at("ShipTo.City", cities), at("Lines[].P", products), at("Tags", []string{`"x"`, `"Y"`, `1`, `null`}),
+		at("At.Year", []string{`2023`, `2024`, `"2024"`, `null`}), at("Company", companies), at("Freight", numbers),
+		at("Size", numbers), at("ShipTo.City", cities), at("Lines[].P", products),
+		at("Tags", []string{`"x"`, `"Y"`, `1`, `null`}),
 	}
 }
 
@@ -81,7 +86,9 @@ func drawComparison[T any](t *rapid.T, f field[T]) condition[T] {
 		return condition[T]{f.name + " != " + a, func(x T) bool { return f.existsIn(x) && !equal(x) }}
 	case "in":
 		b := oneOf(t, pool, "other value")
-		return condition[T]{f.name + " in (" + a + ", " + b + ")", anyValue(func(v any) bool { return equals(v, decode(a)) || equals(v, decode(b)) })}
+		return condition[T]{
+			f.name + " in (" + a + ", " + b + ")", anyValue(func(v any) bool { return equals(v, decode(a)) || equals(v, decode(b)) }),
+		}
 	case "exists":
 		return condition[T]{"exists(" + f.name + ")", f.existsIn}
 	default:

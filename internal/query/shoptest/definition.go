@@ -74,7 +74,10 @@ var (
 			}
 			return all, true
 		}), ""},
-		{"Order", "Id(o)", "id(o)", []string{`"orders/1"`, `"ORDERS/2"`, `"orders/13"`}, func(_ *Shop, d document, _ any) (any, bool) { return d.id, true }, ""},
+		{
+			"Order", "Id(o)", "id(o)", []string{`"orders/1"`, `"ORDERS/2"`, `"orders/13"`},
+			func(_ *Shop, d document, _ any) (any, bool) { return d.id, true }, "",
+		},
 	}
 	indexLineFields = []indexField{{"P", "l.P", "l.P", products, ofLine("P"), ""}, {"N", "l.N", "l.N", numbers, ofLine("N"), ""}}
 )
@@ -88,7 +91,10 @@ func numberOr0(v any) *big.Rat {
 
 // DrawDefinition draws an index definition and adds it to the shop.
 func (s *Shop) DrawDefinition(t *rapid.T) Definition {
-	d := Definition{Name: fmt.Sprintf("Orders/%d", len(s.definitions)+1), fanOut: chance(t, 2, "a row for each line"), filtered: chance(t, 3, "picky"), multiMap: chance(t, 3, "companies")}
+	d := Definition{
+		Name: fmt.Sprintf("Orders/%d", len(s.definitions)+1), fanOut: chance(t, 2, "a row for each line"),
+		filtered: chance(t, 3, "picky"), multiMap: chance(t, 3, "companies"),
+	}
 	grouped, script := chance(t, 2, "groups"), chance(t, 2, "JavaScript")
 	d.items = rapid.Permutation(indexKeyFields).Draw(t, "keys")
 	if d.fanOut && !d.multiMap {
@@ -150,7 +156,8 @@ func (d *Definition) writeCSharp() {
 			key = "new { r." + d.items[0].name + ", r." + d.items[1].name + " }"
 			keys = []string{"g.Key." + d.items[0].name, "g.Key." + d.items[1].name}
 		}
-		d.Reduce = "from r in results group r by " + key + " into g select new { " + strings.Join(keys, ", ") + ", Count = g.Sum(x => x.Count), Sum = g.Sum(x => x.Sum), Most = g.Max(x => x.Most) }"
+		d.Reduce = "from r in results group r by " + key + " into g select new { " + strings.Join(keys, ", ") +
+			", Count = g.Sum(x => x.Count), Sum = g.Sum(x => x.Sum), Most = g.Max(x => x.Most) }"
 	}
 	d.Maps = []string{from + " select new { " + strings.Join(fields, ", ") + " }"}
 	if d.multiMap {
@@ -182,7 +189,8 @@ func (d *Definition) writeScript() {
 			key = fmt.Sprintf("({ %s: x.%s, %s: x.%s })", a, a, b, b)
 			keys = fmt.Sprintf("%s: g.key.%s, %s: g.key.%s", a, a, b, b)
 		}
-		d.Reduce = "groupBy(x => " + key + ").aggregate(g => ({ " + keys + ", Count: g.values.reduce((a, v) => a + v.Count, 0), Sum: g.values.reduce((a, v) => a + v.Sum, 0), Most: g.values.reduce((a, v) => Math.max(a, v.Most), -1000) }))"
+		d.Reduce = "groupBy(x => " + key + ").aggregate(g => ({ " + keys +
+			", Count: g.values.reduce((a, v) => a + v.Count, 0), Sum: g.values.reduce((a, v) => a + v.Sum, 0), Most: g.values.reduce((a, v) => Math.max(a, v.Most), -1000) }))"
 	}
 	row := "({ " + strings.Join(fields, ", ") + " })"
 	if d.fanOut {
@@ -299,7 +307,10 @@ func (s *Shop) pickDefinition(t *rapid.T) *Definition {
 // fields returns the index fields that conditions can refer to.
 func (d *Definition) fields() (all []field[document]) {
 	at := func(name string, pool []string) {
-		all = append(all, field[document]{"o." + name, func(d document) []any { return valuesAt(d.body, name) }, pool, func(d document) bool { return existsAt(d.body, name) }})
+		all = append(all, field[document]{
+			"o." + name, func(d document) []any { return valuesAt(d.body, name) }, pool,
+			func(d document) bool { return existsAt(d.body, name) },
+		})
 	}
 	for _, item := range d.items {
 		at(item.name, item.pool)

@@ -97,7 +97,9 @@ func rangeBuckets(found []document, path string) []bucket {
 	some := func(d document, holds func(*big.Rat) bool) bool {
 		return slices.ContainsFunc(valuesAt(d.body, path), func(v any) bool { n := numberOf(v); return n != nil && holds(n) })
 	}
-	ranges := []bucket{{text: "o." + path + " < 7"}, {text: "o." + path + " >= 7 and o." + path + " <= 10"}, {text: "o." + path + " between 0.1 and 7"}}
+	ranges := []bucket{
+		{text: "o." + path + " < 7"}, {text: "o." + path + " >= 7 and o." + path + " <= 10"}, {text: "o." + path + " between 0.1 and 7"},
+	}
 	for _, d := range found {
 		for i, in := range []bool{
 			some(d, func(n *big.Rat) bool { return n.Cmp(seven) < 0 }),
@@ -173,7 +175,10 @@ func facetResult(name string, buckets []bucket, sums []string, mode string) obje
 		remaining = append(remaining, b.text)
 		hits += len(b.orders)
 	}
-	return object{"Name": name, "Values": values, "RemainingTerms": remaining, "RemainingTermsCount": jsonInt(len(rest)), "RemainingHits": jsonInt(hits)}
+	return object{
+		"Name": name, "Values": values, "RemainingTerms": remaining, "RemainingTermsCount": jsonInt(len(rest)),
+		"RemainingHits": jsonInt(hits),
+	}
 }
 
 func aggregate(v object, orders []document, path string) {

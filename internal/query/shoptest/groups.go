@@ -59,12 +59,16 @@ func (s *Shop) drawGroupQuery(t *rapid.T) Query {
 	count := field[group]{"count()", func(g group) []any { return []any{json.Number(strconv.Itoa(g.count))} }, []string{"1", "2", "3"}, nil}
 	fields := []field[group]{count}
 	for i, sum := range summedFields {
-		fields = append(fields, field[group]{"sum(" + sum.text + ")", func(g group) []any { return []any{number(g.sums[i])} }, numbers[:11], nil})
+		fields = append(fields, field[group]{
+			"sum(" + sum.text + ")", func(g group) []any { return []any{number(g.sums[i])} }, numbers[:11], nil,
+		})
 	}
 	aggregates := len(fields)
 	for i, k := range keys {
 		if !k.wholeArray {
-			fields = append(fields, field[group]{k.text, func(g group) []any { return g.keys[i : i+1] }, slices.Concat(companies[:7], cities, products), nil})
+			fields = append(fields, field[group]{
+				k.text, func(g group) []any { return g.keys[i : i+1] }, slices.Concat(companies[:7], cities, products), nil,
+			})
 		}
 	}
 	if chance(t, 3, "where") {

@@ -188,8 +188,10 @@ func (s *Shop) drawProjection(t *rapid.T, w *Want) projection {
 		}
 		if script {
 			from, _, _ := strings.Cut(c.text, " as ")
-			from = strings.Replace(from, "o.At.Month", "/^[0-9]/.test(o.At) ? new Date(o.At + (o.At.length == 19 ? 'Z' : '')).getUTCMonth() + 1 : null", 1)
-			from = strings.ReplaceAll(strings.Replace(from, "id()", "id(o)", 1), "o.Lines[].P", "o.Lines && o.Lines.map(l => l.P).filter(p => p !== undefined)")
+			from = strings.Replace(from, "o.At.Month",
+				"/^[0-9]/.test(o.At) ? new Date(o.At + (o.At.length == 19 ? 'Z' : '')).getUTCMonth() + 1 : null", 1)
+			from = strings.ReplaceAll(strings.Replace(from, "id()", "id(o)", 1), "o.Lines[].P",
+				"o.Lines && o.Lines.map(l => l.P).filter(p => p !== undefined)")
 			text += strconv.Quote(c.name) + ": " + from
 		} else {
 			text += c.text

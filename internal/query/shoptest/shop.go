@@ -32,13 +32,18 @@ type Write struct {
 // The field values of generated documents, as JSON. Many are nearly equal, because such values
 // expose bugs.
 var (
-	companies = []string{`"companies/1"`, `"companies/1"`, `"companies/2"`, `"companies/2"`, `"Companies/3"`, `"companies/9"`, `null`, `7`, `["companies/1","companies/3"]`}
-	numbers   = []string{`1`, `0`, `7`, `7.0`, `-1`, `10`, `9`, `12.5`, `0.1`, `0.2`, `1e2`, `-0.5`, `"7"`, `null`, `[1,2.5]`}
-	cities    = []string{`"Ulm"`, `"ulm"`, `"Bonn"`, `"Köln"`, `"KÖLN"`, `""`, `"7"`, `"10"`, `null`}
-	products  = []string{`"a"`, `"b"`, `"A"`, `"c"`, `7`, `7.0`, `"7"`, `null`}
-	tags      = []string{`["x"]`, `["x","y"]`, `["y","x","x"]`, `[]`, `"x"`, `[["z"],1]`, `[null,"x"]`}
-	days      = []string{`"2024-03-08"`, `"2024-03-09T10:00:00.0000000Z"`, `"2023-12-31T23:30:00"`, `"2023-12-31T23:30:00-01:00"`, `"soon"`, `null`}
-	degrees   = []string{`0`, `1`, `2`, `3`, `4`, `2.5`, `-1`, `null`, `"2"`}
+	companies = []string{
+		`"companies/1"`, `"companies/1"`, `"companies/2"`, `"companies/2"`, `"Companies/3"`, `"companies/9"`, `null`,
+		`7`, `["companies/1","companies/3"]`,
+	}
+	numbers  = []string{`1`, `0`, `7`, `7.0`, `-1`, `10`, `9`, `12.5`, `0.1`, `0.2`, `1e2`, `-0.5`, `"7"`, `null`, `[1,2.5]`}
+	cities   = []string{`"Ulm"`, `"ulm"`, `"Bonn"`, `"Köln"`, `"KÖLN"`, `""`, `"7"`, `"10"`, `null`}
+	products = []string{`"a"`, `"b"`, `"A"`, `"c"`, `7`, `7.0`, `"7"`, `null`}
+	tags     = []string{`["x"]`, `["x","y"]`, `["y","x","x"]`, `[]`, `"x"`, `[["z"],1]`, `[null,"x"]`}
+	days     = []string{
+		`"2024-03-08"`, `"2024-03-09T10:00:00.0000000Z"`, `"2023-12-31T23:30:00"`, `"2023-12-31T23:30:00-01:00"`, `"soon"`, `null`,
+	}
+	degrees = []string{`0`, `1`, `2`, `3`, `4`, `2.5`, `-1`, `null`, `"2"`}
 )
 
 func oneOf[T any](t *rapid.T, list []T, label string) T {
@@ -153,7 +158,9 @@ const AllFieldsQuery = "from Orders as o where exists(o.Company) or exists(o.Fre
 
 // DrawQuery draws a query with its expected results.
 func (s *Shop) DrawQuery(t *rapid.T) Query {
-	kinds := []func(*rapid.T) Query{s.drawDocumentQuery, s.drawDocumentQuery, s.drawGroupQuery, s.drawGroupQuery, s.drawFacetQuery, s.drawSpatialQuery}
+	kinds := []func(*rapid.T) Query{
+		s.drawDocumentQuery, s.drawDocumentQuery, s.drawGroupQuery, s.drawGroupQuery, s.drawFacetQuery, s.drawSpatialQuery,
+	}
 	if len(s.definitions) > 0 {
 		kinds = append(kinds, s.drawIndexQuery, s.drawIndexQuery, s.drawIndexQuery)
 	}

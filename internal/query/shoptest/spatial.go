@@ -23,8 +23,10 @@ type shape struct {
 // areas lists the values of an order's Area. Some are concave, so a straight line between two of
 // their points can leave them.
 var areas = []string{
-	`"POINT(1 1)"`, `"POINT(3 2)"`, `"LINESTRING(0 0, 2 2)"`, `"LINESTRING(1 0, 1 4, 3 4)"`, `"POLYGON((0 0, 2 0, 2 2, 0 2, 0 0))"`, `"POLYGON((1 1, 4 1, 4 4, 1 4, 1 1))"`,
-	`"POLYGON((0 0, 4 0, 4 4, 3 4, 3 1, 1 1, 1 4, 0 4, 0 0))"`, `"POLYGON((0 0, 4 0, 2 1, 0 4, 0 0))"`, `"POLYGON((2 2, 3 2, 3 3, 2 3, 2 2))"`, `null`,
+	`"POINT(1 1)"`, `"POINT(3 2)"`, `"LINESTRING(0 0, 2 2)"`, `"LINESTRING(1 0, 1 4, 3 4)"`,
+	`"POLYGON((0 0, 2 0, 2 2, 0 2, 0 0))"`, `"POLYGON((1 1, 4 1, 4 4, 1 4, 1 1))"`,
+	`"POLYGON((0 0, 4 0, 4 4, 3 4, 3 1, 1 1, 1 4, 0 4, 0 0))"`, `"POLYGON((0 0, 4 0, 2 1, 0 4, 0 0))"`,
+	`"POLYGON((2 2, 3 2, 3 3, 2 3, 2 2))"`, `null`,
 }
 
 // parseWKT parses the simple WKT used in areas.
@@ -87,7 +89,9 @@ func (s shape) samplePoints(other shape) (all []point) {
 		for k := 1; k < len(cuts); k++ {
 			middle := times(new(big.Rat).Add(cuts[k-1], cuts[k]), big.NewRat(1, 2))
 			for _, t := range []*big.Rat{middle, cuts[k]} {
-				all = append(all, point{new(big.Rat).Add(from.x, times(t, minus(a.x, from.x))), new(big.Rat).Add(from.y, times(t, minus(a.y, from.y)))})
+				all = append(all, point{
+					new(big.Rat).Add(from.x, times(t, minus(a.x, from.x))), new(big.Rat).Add(from.y, times(t, minus(a.y, from.y))),
+				})
 			}
 		}
 	}
@@ -124,7 +128,8 @@ func crossings(a, b, c, d point) (all []*big.Rat) {
 // isWithin reports whether s is entirely inside other. No shape has holes, so it is enough to test
 // the path of s.
 func (s shape) isWithin(other shape) bool {
-	return (other.isPolygon || !s.isPolygon) && !slices.ContainsFunc(s.samplePoints(other), func(p point) bool { return !other.containsPoint(p) })
+	return (other.isPolygon || !s.isPolygon) &&
+		!slices.ContainsFunc(s.samplePoints(other), func(p point) bool { return !other.containsPoint(p) })
 }
 
 func (s shape) intersects(other shape) bool {

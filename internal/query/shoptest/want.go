@@ -121,7 +121,8 @@ func (q *Query) Check(t rapid.TB, got Got) {
 	w := &q.Want
 	fail := func(format string, args ...any) {
 		t.Helper()
-		t.Fatalf("%s\nwith %s, from %d, at most %d\n%s\ngot  %s\nwant %q", q.Text, q.Params, q.Start, q.Size, fmt.Sprintf(format, args...), got.Rows, w.tieGroups())
+		t.Fatalf("%s\nwith %s, from %d, at most %d\n%s\ngot  %s\nwant %q", q.Text, q.Params, q.Start, q.Size,
+			fmt.Sprintf(format, args...), got.Rows, w.tieGroups())
 	}
 	var texts []string
 	for _, raw := range got.Rows {

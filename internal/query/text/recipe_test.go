@@ -60,7 +60,8 @@ func TestPorterStem(t *testing.T) {
 	f("triplicate formative formalize electricity electrical hopeful goodness", "triplic form formal electr electr hope good")
 	f("revival allowance inference airliner gyroscopic adjustable defensible irritant replacement adjustment dependent adoption",
 		"reviv allow infer airlin gyroscop adjust defens irrit replac adjust depend adopt")
-	f("communism activate angularity homologous effective bowdlerize probate rate cease controlling roll", "commun activ angular homolog effect bowdler probat rate ceas control roll")
+	f("communism activate angularity homologous effective bowdlerize probate rate cease controlling roll",
+		"commun activ angular homolog effect bowdler probat rate ceas control roll")
 	f("Owls öls is", "Owls öls is")
 }
 

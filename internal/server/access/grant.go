@@ -21,7 +21,9 @@ const (
 
 // String returns the name of the permission as shown in the list of routes.
 func (p Permission) String() string {
-	return [...]string{"undeclared", "anyone", "valid user", "database read", "database write", "database admin", "operator", "cluster admin"}[p]
+	return [...]string{
+		"undeclared", "anyone", "valid user", "database read", "database write", "database admin", "operator", "cluster admin",
+	}[p]
 }
 
 // Clearance is a caller's cluster-wide role. The values are the names used in the protocol.

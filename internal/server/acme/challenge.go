@@ -29,7 +29,8 @@ func (a *attempt) solveChallenges(ctx context.Context, o protocol.Order) error {
 		if err != nil {
 			return err
 		}
-		if authz.Status != protocol.StatusPending || slices.ContainsFunc(authz.Challenges, func(c protocol.Challenge) bool { return c.Status == protocol.StatusProcessing }) {
+		if authz.Status != protocol.StatusPending ||
+			slices.ContainsFunc(authz.Challenges, func(c protocol.Challenge) bool { return c.Status == protocol.StatusProcessing }) {
 			continue
 		}
 		c, unsolved := a.chooseChallenge(ctx, authz)
@@ -157,5 +158,6 @@ func (a *attempt) awaitAuthorization(ctx context.Context, url string) error {
 			problem = c.Error
 		}
 	}
-	return a.abandon(ctx, errcode.ACMERejected.Errorf("the authority could not validate %s (%s)", authz.IdentifierValue(), describeProblem(problem)))
+	return a.abandon(ctx, errcode.ACMERejected.Errorf("the authority could not validate %s (%s)",
+		authz.IdentifierValue(), describeProblem(problem)))
 }

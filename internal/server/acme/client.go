@@ -94,7 +94,9 @@ func (c *Client) Obtain(ctx context.Context, store Store) (State, error) {
 	ctx, cancel := context.WithTimeout(ctx, AttemptTimeout)
 	defer cancel()
 	a := &attempt{Client: c, store: store, state: state, recorder: &responseRecorder{next: c.o.Transport}}
-	a.ca = &protocol.Client{Directory: c.o.Directory, UserAgent: "rookery", HTTPClient: &http.Client{Transport: a.recorder, Timeout: requestTimeout}}
+	a.ca = &protocol.Client{
+		Directory: c.o.Directory, UserAgent: "rookery", HTTPClient: &http.Client{Transport: a.recorder, Timeout: requestTimeout},
+	}
 	if err := a.run(ctx); err != nil {
 		err = a.classifyError(ctx, err)
 		return a.state, err
@@ -174,7 +176,9 @@ func (a *attempt) classifyError(ctx context.Context, err error) error {
 			wait = rateLimitWaitDefault
 		}
 		a.state.NotBefore = a.o.Now().Add(min(wait, rateLimitWaitMax))
-		return errors.Join(errcode.ACMERateLimit.Errorf("the authority accepts no orders before %s (%s)", a.state.NotBefore.Format(time.RFC3339), describeProblem(&problem)), a.save(ctx))
+		return errors.Join(errcode.ACMERateLimit.Errorf("the authority accepts no orders before %s (%s)",
+			a.state.NotBefore.Format(time.RFC3339), describeProblem(&problem)),
+			a.save(ctx))
 	}
 	if isProblem {
 		return errcode.ACMERejected.Errorf("the authority rejected the request (%s)", describeProblem(&problem))

@@ -30,7 +30,9 @@ func wantErrorCode(t *testing.T, err error, want *errcode.Descriptor) {
 }
 
 func TestNew_RejectsInvalidNamesAndURL(t *testing.T) {
-	for _, name := range []string{"", "localhost", "192.0.2.1", "::1", "*", "a.*.test", "*a.test", "a..test", "-a.test", "bücher.test", "a.test:443", strings.Repeat("a.", 130) + "test"} {
+	for _, name := range []string{
+		"", "localhost", "192.0.2.1", "::1", "*", "a.*.test", "*a.test", "a..test", "-a.test", "bücher.test", "a.test:443", strings.Repeat("a.", 130) + "test",
+	} {
 		_, err := acme.New(acme.Options{ACME: config.ACME{Directory: "https://ca.test", Names: []string{name}}})
 		wantErrorCode(t, err, errcode.ACMEName)
 	}
@@ -54,7 +56,8 @@ func TestObtain_ReportsMisconfiguration(t *testing.T) {
 	}
 	wantErrorCode(t, obtain(web.Client().Transport), errcode.ACMEUnreachable)
 
-	guarded, err := acme.NewTransport(egress.Policy{Connect: func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("dialed") }}, vfs.OS(), "")
+	guarded, err := acme.NewTransport(egress.Policy{Connect: func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("dialed") }},
+		vfs.OS(), "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,10 +26,12 @@ func (c *Client) Listen(_ context.Context, store Store) (stop func(), err error)
 	}
 	l, err := listen.TCP(c.o.HTTPAddress)
 	if err != nil {
-		return nil, fmt.Errorf("cannot answer HTTP-01 challenges: choose a free port that this user may open, and forward port 80 to it: %w", err)
+		return nil, fmt.Errorf("cannot answer HTTP-01 challenges: choose a free port that this user may open, and forward port 80 to it: %w",
+			err)
 	}
 	server := &http.Server{
-		ReadTimeout: requestTimeout, WriteTimeout: requestTimeout, MaxHeaderBytes: 8 << 10, ErrorLog: slog.NewLogLogger(c.o.Logger.Handler(), slog.LevelDebug),
+		ReadTimeout: requestTimeout, WriteTimeout: requestTimeout, MaxHeaderBytes: 8 << 10,
+		ErrorLog: slog.NewLogLogger(c.o.Logger.Handler(), slog.LevelDebug),
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if token := challengePath.FindStringSubmatch(r.URL.Path); token != nil {
 				if thumbprint, err := c.thumbprint(store); err == nil {

@@ -32,7 +32,8 @@ func FuzzPersistentRecord(f *testing.F) {
 	p := persistentRecord{issuers: []string{"ca.test"}, account: "https://ca.test/a?n=1", wildcard: true, now: noon}
 	for text, want := range map[string]bool{
 		p.text(): true, "CA.test. ;policy=Wildcard;accounturi=" + p.account: true, p.text() + "; persistUntil=4000000000": true,
-		p.text() + "; persistUntil=1": false, "ca.test; accounturi=" + p.account: false, "other." + p.text(): false, strings.Replace(p.text(), "n=1", "n=2", 1): false,
+		p.text() + "; persistUntil=1": false, "ca.test; accounturi=" + p.account: false, "other." + p.text(): false,
+		strings.Replace(p.text(), "n=1", "n=2", 1): false,
 	} {
 		if f.Add(text); p.accepts(text) != want {
 			f.Errorf("%q: want %v", text, want)

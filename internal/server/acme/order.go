@@ -110,7 +110,8 @@ func (a *attempt) findLostOrder(ctx context.Context) (url string, err error) {
 			names = append(names, id.Value)
 		}
 		slices.Sort(names)
-		if (o.Status == protocol.StatusPending || o.Status == protocol.StatusReady) && slices.Equal(names, a.o.Names) && (a.o.Profile == "" || o.Profile == a.o.Profile) {
+		if (o.Status == protocol.StatusPending || o.Status == protocol.StatusReady) && slices.Equal(names, a.o.Names) &&
+			(a.o.Profile == "" || o.Profile == a.o.Profile) {
 			return url, nil
 		}
 	}

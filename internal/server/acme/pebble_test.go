@@ -45,7 +45,9 @@ func newHarness(t *testing.T, p *acmetest.Pebble, names ...string) *harness {
 		t.Fatal(err)
 	}
 	t.Cleanup(transport.CloseIdleConnections)
-	return &harness{t: t, pebble: p, settings: p.Settings(names...), saved: map[string][]byte{}, next: transport, onStep: noFault, modifyResponse: func(*http.Response) {}}
+	return &harness{
+		t: t, pebble: p, settings: p.Settings(names...), saved: map[string][]byte{}, next: transport, onStep: noFault, modifyResponse: func(*http.Response) {},
+	}
 }
 
 func noFault(string) error { return nil }
@@ -77,7 +79,9 @@ func (h *harness) RoundTrip(req *http.Request) (*http.Response, error) {
 }
 
 func (h *harness) client() *acme.Client {
-	c, err := acme.New(acme.Options{ACME: h.settings, Transport: h, Now: func() time.Time { return time.Now().Add(h.clockOffset) }, Logger: slog.New(slog.DiscardHandler)})
+	c, err := acme.New(acme.Options{
+		ACME: h.settings, Transport: h, Now: func() time.Time { return time.Now().Add(h.clockOffset) }, Logger: slog.New(slog.DiscardHandler),
+	})
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -98,7 +102,9 @@ func (h *harness) obtain() (acme.State, *x509.Certificate) {
 	intermediates := x509.NewCertPool()
 	intermediates.AppendCertsFromPEM(cert.PEM(pair.Issuers...))
 	for _, name := range h.settings.Names {
-		if _, err := pair.Leaf.Verify(x509.VerifyOptions{DNSName: strings.Replace(name, "*", "any", 1), Roots: h.pebble.Roots(), Intermediates: intermediates}); err != nil {
+		if _, err := pair.Leaf.Verify(x509.VerifyOptions{
+			DNSName: strings.Replace(name, "*", "any", 1), Roots: h.pebble.Roots(), Intermediates: intermediates,
+		}); err != nil {
 			h.t.Fatal(err)
 		}
 	}

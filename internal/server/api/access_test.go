@@ -74,7 +74,8 @@ func TestAccess_EveryRouteWithEveryCaller(t *testing.T) {
 				t.Errorf("%s reaches %s %s, which should need %q", c.Name, method, route, minPermission(method, route))
 			case reached == isBelow(c.Permission, needs), !reached && a.Status != http.StatusForbidden:
 				t.Errorf("%s gets %d from %s %s, which needs %q", c.Name, a.Status, method, route, needs)
-			case !reached && strings.ReplaceAll(n.DoTLS(h, c.Sign, method, strings.Replace(route, "{db}", "Missing9", 1), "").Body, "Missing9", "DB1") != a.Body:
+			case !reached && strings.ReplaceAll(n.DoTLS(h, c.Sign, method, strings.Replace(route, "{db}", "Missing9", 1), "").Body,
+				"Missing9", "DB1") != a.Body:
 				t.Errorf("%s learns from %s %s whether a database exists", c.Name, method, route)
 			}
 		}

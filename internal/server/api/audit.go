@@ -21,7 +21,8 @@ import (
 // disconnect subscription workers, or retry or discard dead letters.
 var extraAuditedRoutes = []string{
 	"GET /databases/{db}/smuggler/export", "POST /databases/{db}/smuggler/export", "PUT /databases/{db}/indexes",
-	"PUT /databases/{db}/subscriptions", "POST /databases/{db}/subscriptions/update", "DELETE /databases/{db}/subscriptions", "POST /databases/{db}/subscriptions/drop",
+	"PUT /databases/{db}/subscriptions", "POST /databases/{db}/subscriptions/update",
+	"DELETE /databases/{db}/subscriptions", "POST /databases/{db}/subscriptions/drop",
 	"POST /databases/{db}/subscriptions/dead-letters/retry", "POST /databases/{db}/subscriptions/dead-letters/discard",
 	"GET /admin/secrets/generate", "GET /admin/debug/info-package", "GET /databases/{db}/debug/info-package", "GET /admin/logs/download",
 }

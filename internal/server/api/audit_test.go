@@ -43,7 +43,8 @@ func TestAudit_RecordsStartBeforeHandlerRuns(t *testing.T) {
 		return api.New(o)
 	}, "--Security.AuditLog.FolderPath=elsewhere")
 	n.Want(http.StatusInternalServerError, "POST", "/admin/console?serverScript=true", `{"Script":"server.Dispose();"}`)
-	if after := lastAuditEntries(n, 1)[0]; during.Outcome != audit.Started || after.Outcome != audit.Failed || after.Start != during.Number || after.Via != "unsecured" {
+	if after := lastAuditEntries(n, 1)[0]; during.Outcome != audit.Started || after.Outcome != audit.Failed ||
+		after.Start != during.Number || after.Via != "unsecured" {
 		t.Errorf("during: %+v\nafter: %+v", during, after)
 	}
 	if err := n.Server.AuditLog().Maintain(t.Context()); err != nil || n.Server.Cluster().State().Secured() {

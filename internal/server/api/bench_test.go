@@ -30,7 +30,8 @@ func orderPath(i int) string { return fmt.Sprintf("%s?id=orders/%d", apitest.Doc
 func BenchmarkQuery_GroupBy(b *testing.B) {
 	n := apitest.Start(b)
 	for i := range 2000 {
-		n.Want(http.StatusCreated, "PUT", fmt.Sprint(apitest.DocsPath, "?id=orders/", i), fmt.Sprintf(`{"Company":"companies/%d-A","Freight":%d.5,"@metadata":{"@collection":"Orders"}}`, i%1000, i))
+		n.Want(http.StatusCreated, "PUT", fmt.Sprint(apitest.DocsPath, "?id=orders/", i),
+			fmt.Sprintf(`{"Company":"companies/%d-A","Freight":%d.5,"@metadata":{"@collection":"Orders"}}`, i%1000, i))
 	}
 	const query = `{"Query":"from Orders group by Company select key(), count(), sum(Freight)","WaitForNonStaleResults":true}`
 	b.SetBytes(int64(len(n.Want(http.StatusOK, "POST", apitest.QueriesPath, query).Body)))

@@ -93,7 +93,9 @@ func statusFor(err error) web.ErrorStatus {
 	case web.IsError[*docstore.MissingDocumentError](err):
 		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.DocumentDoesNotExistException"}
 	case web.IsError[*attachment.MissingError](err):
-		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Attachments.AttachmentDoesNotExistException"}
+		status = web.ErrorStatus{
+			Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Attachments.AttachmentDoesNotExistException",
+		}
 	case web.IsError[*counter.OverflowError](err):
 		status.Type = exceptionPrefix + "Documents.Counters.CounterOverflowException"
 	case web.IsError[*docstore.PolicyError](err), web.IsError[*timeseries.InvalidError](err), web.IsError[*expiry.InvalidError](err):
@@ -103,15 +105,21 @@ func statusFor(err error) web.ErrorStatus {
 	case web.IsError[*jsondoc.SyntaxError](err):
 		status.Type = exceptionPrefix + "Documents.DocumentParseException"
 	case web.IsError[*query.SorterCodeError](err):
-		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Compilation.SorterCompilationException"}
+		status = web.ErrorStatus{
+			Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Compilation.SorterCompilationException",
+		}
 	case web.IsError[*index.AnalyzerError](err):
-		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Compilation.AnalyzerCompilationException"}
+		status = web.ErrorStatus{
+			Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Compilation.AnalyzerCompilationException",
+		}
 	case isScriptError(err):
 		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Patching.JavaScriptException"}
 	case web.IsError[*rql.SyntaxError](err), web.IsError[*query.ParameterError](err), web.IsError[*query.InvalidError](err), web.IsError[*query.MissingFieldError](err), web.IsError[*inverted.QueryError](err):
 		status.Type = exceptionPrefix + "InvalidQueryException"
 	case web.IsError[*query.SorterError](err):
-		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Sorters.SorterDoesNotExistException"}
+		status = web.ErrorStatus{
+			Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Sorters.SorterDoesNotExistException",
+		}
 	case web.IsError[*dbdef.CompileError](err), web.IsError[*index.DefinitionError](err):
 		status.Type = exceptionPrefix + "Documents.Compilation.IndexCompilationException"
 	case web.IsError[*index.MissingError](err), web.IsError[*dbdef.MissingIndexError](err):
@@ -138,7 +146,9 @@ func statusFor(err error) web.ErrorStatus {
 	case web.IsError[*docapi.IncompleteIDError](err), web.IsError[*values.GuardWriteError](err), web.IsError[*docstore.UnsavedError](err):
 		status.Type = exceptionPrefix + "RavenException"
 	case errors.Is(err, context.Canceled) && web.IsError[*docapi.BulkInsertError](err):
-		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.BulkInsert.BulkInsertAbortedException"}
+		status = web.ErrorStatus{
+			Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.BulkInsert.BulkInsertAbortedException",
+		}
 	case web.IsError[*routeError](err):
 		status.Type = exceptionPrefix + "Routing.RouteNotFoundException"
 	case web.IsError[*database.BehindError](err), web.IsError[*database.UnsafeRetryError](err):
@@ -155,7 +165,8 @@ func statusFor(err error) web.ErrorStatus {
 // script, the result is false, so that the error is reported as it would be without a script.
 func isScriptError(err error) bool {
 	if thrown, ok := errors.AsType[*script.ScriptError](err); ok {
-		return thrown.Cause == nil || web.IsError[*script.UnavailableFunctionError](thrown.Cause) || web.IsError[*patch.ArgumentError](thrown.Cause)
+		return thrown.Cause == nil || web.IsError[*script.UnavailableFunctionError](thrown.Cause) ||
+			web.IsError[*patch.ArgumentError](thrown.Cause)
 	}
 	return web.IsError[*script.ParseError](err) || web.IsError[*script.LimitError](err) || web.IsError[*script.ResultError](err)
 }
@@ -280,7 +291,8 @@ func maskSecrets(r *web.Request, err error) {
 	if !ok || invalid.JSON == "" || r.Route == nil {
 		return
 	}
-	if r.Route.Permission == access.Anyone || r.Route.Permission >= access.AdminDatabase && config.Redact(invalid.JSON, invalid.JSON) != invalid.JSON {
+	if r.Route.Permission == access.Anyone ||
+		r.Route.Permission >= access.AdminDatabase && config.Redact(invalid.JSON, invalid.JSON) != invalid.JSON {
 		invalid.JSON = redact.Mask
 	}
 }

@@ -21,15 +21,20 @@ func FuzzHandler(f *testing.F) {
 	for _, r := range api.Routes() {
 		f.Add(r.Method, strings.ReplaceAll(r.Path, "{db}", "db1"), "?&id=a&start=0&pageSize=3&name=db1&tag=users&query=from+X", "", `{"v":1}`)
 	}
-	for _, query := range []string{"id=", "id=a&id=A&include=r&include=l[].x", "startsWith=a&matches=*|?b&exclude=c&startAfter=a", "metadataOnly=true", "start=-1"} {
+	for _, query := range []string{
+		"id=", "id=a&id=A&include=r&include=l[].x", "startsWith=a&matches=*|?b&exclude=c&startAfter=a", "metadataOnly=true", "start=-1",
+	} {
 		f.Add("GET", apitest.DocsPath, query, `"A:1-x"`, "")
 	}
 	f.Add("PUT", apitest.DocsPath, "id=users/", "", `{"r":"a","l":[{"x":"A"}],"@metadata":{"@collection":"X","@id":"z"}}`)
 	f.Add("POST", apitest.DocsPath, "", "", `{"Ids":["a",null,""]}`)
-	f.Add("POST", apitest.BulkDocsPath, "", "", `{"Commands":[{"Type":"PUT","Id":"a","Document":{},"ChangeVector":""},{"Type":"DELETE","Id":"a","IdPrefixed":true}]}`)
-	f.Add("POST", "/databases/db1/attachments/bulk", "", "", `{"Attachments":[{"DocumentId":"a","Name":"x"},{"DocumentId":"a","Name":"y","Type":"Revision","ChangeVector":""}]}`)
+	f.Add("POST", apitest.BulkDocsPath, "", "",
+		`{"Commands":[{"Type":"PUT","Id":"a","Document":{},"ChangeVector":""},{"Type":"DELETE","Id":"a","IdPrefixed":true}]}`)
+	f.Add("POST", "/databases/db1/attachments/bulk", "", "",
+		`{"Attachments":[{"DocumentId":"a","Name":"x"},{"DocumentId":"a","Name":"y","Type":"Revision","ChangeVector":""}]}`)
 	f.Add("POST", "/databases/db1/multi_get", "", "", `{"Requests":[{"Url":"/databases/db1/docs","Query":"?id=a","Headers":{"If-None-Match":"x"}},null]}`)
-	f.Add("POST", "/databases/db1/queries", "", "", `{"Query":"from X where id() in ($p) include r limit 1","QueryParameters":{"p":["a"]},"Start":0,"PageSize":2}`)
+	f.Add("POST", "/databases/db1/queries", "", "",
+		`{"Query":"from X where id() in ($p) include r limit 1","QueryParameters":{"p":["a"]},"Start":0,"PageSize":2}`)
 	f.Add("POST", "/databases/db1/queries", "", "", `{"Query":"from @all_docs where startsWith(id(), 'a')"}`)
 
 	n := apitest.Start(f)

@@ -98,7 +98,8 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	resp.Writer = &resp.Conn
 	r := web.Request{
 		Response: &resp, Method: hr.Method, Path: hr.URL.Path, RawQuery: hr.URL.RawQuery, Params: web.ParseParams(hr.URL.RawQuery),
-		Header: hr.Header, Body: hr.Body, ContentLength: hr.ContentLength, HTTP: hr, ParseBudget: h.parseBudget, ReceiveBudget: h.receiveBudget,
+		Header: hr.Header, Body: hr.Body, ContentLength: hr.ContentLength, HTTP: hr, ParseBudget: h.parseBudget,
+		ReceiveBudget: h.receiveBudget,
 	}
 	start, completed := h.traffic.Begin(), false
 	resp.StartedAt = start

@@ -19,7 +19,8 @@ import (
 // page's requests still carry its own name in the Host header.
 func TestHosts_RejectsUnknownHosts(t *testing.T) {
 	t.Parallel()
-	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--PublicServerUrl=http://public.example", "--Security.AllowedHosts=proxy.example; Other.Example.")
+	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--PublicServerUrl=http://public.example",
+		"--Security.AllowedHosts=proxy.example; Other.Example.")
 	machine, err := os.Hostname()
 	if err != nil {
 		t.Fatal(err)
@@ -34,7 +35,8 @@ func TestHosts_RejectsUnknownHosts(t *testing.T) {
 		}
 	}
 	for _, host := range []string{
-		"localhost", "LOCALHOST:8080", "localhost.", "app.localhost:1", "127.0.0.1", "127.0.0.2:8080", "[::1]:8080", "[::1]", "192.0.2.7:8080", machine, machine + ":8080",
+		"localhost", "LOCALHOST:8080", "localhost.", "app.localhost:1", "127.0.0.1", "127.0.0.2:8080", "[::1]:8080",
+		"[::1]", "192.0.2.7:8080", machine, machine + ":8080",
 		"public.example", "Proxy.Example:443", "other.example",
 	} {
 		f(http.StatusOK, host)

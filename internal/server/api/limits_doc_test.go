@@ -39,18 +39,33 @@ func limits() []limit {
 	many := func(n int, item string) string { return strings.Repeat(item+",", n) + item }
 	return []limit{
 		{"id of a document", docstore.IDBytesMax, "bytes", "PUT", apitest.DocsPath + "?id=" + long(docstore.IDBytesMax), `{}`},
-		{"name of a collection", docstore.CollectionBytesMax, "bytes", "PUT", apitest.DocsPath + "?id=a", `{"@metadata":{"@collection":"` + long(docstore.CollectionBytesMax) + `"}}`},
-		{"arrays and objects inside each other", jsondoc.DepthMax, "", "PUT", apitest.DocsPath + "?id=a", `{"a":` + strings.Repeat("[", jsondoc.DepthMax) + strings.Repeat("]", jsondoc.DepthMax) + `}`},
+		{
+			"name of a collection", docstore.CollectionBytesMax, "bytes", "PUT", apitest.DocsPath + "?id=a",
+			`{"@metadata":{"@collection":"` + long(docstore.CollectionBytesMax) + `"}}`,
+		},
+		{
+			"arrays and objects inside each other", jsondoc.DepthMax, "", "PUT", apitest.DocsPath + "?id=a",
+			`{"a":` + strings.Repeat("[", jsondoc.DepthMax) + strings.Repeat("]", jsondoc.DepthMax) + `}`,
+		},
 		{"requests in a `multi_get`", api.MultiGetCountMax, "", "POST", db + "/multi_get", `{"Requests":[` + many(api.MultiGetCountMax, "null") + `]}`},
 		{
 			"documents, prefixes and collections in a `ReadSet`", database.ReadSetMax, "", "POST", apitest.BulkDocsPath,
 			`{"Commands":[],"ReadSet":{"Documents":[` + many(database.ReadSetMax, `{"Id":"a"}`) + `]}}`,
 		},
 		{"text of a query", rql.TextBytesMax, "bytes", "POST", db + "/queries", `{"Query":"from X where id() = '` + long(rql.TextBytesMax) + `'"}`},
-		{"conditions of a query inside each other", rql.DepthMax, "", "POST", db + "/queries", `{"Query":"from X where ` + strings.Repeat("(", rql.DepthMax+1) + `"}`},
-		{"text of a script", script.SourceBytesMax, "bytes", "PATCH", apitest.DocsPath + "?id=a", `{"Patch":{"Script":"//` + long(script.SourceBytesMax) + `"}}`},
+		{
+			"conditions of a query inside each other", rql.DepthMax, "", "POST", db + "/queries",
+			`{"Query":"from X where ` + strings.Repeat("(", rql.DepthMax+1) + `"}`,
+		},
+		{
+			"text of a script", script.SourceBytesMax, "bytes", "PATCH", apitest.DocsPath + "?id=a",
+			`{"Patch":{"Script":"//` + long(script.SourceBytesMax) + `"}}`,
+		},
 		{"name of an attachment", attachment.NameBytesMax, "bytes", "PUT", db + "/attachments?id=a&name=" + long(attachment.NameBytesMax), "x"},
-		{"content type of an attachment", attachment.ContentTypeBytesMax, "bytes", "PUT", db + "/attachments?id=a&name=n&contentType=" + long(attachment.ContentTypeBytesMax), "x"},
+		{
+			"content type of an attachment", attachment.ContentTypeBytesMax, "bytes", "PUT",
+			db + "/attachments?id=a&name=n&contentType=" + long(attachment.ContentTypeBytesMax), "x",
+		},
 		{
 			"name of a counter", counter.NameBytesMax, "bytes", "POST", db + "/counters",
 			`{"Documents":[{"DocumentId":"a","Operations":[{"Type":"Increment","CounterName":"` + long(counter.NameBytesMax) + `"}]}]}`,
@@ -67,11 +82,20 @@ func limits() []limit {
 			"tag of an entry of a time series", timeseries.TagBytesMax, "bytes", "POST", db + "/timeseries?docId=a",
 			`{"Name":"HR","Appends":[{"Timestamp":"2024-01-02T03:04:05Z","Values":[1],"Tag":"` + long(timeseries.TagBytesMax) + `"}]}`,
 		},
-		{"key of a compare-exchange value", values.CompareExchangeKeyBytesMax, "bytes", "PUT", db + "/cmpxchg?key=" + long(values.CompareExchangeKeyBytesMax), `{"Object":1}`},
-		{"compare-exchange value", values.CompareExchangeBytesMax, "bytes", "PUT", db + "/cmpxchg?key=k", `{"Object":"` + long(values.CompareExchangeBytesMax) + `"}`},
+		{
+			"key of a compare-exchange value", values.CompareExchangeKeyBytesMax, "bytes", "PUT",
+			db + "/cmpxchg?key=" + long(values.CompareExchangeKeyBytesMax), `{"Object":1}`,
+		},
+		{
+			"compare-exchange value", values.CompareExchangeBytesMax, "bytes", "PUT", db + "/cmpxchg?key=k",
+			`{"Object":"` + long(values.CompareExchangeBytesMax) + `"}`,
+		},
 		{"name of an identity", 512, "bytes", "POST", db + "/identity/next?name=" + long(512), ""},
 		{"name of a database", 128, "characters", "PUT", "/admin/databases?name=" + long(128), `{}`},
-		{"seconds that a snapshot is held", int(database.LeaseMax.Seconds()), "", "POST", fmt.Sprintf("%s/snapshots?seconds=%d", db, int(database.LeaseMax.Seconds())+1), ""},
+		{
+			"seconds that a snapshot is held", int(database.LeaseMax.Seconds()), "", "POST",
+			fmt.Sprintf("%s/snapshots?seconds=%d", db, int(database.LeaseMax.Seconds())+1), "",
+		},
 		{"snapshots of a database at a time", database.LeasesMax, "", "POST", db + "/snapshots", ""},
 	}
 }

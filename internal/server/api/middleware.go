@@ -59,10 +59,13 @@ const (
 // checkWriteID rejects a write ID on a route that would ignore it, because the client would wrongly
 // assume that a retry is safe.
 func checkWriteID(r *web.Request, rt *web.Route) error {
-	if r.Header[web.WriteIDHeader] == nil || rt.Path == "/databases/{db}/bulk_docs" || rt.Method == http.MethodPatch && rt.Path == "/databases/{db}/docs" {
+	if r.Header[web.WriteIDHeader] == nil || rt.Path == "/databases/{db}/bulk_docs" ||
+		rt.Method == http.MethodPatch && rt.Path == "/databases/{db}/docs" {
 		return nil
 	}
-	return &web.UnsupportedError{What: "the header " + web.WriteIDHeader + " on this route", Hint: "send the write as a batch, to bulk_docs"}
+	return &web.UnsupportedError{
+		What: "the header " + web.WriteIDHeader + " on this route", Hint: "send the write as a batch, to bulk_docs",
+	}
 }
 
 // awaitPosition provides read-your-writes consistency: it waits, for at most positionWaitMax, until
@@ -74,7 +77,9 @@ func awaitPosition(r *web.Request) error {
 	}
 	position, err := changevector.Parse(text)
 	if err != nil {
-		return &web.InvalidError{What: "header " + web.AfterHeader, Value: web.Truncate(text), Want: "values of " + web.PositionHeader + ", separated by commas"}
+		return &web.InvalidError{
+			What: "header " + web.AfterHeader, Value: web.Truncate(text), Want: "values of " + web.PositionHeader + ", separated by commas",
+		}
 	}
 	ctx, cancel := context.WithTimeout(r.HTTP.Context(), positionWaitMax)
 	defer cancel()

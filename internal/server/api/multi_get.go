@@ -30,7 +30,9 @@ func (h *Handler) postMultiGet(r *web.Request) error {
 		return err
 	}
 	if list.Len() > multiGetCountMax {
-		return &web.InvalidError{What: "the length of Requests", Value: strconv.Itoa(list.Len()), Want: "at most " + strconv.Itoa(multiGetCountMax)}
+		return &web.InvalidError{
+			What: "the length of Requests", Value: strconv.Itoa(list.Len()), Want: "at most " + strconv.Itoa(multiGetCountMax),
+		}
 	}
 	var indexes executor.IndexSnapshotSet
 	defer indexes.Close()
@@ -61,7 +63,8 @@ func (h *Handler) postMultiGet(r *web.Request) error {
 func (h *Handler) openIndex(outer *web.Request, indexes *executor.IndexSnapshotSet, v jsondoc.Value) (o *executor.IndexSnapshot) {
 	inner, err := innerRequest(outer, v, &web.Response{})
 	rt, name, _ := h.router.Find(inner.Method, inner.Path)
-	if err != nil || outer.SnapshotToken != "" || rt == nil || rt.Permission != access.ReadDatabase || !strings.HasSuffix(rt.Path, "/queries") ||
+	if err != nil || outer.SnapshotToken != "" || rt == nil || rt.Permission != access.ReadDatabase ||
+		!strings.HasSuffix(rt.Path, "/queries") ||
 		!strings.EqualFold(name, outer.DBName) || inner.Params.Get("debug") == "explain" {
 		return nil
 	}
@@ -127,7 +130,9 @@ func (h *Handler) serveInner(r *web.Request) error {
 	case rt.Permission != access.ReadDatabase || !strings.EqualFold(name, r.DBName) || strings.HasSuffix(rt.Path, "/multi_get"):
 		return &web.UnsupportedError{What: r.Method + " " + r.Path + " inside multi_get", Hint: "reads of the same database can be bundled"}
 	case web.FirstValue(r.Header[web.SnapshotHeader]) != "":
-		return &web.InvalidError{What: "header " + web.SnapshotHeader + " inside multi_get", Want: "it on multi_get itself, for all that it bundles"}
+		return &web.InvalidError{
+			What: "header " + web.SnapshotHeader + " inside multi_get", Want: "it on multi_get itself, for all that it bundles",
+		}
 	case r.SnapshotToken != "" && !supportsSnapshot(rt):
 		return &web.SnapshotRouteError{Method: r.Method, Path: r.Path}
 	}

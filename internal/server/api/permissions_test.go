@@ -29,7 +29,8 @@ func TestAccess_InsideRoutes(t *testing.T) {
 	n := apitest.StartWith(t, disk, func(o api.Options) *api.Handler {
 		return apitest.NewWithFeedTiming(o, time.Nanosecond, time.Minute, time.Minute)
 	},
-		"--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0", "--Security.UnsecuredAccessAllowed=Local", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
+		"--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0", "--Security.UnsecuredAccessAllowed=Local",
+		"--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{}`)
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db3", `{}`)
 	n.Want(http.StatusCreated, "PUT", "/databases/db3/docs?id=a", `{"Private":"of db3"}`)
@@ -63,7 +64,9 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		}
 		as(t, "other admin", 403, "GET", "/topology?name=db1", "")
 		as(t, "other admin", 403, "GET", "/topology?name=missing", "")
-		for _, url := range []string{"/databases/db3/docs", "/databases/db1/../db3/docs", "/databases/db1%2F..%2Fdb3/docs", "/admin/databases", "/databases/db1/admin/record"} {
+		for _, url := range []string{
+			"/databases/db3/docs", "/databases/db1/../db3/docs", "/databases/db1%2F..%2Fdb3/docs", "/admin/databases", "/databases/db1/admin/record",
+		} {
 			a := as(t, "read", 200, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"`+url+`","Query":"?id=a&name=db3"}]}`)
 			if a.Get(t, "Results", 0, "StatusCode") == 200.0 || strings.Contains(a.Body, "of db3") {
 				t.Errorf("%s: %s", url, a.Body)
@@ -73,7 +76,8 @@ func TestAccess_InsideRoutes(t *testing.T) {
 
 	t.Run("a reader changes nothing", func(t *testing.T) {
 		dumpState := func() string {
-			return as(t, "admin", 200, "GET", "/databases/db1/smuggler/export?compression=none", "").Body + as(t, "admin", 200, "GET", "/databases/db1/admin/record", "").Body
+			return as(t, "admin", 200, "GET", "/databases/db1/smuggler/export?compression=none", "").Body +
+				as(t, "admin", 200, "GET", "/databases/db1/admin/record", "").Body
 		}
 		before := dumpState()
 		for _, script := range []string{"put('b', {})", "del('a')", "incrementCounter('a', 'c', 1)", "timeseries('a', 't').append(new Date(), [1])"} {
@@ -84,12 +88,14 @@ func TestAccess_InsideRoutes(t *testing.T) {
 			as(t, "read", 0, "POST", "/databases/db1/smuggler/export", `{"TransformScript":"`+script+`"}`)
 			as(t, "read", 0, "POST", "/databases/db1/indexes/test", `{"Definition":{"Name":"I","Maps":["map('Cats', c => { `+script+`; return {x: 1} })"]}}`)
 		}
-		as(t, "read", 200, "POST", "/databases/db1/indexes/test", `{"Definition":{"Name":"I","OutputReduceToCollection":"Totals","Maps":["map('Cats', c => ({k: 1, n: 1}))"],
+		as(t, "read", 200, "POST", "/databases/db1/indexes/test",
+			`{"Definition":{"Name":"I","OutputReduceToCollection":"Totals","Maps":["map('Cats', c => ({k: 1, n: 1}))"],
 			"Reduce":"groupBy(x => x.k).aggregate(g => ({k: g.key, n: g.values.length}))"}}`)
 		for _, rt := range api.Routes() {
 			// Inside multi_get, /debug/... resolves to the database's own debug route.
 			if isBelow("database read", rt.Permission.String()) && !strings.HasPrefix(rt.Path, "/debug/") {
-				inner := fmt.Sprintf(`{"Requests":[{"Method":%q,"Url":%q,"Query":"?id=a&tag=cats&name=db1","Content":{}}]}`, rt.Method, strings.Replace(rt.Path, "{db}", "db1", 1))
+				inner := fmt.Sprintf(`{"Requests":[{"Method":%q,"Url":%q,"Query":"?id=a&tag=cats&name=db1","Content":{}}]}`,
+					rt.Method, strings.Replace(rt.Path, "{db}", "db1", 1))
 				if status, _ := as(t, "read", 200, "POST", "/databases/db1/multi_get", inner).Get(t, "Results", 0, "StatusCode").(float64); status < 400 {
 					t.Errorf("%s %s inside multi_get: status %v", rt.Method, rt.Path, status)
 				}
@@ -101,9 +107,11 @@ func TestAccess_InsideRoutes(t *testing.T) {
 	})
 
 	t.Run("a reader's export omits secrets in the database record", func(t *testing.T) {
-		n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db1", `{"Settings":{"Etl.Password":"canary"},"Novel":{"a":"canary"},"Expiration":{"Disabled":true}}`,
+		n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db1",
+			`{"Settings":{"Etl.Password":"canary"},"Novel":{"a":"canary"},"Expiration":{"Disabled":true}}`,
 			"ETag", n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").RecordETag(t))
-		if a := as(t, "read", 200, "POST", "/databases/db1/smuggler/export?compression=none", ""); strings.Contains(a.Body, "canary") || !strings.Contains(a.Body, "Expiration") {
+		if a := as(t, "read", 200, "POST", "/databases/db1/smuggler/export?compression=none", ""); strings.Contains(a.Body, "canary") ||
+			!strings.Contains(a.Body, "Expiration") {
 			t.Error(a.Body)
 		}
 	})
@@ -118,12 +126,15 @@ func TestAccess_InsideRoutes(t *testing.T) {
 			as(t, "read-write", 403, "POST", apitest.SubscriptionsPath+"/update", `{"Name":"hook",`+change+`}`)
 		}
 		as(t, "read-write", 403, "DELETE", apitest.SubscriptionsPath+"?taskName=hook", "")
-		for _, path := range []string{apitest.SubscriptionsPath, apitest.SubscriptionsPath + "/status", "/databases/db1/tasks", "/databases/db1/smuggler/export?compression=none"} {
+		for _, path := range []string{
+			apitest.SubscriptionsPath, apitest.SubscriptionsPath + "/status", "/databases/db1/tasks", "/databases/db1/smuggler/export?compression=none",
+		} {
 			if a := as(t, "read-write", 200, "GET", path, ""); strings.Contains(a.Body, "/canary") || !strings.Contains(a.Body, n.URL+"/***") {
 				t.Errorf("%s: %s", path, a.Body)
 			}
 		}
-		if log := n.Want(http.StatusOK, "GET", "/admin/audit", "").Body; strings.Contains(log, "/canary") || !strings.Contains(log, "Webhook="+n.URL) || !strings.Contains(log, "taskName=hook") {
+		if log := n.Want(http.StatusOK, "GET", "/admin/audit", "").Body; strings.Contains(log, "/canary") ||
+			!strings.Contains(log, "Webhook="+n.URL) || !strings.Contains(log, "taskName=hook") {
 			t.Errorf("audit log: %s", log)
 		}
 		as(t, "admin", 204, "DELETE", apitest.SubscriptionsPath+"?taskName=hook", "")
@@ -205,7 +216,8 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		f := func(want string) {
 			t.Helper()
 			e := lastAuditEntries(n, 1)[0]
-			if got := fmt.Sprint(e.Caller, "|", e.Via, "|", e.From, "|", e.Action, "|", e.Target, "|", e.Outcome, "|", e.Status, "|", e.Reason); !strings.HasPrefix(got, want) {
+			if got := fmt.Sprint(e.Caller, "|", e.Via, "|", e.From, "|", e.Action, "|", e.Target, "|", e.Outcome, "|",
+				e.Status, "|", e.Reason); !strings.HasPrefix(got, want) {
 				t.Errorf("got  %s\nwant %s", got, want)
 			}
 		}
@@ -219,7 +231,8 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		f(`user|certificate|192.0.2.1|POST /admin/certificates|Name="me" SecurityClearance="ClusterAdmin"|Refused|403|not-permitted: `)
 		as(t, "no database", 403, "GET", "/topology?name=db2", "") // rejected by the handler, not the middleware
 		f(`user|certificate|192.0.2.1|GET /topology|name=db2|Refused|403|not-permitted: `)
-		n.DoTLS(n.Handler, func(r *http.Request) { callers["expired"](r); r.RemoteAddr = "[2001:db8::1]:5" }, "GET", apitest.DocsPath+"?id=private", "", "X-Forwarded-For", "10.0.0.1")
+		n.DoTLS(n.Handler, func(r *http.Request) { callers["expired"](r); r.RemoteAddr = "[2001:db8::1]:5" }, "GET",
+			apitest.DocsPath+"?id=private", "", "X-Forwarded-For", "10.0.0.1")
 		f(`||2001:db8::1|GET /databases/{db}/docs|database=db1|Refused|403|certificate-expired: `)
 
 		if err := n.Server.AuditLog().Maintain(t.Context()); err != nil {

@@ -31,6 +31,7 @@ func TestResponses_HavePropertiesThatClientsRequire(t *testing.T) {
 	f("GET", "/databases/db1/indexes?name=I", "", []any{"Results", 0}, definition...)
 	f("GET", "/databases/db1/admin/record", "", []any{"Indexes", "I"}, definition...)
 	f("GET", "/admin/databases?name=db1", "", []any{"Indexes", "I"}, definition...)
-	f("PATCH", apitest.DocsPath+"?id=none", `{"Patch":{"Script":"this.a = 1"}}`, nil, "ChangeVector", "LastModified", "Collection", "ModifiedDocument", "OriginalDocument", "Debug")
+	f("PATCH", apitest.DocsPath+"?id=none", `{"Patch":{"Script":"this.a = 1"}}`, nil, "ChangeVector", "LastModified",
+		"Collection", "ModifiedDocument", "OriginalDocument", "Debug")
 	f("GET", "/databases/db1/replication/conflicts?docId=a", "", nil, "TotalResults", "LargestEtag")
 }

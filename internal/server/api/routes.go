@@ -76,10 +76,12 @@ func (h *Handler) documentRoutes() []web.Route {
 	return web.InGroup("Documents", []web.Route{
 		{
 			Method: "POST", Path: "/databases/{db}/multi_get", Permission: access.ReadDatabase,
-			Handler:   h.postMultiGet,
-			Summary:   "Runs several read requests on one snapshot.",
-			Headers:   []string{"Rookery-Snapshot"},
-			Bodies:    []string{"{Requests: ({Url: string, Query?: string | null, Method?: string | null, Headers?: object | null, Content?: any} | null)[]}"},
+			Handler: h.postMultiGet,
+			Summary: "Runs several read requests on one snapshot.",
+			Headers: []string{"Rookery-Snapshot"},
+			Bodies: []string{
+				"{Requests: ({Url: string, Query?: string | null, Method?: string | null, Headers?: object | null, Content?: any} | null)[]}",
+			},
 			Responses: []string{"200 {Results: {Result: any, StatusCode: int, Headers: {[name]: string}}[]}"},
 		},
 	})

@@ -12,26 +12,37 @@ import (
 // sharedTypes returns the named schemas of the OpenAPI document: types that several routes use, or
 // that are too long to write inline.
 func sharedTypes() []openapi.Type {
-	return append(slices.Concat(queryapi.IndexTypes(), taskapi.SubscriptionTypes(), taskapi.ConnectionTypes(), taskapi.RestoreTypes()), []openapi.Type{
+	return append(slices.Concat(queryapi.IndexTypes(), taskapi.SubscriptionTypes(), taskapi.ConnectionTypes(),
+		taskapi.RestoreTypes()), []openapi.Type{
 		{Name: "Failure", Description: "An error. The last segment of Type identifies the kind of error.", Definition: `{Url: string, Type: string, Message: string, Error: string,
 			type: string, title: string, status: int, detail: string,
 			Id?: string, ExpectedChangeVector?: string | null, ActualChangeVector?: string, DocId?: string, LargestEtag?: int | null, Moved?: Moved, Import?: object}`},
 		{Name: "Moved", Description: "What has changed since it was read.", Definition: `{Documents: {Id: string, ExpectedChangeVector: string | null, ActualChangeVector: string | null}[],
 			Prefixes: string[], Collections: string[]}`},
 
-		{Name: "Document", Description: "What a user has stored, with the server's own under @metadata.", Definition: `{@metadata?: Metadata, ...}`},
-		{Name: "Metadata", Definition: `{@id?: string, @collection?: string | null, @change-vector?: string, @last-modified?: string, @flags?: string, ...}`},
+		{
+			Name: "Document", Description: "What a user has stored, with the server's own under @metadata.",
+			Definition: `{@metadata?: Metadata, ...}`,
+		},
+		{
+			Name: "Metadata", Definition: `{@id?: string, @collection?: string | null, @change-vector?: string, @last-modified?: string, @flags?: string, ...}`,
+		},
 		{Name: "Documents", Definition: `{Results: (Document | null)[], Includes: {[id]: Document}, RevisionIncludes?: RevisionInclude[],
 			CounterIncludes?: {[id]: (Counter | null)[]}, IncludedCounterNames?: {[id]: string[]},
 			TimeSeriesIncludes?: {[id]: {[name]: Range[]}}, CompareExchangeValueIncludes?: {[key]: CompareExchange}}`},
 		{Name: "RevisionInclude", Definition: `{Id: string, ChangeVector: string, Revision: Document, Before?: time}`},
 		{Name: "Put", Definition: `{Id: string, ChangeVector: string}`},
 		{Name: "Script", Description: "A script, and what it finds in args.", Definition: `{Script: string, Values?: object | null}`},
-		{Name: "JsonPatch", Description: "Operations of RFC 6902.", Definition: `{Operations: {op: string, path: string, from?: string | null, value?: any}[]}`},
+		{
+			Name: "JsonPatch", Description: "Operations of RFC 6902.",
+			Definition: `{Operations: {op: string, path: string, from?: string | null, value?: any}[]}`,
+		},
 		{Name: "Patched", Definition: `{Status: 'Patched' | 'Created' | 'NotModified' | 'DocumentDoesNotExist' | 'Skipped', ModifiedDocument: Document | null,
 			ChangeVector: string | null, LastModified: time | null, Collection: string | null, OriginalDocument: Document | null,
 			Debug: {Info: string[], Actions: any} | null}`},
-		{Name: "Batch", Definition: `{Commands: {Type: string, Id?: string | null, ChangeVector?: string | null, ...}[], TransactionMode?: 'SingleNode' | 'ClusterWide' | null, ReadSet?: ReadSet | null}`},
+		{
+			Name: "Batch", Definition: `{Commands: {Type: string, Id?: string | null, ChangeVector?: string | null, ...}[], TransactionMode?: 'SingleNode' | 'ClusterWide' | null, ReadSet?: ReadSet | null}`,
+		},
 		{Name: "ReadSet", Description: "The data that the writer has read. The batch fails if any of it has changed.", Definition: `{State?: string | null,
 			Documents?: {Id: string, ChangeVector?: string | null}[] | null, Prefixes?: string[] | null, Collections?: string[] | null}`},
 		{Name: "Snapshot", Definition: `{Token: string, Expires: time, State: string, ChangeVector: string}`},
@@ -39,8 +50,14 @@ func sharedTypes() []openapi.Type {
 		{Name: "Query", Definition: `{Query: string, QueryParameters?: object | null, Start?: int | null, PageSize?: int | null, SkipDuplicateChecking?: bool | null,
 			WaitForNonStaleResults?: bool | null, WaitForNonStaleResultsTimeout?: int | string | null,
 			ProjectionBehavior?: 'Default' | 'FromIndex' | 'FromIndexOrThrow' | 'FromDocument' | 'FromDocumentOrThrow' | null}`},
-		{Name: "Explained", Description: "What answers a query, null for an index that would be made first; and why automatic indexes do, or do not.", Definition: `{Results: {Index: string, Reason: string}[], IndexName: string | null}`},
-		{Name: "Hint", Description: "A name in a query that is probably a mistake.", Definition: `{Kind: 'UnknownCollection' | 'UnknownField', Name: string, Suggestion?: string, Message: string}`},
+		{
+			Name: "Explained", Description: "What answers a query, null for an index that would be made first; and why automatic indexes do, or do not.",
+			Definition: `{Results: {Index: string, Reason: string}[], IndexName: string | null}`,
+		},
+		{
+			Name: "Hint", Description: "A name in a query that is probably a mistake.",
+			Definition: `{Kind: 'UnknownCollection' | 'UnknownField', Name: string, Suggestion?: string, Message: string}`,
+		},
 		{Name: "Rows", Definition: `{Results: Document[], TotalResults: int, LongTotalResults: int, SkippedResults: int, DurationInMs: int, IncludedPaths: string[] | null, IndexName: string,
 			IndexTimestamp: string, LastQueryTime: string, IsStale: bool, ResultEtag: int, NodeTag: string, Includes: {[id]: Document},
 			Highlightings?: {[field]: {[key]: string[]}}, Explanations?: {[key]: string[]}, Timings?: object,
@@ -66,42 +83,77 @@ func sharedTypes() []openapi.Type {
 			Acts: bool, OfDatabases: bool, Class: 'Local' | 'Loud' | 'Silent'}[]}`,
 		},
 
-		{Name: "Attachment", Definition: `{ChangeVector: string, ContentType: string, DocumentId: string, Hash: string, Name: string, Size: int}`},
-		{Name: "Counter", Definition: `{DocumentId: string, CounterName: string, TotalValue: int, Etag: int, ChangeVector: string, CounterValues: {[copy]: int} | null}`},
+		{
+			Name: "Attachment", Definition: `{ChangeVector: string, ContentType: string, DocumentId: string, Hash: string, Name: string, Size: int}`,
+		},
+		{
+			Name: "Counter", Definition: `{DocumentId: string, CounterName: string, TotalValue: int, Etag: int, ChangeVector: string, CounterValues: {[copy]: int} | null}`,
+		},
 		{Name: "Counters", Definition: `{Counters: (Counter | null)[]}`},
-		{Name: "Range", Description: "Entries of a time series. Values that JSON cannot write are texts.", Definition: `{Entries: Entry[], From: time | null, To: time | null, TotalResults?: int, Includes?: {[id]: Document | null}}`},
-		{Name: "Entry", Definition: `{Timestamp: time, Tag: string | null, Values: (number | 'NaN' | 'Infinity' | '-Infinity')[], IsRollup: bool, NodeValues?: {[copy]: (number | string)[]}}`},
+		{
+			Name: "Range", Description: "Entries of a time series. Values that JSON cannot write are texts.",
+			Definition: `{Entries: Entry[], From: time | null, To: time | null, TotalResults?: int, Includes?: {[id]: Document | null}}`,
+		},
+		{
+			Name: "Entry", Definition: `{Timestamp: time, Tag: string | null, Values: (number | 'NaN' | 'Infinity' | '-Infinity')[], IsRollup: bool, NodeValues?: {[copy]: (number | string)[]}}`,
+		},
 		{Name: "Policies", Definition: `{RawPolicy?: object | null, Policies?: object[] | null, Disabled?: bool, ...}`},
-		{Name: "TimeSeriesConfiguration", Definition: `{Collections?: {[collection]: Policies} | null, PolicyCheckFrequency?: span | null, NamedValues?: object | null, ...}`},
+		{
+			Name:       "TimeSeriesConfiguration",
+			Definition: `{Collections?: {[collection]: Policies} | null, PolicyCheckFrequency?: span | null, NamedValues?: object | null, ...}`,
+		},
 		{Name: "Kept", Description: "Which revisions are kept.", Definition: `{Disabled?: bool, PurgeOnDelete?: bool, MinimumRevisionsToKeep?: int | null, MinimumRevisionAgeToKeep?: span | null,
 			MaximumRevisionsToDeleteUponDocumentUpdate?: int | null, ...}`},
 		{Name: "RevisionsConfiguration", Definition: `{Default?: Kept | null, Collections?: {[collection]: Kept} | null}`},
-		{Name: "Version", Description: "One of the versions of a document in conflict; Doc is null where it was deleted.", Definition: `{Id: string, Collection: string, LastModified: time, ChangeVector: string, Doc: Document | null}`},
+		{
+			Name: "Version", Description: "One of the versions of a document in conflict; Doc is null where it was deleted.",
+			Definition: `{Id: string, Collection: string, LastModified: time, ChangeVector: string, Doc: Document | null}`,
+		},
 		{Name: "TransferOptions", Description: "Export and import options. Separate item types with commas.", Definition: `{OperateOnTypes?: string | null, OperateOnDatabaseRecordType?: string[] | string | null,
 			Collections?: string[] | null, IncludeExpired?: bool, IncludeArtificial?: bool, TransformScript?: string | null, MaxStepsForTransformScript?: int | null,
 			CompressionAlgorithm?: 'Gzip' | 'Zstd' | null, ...}`},
-		{Name: "ScheduleConfiguration", Definition: `{Disabled?: bool, DeleteFrequencyInSec?: int | null, RefreshFrequencyInSec?: int | null, MaxItemsToProcess?: int | null}`},
-		{Name: "CompressionConfiguration", Definition: `{Collections?: string[] | null, CompressRevisions?: bool, CompressAllCollections?: bool}`},
+		{
+			Name:       "ScheduleConfiguration",
+			Definition: `{Disabled?: bool, DeleteFrequencyInSec?: int | null, RefreshFrequencyInSec?: int | null, MaxItemsToProcess?: int | null}`,
+		},
+		{
+			Name:       "CompressionConfiguration",
+			Definition: `{Collections?: string[] | null, CompressRevisions?: bool, CompressAllCollections?: bool}`,
+		},
 		{Name: "CompareExchange", Definition: `{Key: string, Index: int, ChangeVector?: string | null, Value: Held | null}`},
 		{Name: "Held", Description: "A compare-exchange value.", Definition: `{Object?: any, @metadata?: object | null}`},
 		{Name: "Exchanged", Definition: `{Index: int, Value: Held | null, Successful: bool}`},
 
 		{Name: "Decided", Description: "The index of the cluster's decision.", Definition: `{RaftCommandIndex: int}`},
 		{Name: "Size", Definition: `{SizeInBytes: int, HumaneSize: string}`},
-		{Name: "DatabaseRecord", Definition: `{DatabaseName?: string, Disabled?: bool, Encrypted?: bool, Settings?: {[key]: string | null} | null, RestoredFrom?: RestoredFrom | null, ...}`},
-		{Name: "ReplicaStatus", Definition: `'Ok' | 'NotResponding' | 'Faulted' | 'WaitingForResponse' | 'ChangeVectorNotMerged' | 'IndexNotUpToDate'`},
+		{
+			Name: "DatabaseRecord", Definition: `{DatabaseName?: string, Disabled?: bool, Encrypted?: bool, Settings?: {[key]: string | null} | null, RestoredFrom?: RestoredFrom | null, ...}`,
+		},
+		{
+			Name: "ReplicaStatus", Definition: `'Ok' | 'NotResponding' | 'Faulted' | 'WaitingForResponse' | 'ChangeVectorNotMerged' | 'IndexNotUpToDate'`,
+		},
 		{Name: "DatabaseTopology", Definition: `{Members: string[], Promotables: string[], Rehabs: string[], ReplicationFactor: int, ...}`},
 		{Name: "Names", Definition: `{DatabaseNames: string[]}`},
 		{Name: "Toggled", Definition: `{Status: {Name: string, Success: bool, Disabled: bool, Reason: string | null}[]}`},
-		{Name: "Tcp", Definition: `{Url: string | null, Urls: string[], Certificate: string | null, NodeAddress: string, NodeTag: string, ServerId: string}`},
+		{
+			Name: "Tcp", Definition: `{Url: string | null, Urls: string[], Certificate: string | null, NodeAddress: string, NodeTag: string, ServerId: string}`,
+		},
 
 		{Name: "DrainProgress", Definition: `{NodeTag: string, Draining: bool, MoveReplicas: bool, SafeToStop: bool, Waiting: string[], Warnings: string[],
 			Databases: {Name: string, State: 'Replicated' | 'Replicating' | 'OnlyHere' | 'Disabled' | 'Failed' | 'Moving' | 'HandingOver'}[]}`},
 		{Name: "MembersChanged", Definition: `{RaftCommandIndex: int, NodeTag: string, RemovedDatabases: string[], Warnings?: string[]}`},
-		{Name: "DatabaseChanged", Definition: `{RaftCommandIndex: int, Name: string, Topology: DatabaseTopology, NodesAddedTo: string[], Warnings?: string[]}`},
+		{
+			Name:       "DatabaseChanged",
+			Definition: `{RaftCommandIndex: int, Name: string, Topology: DatabaseTopology, NodesAddedTo: string[], Warnings?: string[]}`,
+		},
 
-		{Name: "Operation", Description: "The state of an operation.", Definition: `{Status: 'InProgress' | 'Completed' | 'Canceled' | 'Cancelled' | 'Faulted', Result: object | null, Progress: object | null}`},
-		{Name: "Operations", Definition: `{Results: {Id: int, Kind: string, Description: string, StartTime: time, EndTime: time | null, Killed: bool, State: Operation}[]}`},
+		{
+			Name: "Operation", Description: "The state of an operation.",
+			Definition: `{Status: 'InProgress' | 'Completed' | 'Canceled' | 'Cancelled' | 'Faulted', Result: object | null, Progress: object | null}`,
+		},
+		{
+			Name: "Operations", Definition: `{Results: {Id: int, Kind: string, Description: string, StartTime: time, EndTime: time | null, Killed: bool, State: Operation}[]}`,
+		},
 		{Name: "OperationId", Definition: `{Id: int, NodeTag: string}`},
 		{Name: "Begun", Definition: `{OperationId: int, OperationNodeTag: string}`},
 
@@ -110,14 +162,23 @@ func sharedTypes() []openapi.Type {
 			Indexes: object[], DatabaseChangeVector: string, DatabaseId: string, NumberOfTransactionMergerQueueOperations: int, Is64Bit: bool, Pager: string, LastIndexingTime: time | null,
 			SizeOnDisk: Size, TempBuffersSizeOnDisk: Size, Storage: {TransactionId: int, DataFileBytes: int, JournalFileBytes: int, UnflushedBytes: int, SlowIO: int},
 			CountOfIdentities?: int, CountOfCompareExchange?: int, CountOfCompareExchangeTombstones?: int, CountOfTimeSeriesDeletedRanges?: int}`},
-		{Name: "Event", Description: "A write or a sync of an environment.", Definition: `{Sequence: int, Type: string, File: string, Start: time, Duration: number, Size: int, ...}`},
-		{Name: "Bar", Description: "How many took less than Below milliseconds, and not less than the bar before.", Definition: `{Below: number | null, Count: int}`},
+		{
+			Name: "Event", Description: "A write or a sync of an environment.",
+			Definition: `{Sequence: int, Type: string, File: string, Start: time, Duration: number, Size: int, ...}`,
+		},
+		{
+			Name: "Bar", Description: "How many took less than Below milliseconds, and not less than the bar before.",
+			Definition: `{Below: number | null, Count: int}`,
+		},
 		{Name: "Environment", Definition: `{Name: string, Type: string, Path: string, LastSequence: int, SlowAfter: number,
 			Totals: {Type: string, Count: int, Failed: int, Slow: int, Size: int, Duration: number, AverageDuration: number, MaxDuration: number, Histogram: Bar[]}[],
 			History: {Type: string, Start: time, End: time, Count: int, Size: int, Duration: number, AverageDuration: number, MaxDuration: number}[],
 			Running: object[], Slow: Event[], Files: {File: string, Recent: Event[]}[]}`},
 		{Name: "PackageFiles", Definition: `{Files: {Name: string, Holds: string}[]}`},
-		{Name: "JobRun", Description: "One run of a background job.", Definition: `{Start: time, Duration: number, Processed: int, Error?: string}`},
+		{
+			Name: "JobRun", Description: "One run of a background job.",
+			Definition: `{Start: time, Duration: number, Processed: int, Error?: string}`,
+		},
 		{Name: "TaskList", Definition: `{NodeTag: string, HasLeader: bool, Tasks: Task[]}`},
 		{Name: "Task", Description: "Background work that one node does for all replicas of a database.", Definition: `{Database: string, Name: string, Kind: string, Key: int,
 			State: 'Active' | 'Failing' | 'Starting' | 'Moving' | 'Paused' | 'Stopped', Owner: string | null, Why: string, Holder: string | null, Term: int,
@@ -137,7 +198,9 @@ func sharedTypes() []openapi.Type {
 // requestHeaders describes the request headers that routes refer to by name.
 func requestHeaders() []openapi.Param {
 	return []openapi.Param{
-		{"If-Match", "string", "write only if the document still has this change vector; if *, only if it exists; if empty, only if it does not"},
+		{
+			"If-Match", "string", "write only if the document still has this change vector; if *, only if it exists; if empty, only if it does not",
+		},
 		{"If-None-Match", "string", "the ETag of an earlier answer: 304 when nothing has changed"},
 		{"Rookery-Snapshot", "string", "the token of the snapshot to read from"},
 		{web.WriteIDHeader, "string", "WRITER/NUMBER: the write is applied once, however often it is sent"},

@@ -31,7 +31,9 @@ func subscriptionStatusFor(err error) (status web.ErrorStatus, ok bool) {
 	case web.IsError[*subscription.ClosedError](err):
 		status.Type = subscriptionExceptionPrefix + "SubscriptionClosedException"
 	case web.IsError[*taskapi.RedirectError](err):
-		status = web.ErrorStatus{Code: http.StatusTemporaryRedirect, Type: subscriptionExceptionPrefix + "SubscriptionDoesNotBelongToNodeException"}
+		status = web.ErrorStatus{
+			Code: http.StatusTemporaryRedirect, Type: subscriptionExceptionPrefix + "SubscriptionDoesNotBelongToNodeException",
+		}
 	case web.IsError[*subscription.ElsewhereError](err), web.IsError[*subscriptions.OwnerUnreachableError](err):
 		status.Type = subscriptionExceptionPrefix + "SubscriptionDoesNotBelongToNodeException"
 	case web.IsError[*subscription.BatchExpiredError](err):

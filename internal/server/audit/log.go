@@ -81,7 +81,8 @@ func (l *Log) addLocked(e Entry, backlogMax int) (number uint64) {
 		l.flushLocked()
 	}
 	if l.writeErr != nil { // a crash would lose the backlog, and the server log may be on another disk
-		l.o.Logger.Error("failed to write audit entry", "caller", e.Caller, "credential", e.Credential, "from", e.From, "action", e.Action, "target", e.Target,
+		l.o.Logger.Error("failed to write audit entry", "caller", e.Caller, "credential", e.Credential, "from", e.From,
+			"action", e.Action, "target", e.Target,
 			"outcome", e.Outcome, "kept_in_memory", number != 0, "err", l.writeErr)
 	}
 	return number

@@ -42,7 +42,10 @@ func newFixture(t testing.TB, disk vfs.FS) *fixture {
 }
 
 func (f *fixture) options() audit.Options {
-	return audit.Options{FS: f.disk, Dir: "audit", KeepFor: 30 * day, KeepBytes: f.keepBytes, Anchors: f, Now: func() time.Time { return f.now }, Logger: slog.New(slog.DiscardHandler)}
+	return audit.Options{
+		FS: f.disk, Dir: "audit", KeepFor: 30 * day, KeepBytes: f.keepBytes, Anchors: f,
+		Now: func() time.Time { return f.now }, Logger: slog.New(slog.DiscardHandler),
+	}
 }
 
 func (f *fixture) reopen() {

@@ -61,7 +61,9 @@ func (l *Log) Maintain(ctx context.Context) error {
 	}
 	if expired > 0 && first != l.retentionRecorded {
 		l.retentionRecorded = first
-		l.Record(Entry{Action: "apply audit log retention", Target: fmt.Sprintf("entries %d to %d", files[0].first, first-1), Outcome: Succeeded})
+		l.Record(Entry{
+			Action: "apply audit log retention", Target: fmt.Sprintf("entries %d to %d", files[0].first, first-1), Outcome: Succeeded,
+		})
 	}
 	if err := l.updateAnchor(ctx, first); err != nil || expired == 0 {
 		return err

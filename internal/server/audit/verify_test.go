@@ -143,7 +143,9 @@ func FuzzOpen(f *testing.F) {
 	w := threeDayLog(f, "ann")
 	data, err := vfs.ReadFile(w.disk, w.files()[1])
 	w.must(err)
-	for _, seed := range []string{string(data), string(data[:200]), "", "\n", `{"Number":1}` + "\n", `{"Number":18446744073709551615}` + "\n", `{"Number":999999999999999999}` + "\n"} {
+	for _, seed := range []string{
+		string(data), string(data[:200]), "", "\n", `{"Number":1}` + "\n", `{"Number":18446744073709551615}` + "\n", `{"Number":999999999999999999}` + "\n",
+	} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {

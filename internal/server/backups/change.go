@@ -102,7 +102,9 @@ func (s *Service) prepareBackup(d *state.Database, old state.Backup, task backup
 		return state.Backup{}, err
 	}
 	redacted, secrets := def.Split()
-	b := state.Backup{ID: old.ID, Etag: old.Etag, Name: task.Name, ByOperator: byOperator || old.ByOperator, Definition: state.MustMarshal(redacted)}
+	b := state.Backup{
+		ID: old.ID, Etag: old.Etag, Name: task.Name, ByOperator: byOperator || old.ByOperator, Definition: state.MustMarshal(redacted),
+	}
 	b.Secrets, err = s.taskConfig.SealSecrets(d, secrets, oldSecrets, old.Secrets)
 	return b, err
 }
@@ -141,7 +143,9 @@ func (s *Service) checkApproved(b state.Backup, def backupdef.Definition) error 
 }
 
 // SetDisabled disables or enables a backup task of a database.
-func (s *Service) SetDisabled(ctx context.Context, database string, ref taskconfig.Ref, disable bool, opts ChangeOptions) (taskconfig.Result, error) {
+func (s *Service) SetDisabled(
+	ctx context.Context, database string, ref taskconfig.Ref, disable bool, opts ChangeOptions,
+) (taskconfig.Result, error) {
 	d, b, err := s.findBackup(ctx, database, ref)
 	switch {
 	case err != nil:

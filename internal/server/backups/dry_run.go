@@ -70,7 +70,9 @@ func (s *Service) Test(ctx context.Context, database string, task backupdef.Task
 	var wg sync.WaitGroup
 	for i, to := range def.Enabled() {
 		wg.Go(func() {
-			result.Targets[i] = TargetTestResult{Target: string(to.Kind()), Location: to.Location(), Error: errorText(s.testTarget(ctx, to))}
+			result.Targets[i] = TargetTestResult{
+				Target: string(to.Kind()), Location: to.Location(), Error: errorText(s.testTarget(ctx, to)),
+			}
 		})
 	}
 	wg.Wait()

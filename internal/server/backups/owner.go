@@ -81,7 +81,9 @@ func newRemoteError(err error) *remoteError {
 
 // Start makes the owner of a task run a backup, a drill or a verification now. It returns the
 // owner's tag and the ID of the operation there.
-func (s *Service) Start(ctx context.Context, database string, ref taskconfig.Ref, kind schedule.Kind) (owner string, id operation.ID, err error) {
+func (s *Service) Start(
+	ctx context.Context, database string, ref taskconfig.Ref, kind schedule.Kind,
+) (owner string, id operation.ID, err error) {
 	d, b, err := s.findBackup(ctx, database, ref)
 	if err != nil {
 		return "", 0, err
@@ -184,7 +186,9 @@ func (s *Service) sendRequest(ctx context.Context, tag string, d *state.Database
 	defer cancel()
 	err = noderpc.Call(ctx, s.cluster, noderpc.Endpoint{Tag: tag, Service: PeerService}, req, &resp)
 	if err != nil {
-		return backupResponse{}, &remoteError{Of: fault.Unavailable, Text: fmt.Sprintf("node %s owns the backup task and does not respond: %v", tag, err)}
+		return backupResponse{}, &remoteError{
+			Of: fault.Unavailable, Text: fmt.Sprintf("node %s owns the backup task and does not respond: %v", tag, err),
+		}
 	}
 	if resp.Error != nil {
 		return resp, resp.Error
@@ -247,7 +251,8 @@ func (s *Service) handleOperationRequest(req backupRequest) *remoteOperation {
 	}
 	if status.Kind == "" { // the operation is queued, or was canceled while it was queued
 		status.Kind = backupOperationKinds[schedule.Full]
-		if rep := s.replicas.Find(req.Database, req.DatabaseID); status.State == operation.InProgress && (rep == nil || !rep.backups.IsPending(int64(req.OperationID))) {
+		if rep := s.replicas.Find(req.Database, req.DatabaseID); status.State == operation.InProgress &&
+			(rep == nil || !rep.backups.IsPending(int64(req.OperationID))) {
 			return nil
 		}
 	}
@@ -257,5 +262,7 @@ func (s *Service) handleOperationRequest(req backupRequest) *remoteOperation {
 	if req.Ask == requestCancel {
 		backupOperations{s, req.Database}.Cancel(int64(req.OperationID))
 	}
-	return &remoteOperation{Kind: status.Kind, State: status.State, Progress: status.Progress, Result: status.Result, Error: newRemoteError(status.Err)}
+	return &remoteOperation{
+		Kind: status.Kind, State: status.State, Progress: status.Progress, Result: status.Result, Error: newRemoteError(status.Err),
+	}
 }

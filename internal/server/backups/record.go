@@ -77,7 +77,8 @@ func filterInactiveTasks(d *state.Database, tasks jsondoc.Value) ([]byte, error)
 	for item := range tasks.Items() {
 		task, _ := backupdef.Parse(item.Raw())
 		b, isActive := d.BackupByID(task.TaskID)
-		isInactive := slices.Contains(taskconfig.InactiveTasks(d, state.RecordBackups), taskconfig.InactiveTask{task.TaskID, task.Name, task.Disabled})
+		isInactive := slices.Contains(taskconfig.InactiveTasks(d, state.RecordBackups),
+			taskconfig.InactiveTask{task.TaskID, task.Name, task.Disabled})
 		switch {
 		case !isActive || isInactive && task.Name != b.Name:
 			inactive = append(inactive, item.Raw())

@@ -134,7 +134,9 @@ var errNoDatabaseKey = &backupdef.InvalidError{
 // StartOnce starts a one-time full backup on this node, which belongs to no task. id is a reserved
 // operation ID, or 0. StartOnce returns the errors of replica.Source.Await, or an error if the
 // definition is invalid.
-func (s *Service) StartOnce(ctx context.Context, database string, def backupdef.Definition, byOperator bool, id operation.ID) (operation.ID, error) {
+func (s *Service) StartOnce(
+	ctx context.Context, database string, def backupdef.Definition, byOperator bool, id operation.ID,
+) (operation.ID, error) {
 	rep, err := s.replicas.Await(ctx, database)
 	if err != nil {
 		return 0, err
@@ -145,7 +147,8 @@ func (s *Service) StartOnce(ctx context.Context, database string, def backupdef.
 	if def, err = def.WithSecretsOf(backupdef.Definition{}, nil); err != nil {
 		return 0, err
 	}
-	if err := cmp.Or(s.checkPrivileges(def, backupdef.Definition{}, byOperator), def.ValidateRun(), s.taskConfig.CheckTargets(def.Settings)); err != nil {
+	if err := cmp.Or(s.checkPrivileges(def, backupdef.Definition{}, byOperator), def.ValidateRun(),
+		s.taskConfig.CheckTargets(def.Settings)); err != nil {
 		return 0, err
 	}
 	operations := backupOperations{s, rep.Record.Name}
@@ -172,12 +175,15 @@ type backupOperations struct {
 
 // backupOperationKinds maps each kind of run to the kind of its operation.
 var backupOperationKinds = map[schedule.Kind]string{
-	schedule.Full: "DatabaseBackup", schedule.Incremental: "DatabaseBackup", schedule.Drill: "RestoreDrill", schedule.Verify: "BackupVerification",
+	schedule.Full: "DatabaseBackup", schedule.Incremental: "DatabaseBackup", schedule.Drill: "RestoreDrill",
+	schedule.Verify: "BackupVerification",
 }
 
 func (o backupOperations) Reserve() int64 { return int64(o.service.operations.Reserve(o.database)) }
 
-func (o backupOperations) Run(ctx context.Context, id int64, kind schedule.Kind, task string, work func(context.Context, func(any)) (any, error)) error {
+func (o backupOperations) Run(
+	ctx context.Context, id int64, kind schedule.Kind, task string, work func(context.Context, func(any)) (any, error),
+) error {
 	spec := operation.Spec{Database: o.database, Kind: backupOperationKinds[kind], Description: task, Permission: access.AdminDatabase}
 	_, err := o.service.operations.Run(ctx, operation.ID(id), spec, work)
 	return err

@@ -85,7 +85,8 @@ func (s *Service) StartRestore(ctx context.Context, request RestoreRequest) (ope
 	r.id = state.NewDatabaseID(rng)
 	r.running = s.restores.begin(r.id)
 	begin := state.BeginRestore{
-		Name: r.name, Tag: s.cluster.Tag(), Encrypted: r.encrypted, DatabaseID: r.id, TopologyID: state.NewDatabaseID(rng), ClusterTransactionID: state.NewDatabaseID(rng),
+		Name: r.name, Tag: s.cluster.Tag(), Encrypted: r.encrypted, DatabaseID: r.id,
+		TopologyID: state.NewDatabaseID(rng), ClusterTransactionID: state.NewDatabaseID(rng),
 	}
 	if len(r.exports) == 0 {
 		begin.Backup = string(r.path.Last().ID)
@@ -158,7 +159,8 @@ func (r *restoration) run(ctx context.Context, report func(any)) (any, error) {
 	if _, err := r.s.node.Database(r.s.node.Context(), r.name); err != nil {
 		return nil, fmt.Errorf("database %q was restored, but is not available on this node yet: %w", r.name, err)
 	}
-	r.s.log.Info("database restored", "db", r.name, "source", r.origin.Database, "timeline", r.origin.Timeline, "tx", r.origin.Transaction, "as_of", r.origin.Time)
+	r.s.log.Info("database restored", "db", r.name, "source", r.origin.Database, "timeline", r.origin.Timeline,
+		"tx", r.origin.Transaction, "as_of", r.origin.Time)
 	return r.finalResult(), nil
 }
 
@@ -214,7 +216,8 @@ func (r *restoration) finalResult() RestoreResult {
 	result.SourceDatabase, result.SourceDatabaseID, result.Timeline, result.Transaction, result.Time = origin.Database, origin.DatabaseID, origin.Timeline, origin.Transaction, origin.Time
 	result.TasksOff, result.Notes = append([]string{}, result.TasksOff...), append([]string{}, result.Notes...)
 	point := plan.Point{Timeline: origin.Timeline, Tx: r.path.Point.Tx, Time: origin.Time, FileName: result.LastFileName}
-	result.Message = fmt.Sprintf("Restored %q from %s of database %q. Its tasks are off until you resume them.", r.name, point, cmp.Or(origin.Database, "unknown"))
+	result.Message = fmt.Sprintf("Restored %q from %s of database %q. Its tasks are off until you resume them.", r.name,
+		point, cmp.Or(origin.Database, "unknown"))
 	return result
 }
 

@@ -155,7 +155,8 @@ func (s *Service) openRestorePoint(
 		), FS: fs, NodeTag: s.cluster.Tag(), DatabaseID: state.NewDatabaseID(random),
 		Now: s.now, Rand: random, Logger: s.log,
 		Storage: database.StorageOptions{
-			FlushAboveBytes: s.profile.FlushAboveBytes, MaxUnflushedBytes: s.profile.MaxUnflushedBytes, PoolBytesMax: s.profile.PoolBytesMax, TxPageBytesMax: s.profile.TxPageBytesMax,
+			FlushAboveBytes: s.profile.FlushAboveBytes, MaxUnflushedBytes: s.profile.MaxUnflushedBytes,
+			PoolBytesMax: s.profile.PoolBytesMax, TxPageBytesMax: s.profile.TxPageBytesMax,
 		},
 	}
 	if pagesKey != nil || last.Kind == archive.Logical && (last.Encrypted || last.DatabaseEncrypted) {
@@ -190,7 +191,9 @@ func (s *Service) scratchEncryption(key *[archive.KeyBytes]byte) (*storage.Encry
 
 // PreviewDocuments calls show with the restore point that req selects and with the database
 // req.Into, which is nil if req names none. It does not check the caller's permissions.
-func (s *Service) PreviewDocuments(ctx context.Context, req DocumentsRequest, show func(backup, current *database.DB, point DocumentsPoint) error) error {
+func (s *Service) PreviewDocuments(
+	ctx context.Context, req DocumentsRequest, show func(backup, current *database.DB, point DocumentsPoint) error,
+) error {
 	d, err := s.findDocuments(ctx, &req)
 	if err != nil {
 		return err
@@ -244,7 +247,8 @@ func (s *Service) restoreDocuments(ctx context.Context, d *documentsSource, repo
 		return err
 	})
 	if result.Restored > 0 {
-		s.log.Info("documents restored", "db", d.into.Name(), "source", result.SourceDatabase, "as_of", result.Time, "documents", result.Restored)
+		s.log.Info("documents restored", "db", d.into.Name(), "source", result.SourceDatabase, "as_of", result.Time,
+			"documents", result.Restored)
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -252,7 +256,8 @@ func (s *Service) restoreDocuments(ctx context.Context, d *documentsSource, repo
 	case err != nil:
 		return result, fmt.Errorf("%w; %d documents were restored before that", err, result.Restored)
 	case result.Total == 0:
-		return result, restore.Invalidf("the backup has no documents in collection %q: check its spelling, or choose an earlier point", d.Collection)
+		return result, restore.Invalidf("the backup has no documents in collection %q: check its spelling, or choose an earlier point",
+			d.Collection)
 	}
 	result.NotFound = append([]string{}, result.NotFound...)
 	result.Message = fmt.Sprintf("Restored %d of %d documents into %q.", result.Restored, result.Total, d.into.Name())

@@ -150,7 +150,9 @@ func (r *restoration) convert(ctx context.Context, from, to database.Options) er
 		defer from.DestroyKey()
 	}
 	err := database.CopyTo(ctx, from, to, func(p storage.CopyProgress) {
-		r.report(RestoreProgress{Stage: "Converting", Message: fmt.Sprintf("Converting: %d of %d entries", p.Entries, p.Total), Progress: r.copied})
+		r.report(RestoreProgress{
+			Stage: "Converting", Message: fmt.Sprintf("Converting: %d of %d entries", p.Entries, p.Total), Progress: r.copied,
+		})
 	})
 	if err != nil {
 		return explainKeyError(err)
@@ -265,7 +267,9 @@ func (r *restoration) logicalFiles(ctx context.Context) (files []logicalFile) {
 		return files
 	}
 	for _, b := range r.path.Backups {
-		files = append(files, logicalFile{b.Export.Name, b.Export.Size, func() (io.ReadCloser, error) { return r.backup.OpenExport(ctx, b) }})
+		files = append(files, logicalFile{
+			b.Export.Name, b.Export.Size, func() (io.ReadCloser, error) { return r.backup.OpenExport(ctx, b) },
+		})
 	}
 	r.setOrigin()
 	return files
@@ -324,7 +328,9 @@ func (r *restoration) applyClusterData(ctx context.Context, db *database.DB, o d
 		return clusterdata.GuardDocuments(ctx, r.s.executor.ClusterAccess(db), db)
 	}
 	r.reportStage("Applying cluster data")
-	applyOpts := clusterdata.ApplyOptions{Cluster: r.s.executor.ClusterAccess(db), DB: db, Random: r.s.random, State: r.s.cluster.State(), SkipIndexes: r.request.SkipIndexes}
+	applyOpts := clusterdata.ApplyOptions{
+		Cluster: r.s.executor.ClusterAccess(db), DB: db, Random: r.s.random, State: r.s.cluster.State(), SkipIndexes: r.request.SkipIndexes,
+	}
 	applyOpts.OlderNodes = applyOpts.State.ClusterVersion() < state.DurabilityVersion && !r.s.cluster.IsAlone()
 	applyOpts.Point = clusterdata.Point{BeforeTx: r.path.Point.Tx + 1, Time: r.path.Request.Time}
 	if r.path.Request.Tx != 0 { // Changes after that commit may be the mistake that the user wants to undo.

@@ -148,7 +148,8 @@ func (s *Service) summarize(status *Status) {
 	case now.Sub(status.LastProven) > after && (!isBusy || now.Sub(status.LastProven)-after > unprovenGraceMax):
 		// A running backup postpones the warning, because the drill of a weekly backup takes place
 		// just after the week is over.
-		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill since %s.", status.LastProven.UTC().Format(time.DateOnly))
+		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill since %s.",
+			status.LastProven.UTC().Format(time.DateOnly))
 	}
 	schedule.SortWarnings(status.Warnings)
 }

@@ -63,7 +63,8 @@ func (s *Service) taskSource(ctx context.Context, database string, taskID uint64
 			return to, key, err
 		}
 	}
-	return objstore.Destination{}, nil, objstore.Invalidf("backup task %q has no enabled target %q: it has %q", b.Name, kind, def.TargetKinds())
+	return objstore.Destination{}, nil, objstore.Invalidf("backup task %q has no enabled target %q: it has %q", b.Name,
+		kind, def.TargetKinds())
 }
 
 // destinationsOf returns the enabled targets of a backup task. For a server-wide task, each

@@ -15,8 +15,9 @@ import (
 )
 
 var backupProblemNames = map[gossip.ProblemKind]string{
-	problemKindOf(schedule.Failed): "a failed backup", problemKindOf(schedule.DrillFailed): "a failed restore drill", problemKindOf(schedule.VerifyFailed): "a failed backup verification",
-	problemKindOf(schedule.Unprotected): "unprotected writes", problemKindOf(schedule.Gap): "a gap in the backup log",
+	problemKindOf(schedule.Failed): "a failed backup", problemKindOf(schedule.DrillFailed): "a failed restore drill",
+	problemKindOf(schedule.VerifyFailed): "a failed backup verification",
+	problemKindOf(schedule.Unprotected):  "unprotected writes", problemKindOf(schedule.Gap): "a gap in the backup log",
 }
 
 // problemKindOf returns the kind of node problem that corresponds to a backup warning. The monitor
@@ -155,7 +156,8 @@ func (w *backupWatcher) warnUnproven(st *state.State, now time.Time) {
 	if more := len(names) - unprovenNamesMax; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
-	s.log.Warn("databases without a recent proven backup", "databases", text, "hint", "create a backup task, or set Backup.WarnAfterInHrs=0")
+	s.log.Warn("databases without a recent proven backup", "databases", text,
+		"hint", "create a backup task, or set Backup.WarnAfterInHrs=0")
 	s.events.Add(eventlog.Event{
 		Kind: eventlog.TaskEvent, Severity: eventlog.Warning, Node: s.cluster.Tag(),
 		Text: "Databases without a recent proven backup: " + text,
@@ -170,6 +172,7 @@ func (s *Service) isUnproven(status Status, now time.Time) bool {
 		return !t.Task.Task.Paused && now.Sub(t.CreatedAt) < s.config.Backup.WarnAfter
 	}
 	return slices.ContainsFunc(status.Warnings, func(w schedule.Warning) bool {
-		return w.Kind == schedule.NoSchedule || w.Kind == schedule.NotProven && !(status.LastProven.IsZero() && slices.ContainsFunc(status.Tasks, isNew))
+		return w.Kind == schedule.NoSchedule ||
+			w.Kind == schedule.NotProven && !(status.LastProven.IsZero() && slices.ContainsFunc(status.Tasks, isNew))
 	})
 }

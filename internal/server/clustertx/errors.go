@@ -34,7 +34,8 @@ func (e *PendingError) Kind() fault.Kind { return fault.Of(e.Cause) }
 func (e *PendingError) Unwrap() error { return e.Cause }
 
 func (e *PendingError) Error() string {
-	return fmt.Sprintf("cluster-wide transaction %d is committed but not applied to database %q on this node yet: %v", e.Index, e.Name, e.Cause)
+	return fmt.Sprintf("cluster-wide transaction %d is committed but not applied to database %q on this node yet: %v",
+		e.Index, e.Name, e.Cause)
 }
 
 // LogBehindError reports a database that contains cluster-wide transactions from beyond the end of
@@ -59,5 +60,6 @@ type IncompleteReplicaError struct{ Name, Tag string }
 func (e *IncompleteReplicaError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *IncompleteReplicaError) Error() string {
-	return fmt.Sprintf("the replica of database %q on node %s is still being filled, and cannot serve cluster-wide sessions: ask another node", e.Name, e.Tag)
+	return fmt.Sprintf("the replica of database %q on node %s is still being filled, and cannot serve cluster-wide sessions: ask another node",
+		e.Name, e.Tag)
 }

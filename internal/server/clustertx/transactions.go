@@ -283,7 +283,8 @@ func (s *Service) applyAndConfirm(ctx context.Context, d *state.Database, oldest
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
 	db, err := s.DatabaseAt(ctx, d.Name, s.cluster.State().Index)
-	if errors.As(err, new(*replica.DisabledError)) || errors.As(err, new(*replica.CompactingError)) || errors.As(err, new(*replica.LoadError)) {
+	if errors.As(err, new(*replica.DisabledError)) || errors.As(err, new(*replica.CompactingError)) ||
+		errors.As(err, new(*replica.LoadError)) {
 		return nil // the transactions wait until the database opens; the cause was reported earlier
 	}
 	if err != nil {
@@ -293,7 +294,9 @@ func (s *Service) applyAndConfirm(ctx context.Context, d *state.Database, oldest
 	if err != nil || uint64(last) < oldest || db.GroupID() != d.ID || s.cluster.HoldsTransactions(d.ID) {
 		return err
 	}
-	_, err = s.node.ProposeValues(ctx, "", values.ConfirmTransactions{Name: d.Name, DatabaseID: d.ID, Tag: s.cluster.Tag(), Index: uint64(last)})
+	_, err = s.node.ProposeValues(ctx, "", values.ConfirmTransactions{
+		Name: d.Name, DatabaseID: d.ID, Tag: s.cluster.Tag(), Index: uint64(last),
+	})
 	return err
 }
 

@@ -49,7 +49,9 @@ func certificateSettings() []Setting {
 		return Setting{Key: key, Class: Loud, Type: Text, Doc: doc, store: func(c *Config, v value) { *at(&c.Certificates) = v.text }}
 	}
 	list := func(key, doc string, at func(*Certificates) *[]string) Setting {
-		return Setting{Key: key, Class: Loud, Type: Text, Doc: doc, store: func(c *Config, v value) { *at(&c.Certificates) = splitList(v.text) }}
+		return Setting{
+			Key: key, Class: Loud, Type: Text, Doc: doc, store: func(c *Config, v value) { *at(&c.Certificates) = splitList(v.text) },
+		}
 	}
 	exec := func(name, doc string, at func(*Certificates) *subprocess.Program) []Setting {
 		return []Setting{
@@ -60,7 +62,10 @@ func certificateSettings() []Setting {
 	return slices.Concat(
 		[]Setting{
 			text(prefix+"Path", "PFX or PEM file with a [server certificate](certificates.md) and its key. Reloaded when it changes.", func(c *Certificates) *string { return &c.Path }),
-			{Key: prefix + "Password", Class: Loud, Type: Secret, Doc: "Password of the PFX file.", store: func(c *Config, v value) { c.Certificates.Password = v.text }},
+			{
+				Key: prefix + "Password", Class: Loud, Type: Secret, Doc: "Password of the PFX file.",
+				store: func(c *Config, v value) { c.Certificates.Password = v.text },
+			},
 		},
 		exec("Password", "Program that prints that password.", func(c *Certificates) *subprocess.Program { return &c.PasswordProgram }),
 		exec("Load", "Program that prints a server certificate and its key. Runs at startup and every hour.", func(c *Certificates) *subprocess.Program { return &c.Load }),
@@ -69,10 +74,13 @@ func certificateSettings() []Setting {
 		exec("Dns", "Program that sets and removes TXT records for ACME (DNS-01).", func(c *Certificates) *subprocess.Program { return &c.ACME.Hook }),
 		[]Setting{
 			{
-				Key: prefix + "Exec.TimeoutInSec", Class: Loud, Type: Int, Unit: Seconds, Default: "30", Min: 1, Max: 86_400, Doc: "Timeout for each of these programs.",
+				Key: prefix + "Exec.TimeoutInSec", Class: Loud, Type: Int, Unit: Seconds, Default: "30", Min: 1,
+				Max: 86_400, Doc: "Timeout for each of these programs.",
 				store: func(c *Config, v value) {
 					certs := &c.Certificates
-					for _, p := range []*subprocess.Program{&certs.PasswordProgram, &certs.Load, &certs.Renew, &certs.Change, &certs.ACME.Hook} {
+					for _, p := range []*subprocess.Program{
+						&certs.PasswordProgram, &certs.Load, &certs.Renew, &certs.Change, &certs.ACME.Hook,
+					} {
 						p.Timeout = v.duration()
 					}
 				},
@@ -80,7 +88,8 @@ func certificateSettings() []Setting {
 			list(prefix+"Dns.Resolvers", "IP addresses of DNS servers that must all have a TXT record before the authority checks it, separated by `;`. Default: the system's resolver.",
 				func(c *Certificates) *[]string { return &c.ACME.Resolvers }),
 			{
-				Key: prefix + "Dns.TimeoutInSec", Class: Loud, Type: Int, Unit: Seconds, Default: "120", Min: 1, Max: 600, Doc: "How long one attempt waits for these records.",
+				Key: prefix + "Dns.TimeoutInSec", Class: Loud, Type: Int, Unit: Seconds, Default: "120", Min: 1,
+				Max: 600, Doc: "How long one attempt waits for these records.",
 				store: func(c *Config, v value) { c.Certificates.ACME.DNSTimeout = v.duration() },
 			},
 			{
@@ -102,7 +111,8 @@ func certificateSettings() []Setting {
 				Doc: "IANA names of the cipher suites for TLS 1.2, separated by `;`. Default: all with ECDHE and AEAD. Those of TLS 1.3 are always enabled; list only them to disable TLS 1.2.",
 			},
 			{
-				Key: "Security.DisableHsts", Class: Local, Type: Bool, Default: "false", Doc: "Do not send the Strict-Transport-Security header.",
+				Key: "Security.DisableHsts", Class: Local, Type: Bool, Default: "false",
+				Doc:   "Do not send the Strict-Transport-Security header.",
 				store: func(c *Config, v value) { c.Certificates.NoHSTS = v.flag },
 			},
 			{
@@ -111,7 +121,8 @@ func certificateSettings() []Setting {
 				store: func(c *Config, v value) { c.SecretsDir = v.text },
 			},
 			{
-				Key: "Outgoing.AllowLoopback", Class: Loud, Type: Bool, Default: "false", Doc: "Allow outgoing connections, such as those to a webhook or an ACME server, to loopback addresses.",
+				Key: "Outgoing.AllowLoopback", Class: Loud, Type: Bool, Default: "false",
+				Doc:   "Allow outgoing connections, such as those to a webhook or an ACME server, to loopback addresses.",
 				store: func(c *Config, v value) { c.Outgoing.AllowLoopback = v.flag },
 			},
 			{
@@ -158,7 +169,8 @@ func (c *Config) completeCertificates() error {
 		certs.ACME.Names = []string{u.Hostname()}
 	}
 	if len(certs.ACME.Names) == 0 {
-		return c.unsupportedError("Setup.Mode", "a public certificate needs a DNS name: set PublicServerUrl or Security.Certificate.LetsEncrypt.Names")
+		return c.unsupportedError("Setup.Mode",
+			"a public certificate needs a DNS name: set PublicServerUrl or Security.Certificate.LetsEncrypt.Names")
 	}
 	if _, _, err := net.SplitHostPort(certs.ACME.HTTPAddress); err != nil && certs.ACME.HTTPAddress != "" {
 		return c.invalidError("Security.Certificate.LetsEncrypt.HttpAddress", "an address with a port, such as :80")

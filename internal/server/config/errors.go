@@ -84,7 +84,8 @@ func (e *ExposureError) Error() string {
 	fmt.Fprintf(&b, "%s=%s (%s) %s, and this server has no authentication: anyone there could read, change and delete all data. ",
 		e.Key, e.URL, e.Origin, e.Reason)
 	if e.Allowed == AccessNone {
-		fmt.Fprintf(&b, "Security.UnsecuredAccessAllowed=None allows no address without authentication; set it to %s to allow this one", e.Needed)
+		fmt.Fprintf(&b, "Security.UnsecuredAccessAllowed=None allows no address without authentication; set it to %s to allow this one",
+			e.Needed)
 		return b.String()
 	}
 	fmt.Fprintf(&b, "Start it with --secure and an https address, bind %s to http://127.0.0.1:8080 or another loopback address, or, if that network is protected by other means, "+

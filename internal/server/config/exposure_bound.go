@@ -20,5 +20,8 @@ func (c Config) CheckBound(b BoundAddress) error {
 	if c.UnsecuredAccess.Permits(b.Addr.Addr()) {
 		return nil
 	}
-	return &ExposureError{Key: b.Key, URL: b.String(), Origin: c.Origin(b.Key), Reason: describeExposure(b.Addr.Addr()), Allowed: c.UnsecuredAccess, Needed: b.Exposure()}
+	return &ExposureError{
+		Key: b.Key, URL: b.String(), Origin: c.Origin(b.Key), Reason: describeExposure(b.Addr.Addr()),
+		Allowed: c.UnsecuredAccess, Needed: b.Exposure(),
+	}
 }

@@ -27,7 +27,8 @@ func (c Config) checkProduction() error {
 	origin := c.Origin("Security.Production")
 	mode := "Security.Production is set (" + origin.String() + "), and "
 	if c.HasPlainURL() && origin.Source != EmbeddingProgram {
-		return c.unsupportedError("ServerUrl", mode+"an http address gives full access without authentication: start the server with --secure and https addresses only")
+		return c.unsupportedError("ServerUrl",
+			mode+"an http address gives full access without authentication: start the server with --secure and https addresses only")
 	}
 	for e := range c.Entries() {
 		for _, d := range developmentOnly {

@@ -58,7 +58,8 @@ func ParseSettings(settings map[string]string) (Config, error) {
 	}
 	c, _, err := p.finish()
 	if c.Embedded = true; err == nil && c.Secured() {
-		err = c.unsupportedError("ServerUrl", "an embedded node does not listen, so it cannot be secured: serve its handler behind your own TLS and authentication")
+		err = c.unsupportedError("ServerUrl",
+			"an embedded node does not listen, so it cannot be secured: serve its handler behind your own TLS and authentication")
 	}
 	return c, err
 }
@@ -162,7 +163,10 @@ func (p *parser) set(c *Config, s *Setting) error {
 }
 
 func (s *Setting) entry(g rawSetting) Entry {
-	return Entry{Key: s.Key, Value: s.redact(g.text), Default: s.Default, Origin: g.origin, Doc: s.Doc, Effect: s.Effect, Class: s.class(), PerDatabase: s.PerDatabase}
+	return Entry{
+		Key: s.Key, Value: s.redact(g.text), Default: s.Default, Origin: g.origin, Doc: s.Doc, Effect: s.Effect,
+		Class: s.class(), PerDatabase: s.PerDatabase,
+	}
 }
 
 // unsupportedReason returns why this version rejects g, or "" if it accepts g.
@@ -199,7 +203,10 @@ func Redact(key, value string) string {
 	if key = strings.ToLower(key); key == "security.apikeys.allowhttp" { // a boolean, despite its name
 		return value
 	}
-	for _, secret := range [...]string{"password", "passphrase", "credential", "privatekey", "accountkey", "encryptionkey", "secret", "token", "apikey", "accesskey", "connectionstring", "master.key"} {
+	for _, secret := range [...]string{
+		"password", "passphrase", "credential", "privatekey", "accountkey", "encryptionkey", "secret", "token", "apikey",
+		"accesskey", "connectionstring", "master.key",
+	} {
 		if value != "" && strings.Contains(strings.ReplaceAll(key, "_", ""), secret) {
 			return "***"
 		}

@@ -48,7 +48,9 @@ func TestParse_DefaultsAreSafeAndLocal(t *testing.T) {
 		t.Errorf("Storage = %+v, want %+v", c.Storage, want)
 	}
 	c.Cluster.Observer = config.Observer{} // docs/settings.md pins these defaults
-	if want := (config.Cluster{ElectionTimeout: 300 * time.Millisecond, OperationTimeout: 15 * time.Second, CommandBytesMax: 128 << 20, ValueExpirationInterval: time.Minute}); c.Cluster != want {
+	if want := (config.Cluster{
+		ElectionTimeout: 300 * time.Millisecond, OperationTimeout: 15 * time.Second, CommandBytesMax: 128 << 20, ValueExpirationInterval: time.Minute,
+	}); c.Cluster != want {
 		t.Errorf("Cluster = %+v, want %+v", c.Cluster, want)
 	}
 	if got := c.Origin("DataDir"); got != (config.Origin{}) {
@@ -261,7 +263,10 @@ func TestParse_MemoryLimitsAreAutomaticUnlessSet(t *testing.T) {
 }
 
 func TestParse_AllowedHosts(t *testing.T) {
-	c, _, err := config.Parse([]string{"--Security.AllowedHosts= db.example ;proxy", "--ServerUrl=http://here.example:1", "--PublicServerUrl=http://there.example"}, nil, nil)
+	c, _, err := config.Parse([]string{
+		"--Security.AllowedHosts= db.example ;proxy", "--ServerUrl=http://here.example:1", "--PublicServerUrl=http://there.example",
+	},
+		nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,8 @@ func (p *parser) warnSecretArguments(arguments []rawSetting) {
 		variable := "ROOKERY_" + strings.ReplaceAll(g.key, ".", "_")
 		p.warnings = append(p.warnings, Warning{
 			Key: g.key, Origin: g.origin,
-			Text: "is a secret, and other users of this machine can read the arguments of a process: set it in the environment (" + variable +
+			Text: "is a secret, and other users of this machine can read the arguments of a process: set it in the environment (" +
+				variable +
 				"), or in a settings file that only you can read (--config-path FILE)",
 		})
 	}

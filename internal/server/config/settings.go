@@ -9,8 +9,10 @@ import (
 // settings returns the table of all settings that this server knows. Start reading here. Active
 // settings come first.
 func settings() []Setting {
-	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(), observerSettings(), consistencySettings(), logSettings(),
-		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(), auditSettings(), backupSettings(), etlSettings(), licenseSettings(), acceptedSettings())
+	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(),
+		observerSettings(), consistencySettings(), logSettings(),
+		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(),
+		auditSettings(), backupSettings(), etlSettings(), licenseSettings(), acceptedSettings())
 }
 
 func serverSettings() []Setting {
@@ -46,9 +48,10 @@ func serverSettings() []Setting {
 			store: func(c *Config, v value) { c.RunInMemory = v.flag },
 		},
 		{
-			Key: "Setup.Mode", Class: Loud, Type: Choice, Default: "None", Choices: []string{"None", "Initial", "LetsEncrypt", "Secured", "Unsecured"},
-			Doc:   "`Secured`, or `rookery serve --secure`, requires TLS, and makes `https://0.0.0.0:8080` the default address. `LetsEncrypt` also orders a [public certificate](certificates.md), and agrees to the authority's terms of service. There is no setup wizard: `None`, `Initial` and `Unsecured` all start the server directly.",
-			store: func(c *Config, v value) { c.Security.Required = v.text == "Secured" },
+			Key: "Setup.Mode", Class: Loud, Type: Choice, Default: "None",
+			Choices: []string{"None", "Initial", "LetsEncrypt", "Secured", "Unsecured"},
+			Doc:     "`Secured`, or `rookery serve --secure`, requires TLS, and makes `https://0.0.0.0:8080` the default address. `LetsEncrypt` also orders a [public certificate](certificates.md), and agrees to the authority's terms of service. There is no setup wizard: `None`, `Initial` and `Unsecured` all start the server directly.",
+			store:   func(c *Config, v value) { c.Security.Required = v.text == "Secured" },
 		},
 		{
 			Key: "Databases.MaxConcurrentLoads", Class: Local, Type: Int, Default: "8", Min: 1, Max: 1024,
@@ -88,12 +91,14 @@ func serverSettings() []Setting {
 func storageSettings() []Setting {
 	return []Setting{
 		{
-			Key: "Storage.CompressTxAboveSizeInKb", Class: Local, Type: Int, Unit: Kibibytes, Default: "4", Min: 1, Max: 1 << 20, PerDatabase: true,
+			Key: "Storage.CompressTxAboveSizeInKb", Class: Local, Type: Int, Unit: Kibibytes, Default: "4", Min: 1,
+			Max: 1 << 20, PerDatabase: true,
 			Doc:   "Transactions larger than this are compressed in the journal. Higher values use more disk space, lower values more CPU.",
 			store: func(c *Config, v value) { c.Storage.CompressAboveBytes = int(v.scaled) },
 		},
 		{
-			Key: "Storage.TimeToSyncAfterFlushInSec", Class: Local, Type: Int, Unit: Seconds, Default: "30", Min: 1, Max: 3600, PerDatabase: true,
+			Key: "Storage.TimeToSyncAfterFlushInSec", Class: Local, Type: Int, Unit: Seconds, Default: "30", Min: 1,
+			Max: 3600, PerDatabase: true,
 			Doc:   "Maximum time between a flush to the data file and its sync. Higher values keep more journals and slow down recovery.",
 			store: func(c *Config, v value) { c.Storage.SyncInterval = v.duration() },
 		},
@@ -103,12 +108,14 @@ func storageSettings() []Setting {
 			store: func(c *Config, v value) { c.Storage.NoMapping = v.flag },
 		},
 		{
-			Key: "Storage.SlowIoInMs", Class: Local, Type: Int, Unit: Milliseconds, Default: "1000", Min: 1, Max: 3_600_000, PerDatabase: true,
+			Key: "Storage.SlowIoInMs", Class: Local, Type: Int, Unit: Milliseconds, Default: "1000", Min: 1,
+			Max: 3_600_000, PerDatabase: true,
 			Doc:   "Disk writes and syncs that take longer are logged, counted and reported as a performance hint.",
 			store: func(c *Config, v value) { c.Storage.SlowIOThreshold = v.duration() },
 		},
 		{
-			Key: "Storage.MaxHeldBackInMb", Class: Local, Type: Int, Unit: Mebibytes, Default: "512", Min: 16, Max: 1 << 20, PerDatabase: true,
+			Key: "Storage.MaxHeldBackInMb", Class: Local, Type: Int, Unit: Mebibytes, Default: "512", Min: 16,
+			Max: 1 << 20, PerDatabase: true,
 			Doc: "While a client reads a long response or an open snapshot, the journals of newer writes stay on the disk. A reader that holds back more than this " +
 				"is ended, and one that holds back 1/16 of it if the disk is full.",
 			store: func(c *Config, v value) { c.Storage.RetainedBytesMax = v.scaled },
@@ -127,7 +134,8 @@ func clusterSettings() []Setting {
 	}
 	return []Setting{
 		{
-			Key: "Cluster.ElectionTimeoutInMs", Class: Silent, Type: Int, Unit: Milliseconds, Default: "300", Min: 10, Max: 600_000, mustMatchOnJoin: true,
+			Key: "Cluster.ElectionTimeoutInMs", Class: Silent, Type: Int, Unit: Milliseconds, Default: "300", Min: 10,
+			Max: 600_000, mustMatchOnJoin: true,
 			Doc:   "How long a node waits for the leader before it starts an election. A node with another value cannot join. Use 3000 to 5000 across regions.",
 			store: func(c *Config, v value) { c.Cluster.ElectionTimeout = v.duration() },
 		},
@@ -154,7 +162,8 @@ func clusterSettings() []Setting {
 		ms("Cluster.OnErrorDelayTimeInMs", "5000", "Delay before reconnecting to a failed node."),
 		ms("Cluster.TcpTimeoutInMs", "15000", "Idle timeout for connections between nodes."),
 		{
-			Key: "Cluster.CompareExchangeExpiredDeleteFrequencyInSec", Class: Silent, Type: Int, Unit: Seconds, Default: "60", Min: 0, Max: 31_536_000,
+			Key: "Cluster.CompareExchangeExpiredDeleteFrequencyInSec", Class: Silent, Type: Int, Unit: Seconds,
+			Default: "60", Min: 0, Max: 31_536_000,
 			Doc:   "How often expired compare-exchange values are removed; 0 never removes them.",
 			store: func(c *Config, v value) { c.Cluster.ValueExpirationInterval = v.duration() },
 		},

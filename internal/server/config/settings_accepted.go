@@ -17,7 +17,8 @@ func securitySettings() []Setting {
 		},
 		{Key: "Security.AuditLog.Compress", Type: Bool, Default: "false", Doc: "Compress audit logs.", Effect: NotImplemented},
 		{
-			Key: "Security.DisableHttpsRedirection", Class: Local, Type: Bool, Default: "false", Doc: "Do not redirect browsers that use http on an https port.",
+			Key: "Security.DisableHttpsRedirection", Class: Local, Type: Bool, Default: "false",
+			Doc:   "Do not redirect browsers that use http on an https port.",
 			store: func(c *Config, v value) { c.Security.NoRedirect = v.flag },
 		},
 	}

@@ -25,7 +25,8 @@ func auditSettings() []Setting {
 			store: func(c *Config, v value) { c.Audit.KeepFor = v.duration() },
 		},
 		{
-			Key: "Security.AuditLog.RetentionSizeInMb", Class: Local, Type: Int, Unit: Mebibytes, Default: "1024", Min: 1, Max: math.MaxInt32,
+			Key: "Security.AuditLog.RetentionSizeInMb", Class: Local, Type: Int, Unit: Mebibytes, Default: "1024",
+			Min: 1, Max: math.MaxInt32,
 			Doc:   "Maximum size of the audit log. Above it, the oldest files are deleted.",
 			store: func(c *Config, v value) { c.Audit.KeepBytes = v.scaled },
 		},

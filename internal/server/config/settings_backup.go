@@ -44,7 +44,8 @@ func backupSettings() []Setting {
 			store: func(c *Config, v value) { c.Backup.BytesPerSecond = v.scaled },
 		},
 		{
-			Key: "Backup.HeldLogMaxInMb", Class: Local, Type: Int, Unit: Mebibytes, Default: "10240", Min: 1, Max: math.MaxInt32, lenient: true,
+			Key: "Backup.HeldLogMaxInMb", Class: Local, Type: Int, Unit: Mebibytes, Default: "10240", Min: 1,
+			Max: math.MaxInt32, lenient: true,
 			Doc:   "Maximum size of the journals that a database keeps for an unreachable backup target. Above it, the continuous log gets a gap.",
 			store: func(c *Config, v value) { c.Backup.HeldLogBytesMax = v.scaled },
 		},

@@ -35,12 +35,14 @@ func etlSettings() []Setting {
 			store: func(c *Config, v value) { c.ETL.BatchBytesMax = int(v.scaled) },
 		},
 		{
-			Key: "Etl.ExtractAndTransformTimeoutInSec", Class: Local, Type: Int, Unit: Seconds, Default: "30", Min: 1, Max: day, lenient: true,
+			Key: "Etl.ExtractAndTransformTimeoutInSec", Class: Local, Type: Int, Unit: Seconds, Default: "30", Min: 1,
+			Max: day, lenient: true,
 			Doc:   "Maximum time to read and transform one batch. Then it is sent as it is.",
 			store: func(c *Config, v value) { c.ETL.TransformTimeMax = time.Duration(v.scaled) },
 		},
 		{
-			Key: "Etl.MaxFallbackTimeInSec", Class: Local, Type: Int, Unit: Seconds, Default: "900", Min: 1, Max: math.MaxInt32, lenient: true,
+			Key: "Etl.MaxFallbackTimeInSec", Class: Local, Type: Int, Unit: Seconds, Default: "900", Min: 1,
+			Max: math.MaxInt32, lenient: true,
 			Doc:   "Maximum wait before the next try while a destination fails. The wait starts at 1 second and doubles.",
 			store: func(c *Config, v value) { c.ETL.BackoffMax = time.Duration(v.scaled) },
 		},
@@ -50,7 +52,8 @@ func etlSettings() []Setting {
 			store: func(c *Config, v value) { c.ETL.FailedThreshold = parseFraction(v.text, 0.9) },
 		},
 		{
-			Key: "Etl.Raven.LoadRequestTimeoutInSec", Class: Local, Type: Int, Unit: Seconds, Default: "300", Min: 1, Max: day, lenient: true,
+			Key: "Etl.Raven.LoadRequestTimeoutInSec", Class: Local, Type: Int, Unit: Seconds, Default: "300", Min: 1,
+			Max: day, lenient: true,
 			Doc:   "Timeout of a request to another database, for tasks without `LoadRequestTimeoutInSec`.",
 			store: func(c *Config, v value) { c.ETL.LoadTimeoutSeconds = int(v.number) },
 		},

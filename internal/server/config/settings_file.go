@@ -17,7 +17,9 @@ func readSettingsFile(path string, readFile func(string) ([]byte, error)) ([]raw
 		return nil, &FileError{Path: path, Cause: err}
 	}
 	if len(text) > fileBytesMax {
-		return nil, &FileError{Path: path, Cause: fmt.Errorf("has %d bytes, more than %d: is this the right file?", len(text), fileBytesMax)}
+		return nil, &FileError{
+			Path: path, Cause: fmt.Errorf("has %d bytes, more than %d: is this the right file?", len(text), fileBytesMax),
+		}
 	}
 	list, off, err := decodeSettings(text, Origin{Source: File, Name: path})
 	if err != nil {

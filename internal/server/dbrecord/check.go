@@ -264,6 +264,7 @@ func (c *checker) checkTopology(text json.RawMessage) {
 	c.result.ReplicationFactor = cmp.Or(c.ReplicationFactor, max(0, t.ReplicationFactor))
 	replicas := cmp.Or(len(t.Members), c.result.ReplicationFactor)
 	if wanted := max(c.ReplicationFactor, t.ReplicationFactor); wanted > replicas {
-		c.warnf("the replication factor is %d, not %d: Topology.Members takes precedence, then the parameter replicationFactor", replicas, wanted)
+		c.warnf("the replication factor is %d, not %d: Topology.Members takes precedence, then the parameter replicationFactor",
+			replicas, wanted)
 	}
 }

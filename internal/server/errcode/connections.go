@@ -14,22 +14,37 @@ import (
 
 // Errors that end a connection before its first request.
 var (
-	Unreachable = &Descriptor{"unreachable", fault.Unavailable, "The server is not running, or a firewall closes its port.", "check that the server runs and that the port is open"}
-	PlainOnTLS  = &Descriptor{"http-on-tls-port", fault.Invalid, "The URL begins with http://, and the port uses TLS.", "use https:// in the URL"}
-	TLSOnPlain  = &Descriptor{"tls-on-http-port", fault.Invalid, "The URL begins with https://, and the port does not use TLS.", "use the https port, or start the server with --secure"}
-	UnknownCA   = &Descriptor{
+	Unreachable = &Descriptor{
+		"unreachable", fault.Unavailable, "The server is not running, or a firewall closes its port.",
+		"check that the server runs and that the port is open",
+	}
+	PlainOnTLS = &Descriptor{
+		"http-on-tls-port", fault.Invalid, "The URL begins with http://, and the port uses TLS.", "use https:// in the URL",
+	}
+	TLSOnPlain = &Descriptor{
+		"tls-on-http-port", fault.Invalid, "The URL begins with https://, and the port does not use TLS.",
+		"use the https port, or start the server with --secure",
+	}
+	UnknownCA = &Descriptor{
 		"unknown-ca", fault.Forbidden, "The client does not trust the authority that signed the server's certificate.",
 		"give the client certificates/ca.pem from the server's data directory, or a PFX file of this cluster",
 	}
 	WrongName = &Descriptor{
-		"wrong-name", fault.Forbidden, "The server's certificate lacks the name or address in the URL.", "use one of its names, or add this one to Security.AllowedHosts and restart the server",
+		"wrong-name", fault.Forbidden, "The server's certificate lacks the name or address in the URL.",
+		"use one of its names, or add this one to Security.AllowedHosts and restart the server",
 	}
-	ServerExpired  = &Descriptor{"server-certificate-expired", fault.Forbidden, "The server's certificate was not renewed, or a clock is wrong.", "check the server's log and both clocks"}
+	ServerExpired = &Descriptor{
+		"server-certificate-expired", fault.Forbidden, "The server's certificate was not renewed, or a clock is wrong.",
+		"check the server's log and both clocks",
+	}
 	ServerRejected = &Descriptor{
 		"server-certificate-rejected", fault.Forbidden, "The client ended the handshake without naming the reason.",
 		"check that the client trusts certificates/ca.pem, and uses a name that the certificate has",
 	}
-	OldTLS = &Descriptor{"old-tls", fault.Invalid, "The client supports only old TLS versions or ciphers.", "use a client that supports TLS 1.2 with an AEAD cipher, or TLS 1.3"}
+	OldTLS = &Descriptor{
+		"old-tls", fault.Invalid, "The client supports only old TLS versions or ciphers.",
+		"use a client that supports TLS 1.2 with an AEAD cipher, or TLS 1.3",
+	}
 )
 
 var connectionCodes = []*Descriptor{Unreachable, PlainOnTLS, TLSOnPlain, UnknownCA, WrongName, ServerExpired, ServerRejected, OldTLS}
@@ -50,7 +65,8 @@ func FromDialError(address string, err error) error {
 		return WrongName.Errorf("%s: %s", address, strings.TrimPrefix(e.Error(), "x509: "))
 	}
 	if e, ok := errors.AsType[x509.CertificateInvalidError](err); ok && e.Reason == x509.Expired {
-		return ServerExpired.Errorf("the certificate of %s is valid from %s to %s", address, e.Cert.NotBefore.Format(time.RFC3339), e.Cert.NotAfter.Format(time.RFC3339))
+		return ServerExpired.Errorf("the certificate of %s is valid from %s to %s", address,
+			e.Cert.NotBefore.Format(time.RFC3339), e.Cert.NotAfter.Format(time.RFC3339))
 	}
 	return err
 }

@@ -6,38 +6,79 @@ const fixNewToken = "create a new token with rookery cluster token create"
 
 // Errors of a node that tries to join a secured cluster.
 var (
-	PortInUse    = &Descriptor{"port-in-use", fault.Unavailable, "Another program, or another node, listens on the port.", "stop it, or choose another port with --ServerUrl"}
-	TokenMissing = &Descriptor{
-		"token-missing", fault.Invalid, "A secured cluster only admits nodes that have a join token.", "run rookery cluster token create, and start the new node with the command that it prints",
+	PortInUse = &Descriptor{
+		"port-in-use", fault.Unavailable, "Another program, or another node, listens on the port.",
+		"stop it, or choose another port with --ServerUrl",
 	}
-	TokenMalformed         = &Descriptor{"token-malformed", fault.Invalid, "The join token was cut off or changed while it was copied.", "copy the whole line again"}
-	TokenUnknown           = &Descriptor{"token-unknown", fault.Forbidden, "The join token was revoked, or expired long ago.", fixNewToken}
-	TokenExpired           = &Descriptor{"token-expired", fault.Forbidden, "A join token lasts an hour, unless it was created with another duration.", fixNewToken}
-	TokenUsedUp            = &Descriptor{"token-used-up", fault.Forbidden, "The join token was limited to a number of nodes.", fixNewToken}
-	TokenOfOtherCluster    = &Descriptor{"token-of-another-cluster", fault.Forbidden, "The URL leads to another cluster, or to a server that only pretends to be this one.", "check that the URL and the token belong together"}
-	ClockSkew              = &Descriptor{"clock-skew", fault.Unavailable, "The clocks of two nodes differ by more than five minutes.", "synchronize both machines with a time server"}
+	TokenMissing = &Descriptor{
+		"token-missing", fault.Invalid, "A secured cluster only admits nodes that have a join token.",
+		"run rookery cluster token create, and start the new node with the command that it prints",
+	}
+	TokenMalformed = &Descriptor{
+		"token-malformed", fault.Invalid, "The join token was cut off or changed while it was copied.", "copy the whole line again",
+	}
+	TokenUnknown = &Descriptor{"token-unknown", fault.Forbidden, "The join token was revoked, or expired long ago.", fixNewToken}
+	TokenExpired = &Descriptor{
+		"token-expired", fault.Forbidden, "A join token lasts an hour, unless it was created with another duration.", fixNewToken,
+	}
+	TokenUsedUp         = &Descriptor{"token-used-up", fault.Forbidden, "The join token was limited to a number of nodes.", fixNewToken}
+	TokenOfOtherCluster = &Descriptor{
+		"token-of-another-cluster", fault.Forbidden,
+		"The URL leads to another cluster, or to a server that only pretends to be this one.",
+		"check that the URL and the token belong together",
+	}
+	ClockSkew = &Descriptor{
+		"clock-skew", fault.Unavailable, "The clocks of two nodes differ by more than five minutes.",
+		"synchronize both machines with a time server",
+	}
 	UnreachableFromCluster = &Descriptor{
-		"unreachable-from-cluster", fault.Unavailable, "A firewall or NAT hides the new node, or it announces an address that only works on its own machine.",
+		"unreachable-from-cluster", fault.Unavailable,
+		"A firewall or NAT hides the new node, or it announces an address that only works on its own machine.",
 		"open its port, or set its PublicServerUrl to an address that the other nodes can reach",
 	}
-	NotAMember   = &Descriptor{"not-a-member", fault.Unavailable, "The URL leads to a node that has not joined a cluster itself, or to another program.", "use the URL of a node that is in the cluster"}
-	HasDatabases = &Descriptor{"join-with-databases", fault.Invalid, "Only an empty node can join a cluster.", "let the other node join this one, or export the databases and join with an empty DataDir"}
-	OwnAuthority = &Descriptor{"join-with-own-authority", fault.Invalid, "The node was first started with --secure alone, which created a cluster of its own.", "join with an empty DataDir"}
+	NotAMember = &Descriptor{
+		"not-a-member", fault.Unavailable,
+		"The URL leads to a node that has not joined a cluster itself, or to another program.",
+		"use the URL of a node that is in the cluster",
+	}
+	HasDatabases = &Descriptor{
+		"join-with-databases", fault.Invalid, "Only an empty node can join a cluster.",
+		"let the other node join this one, or export the databases and join with an empty DataDir",
+	}
+	OwnAuthority = &Descriptor{
+		"join-with-own-authority", fault.Invalid,
+		"The node was first started with --secure alone, which created a cluster of its own.",
+		"join with an empty DataDir",
+	}
 )
 
-var joinCodes = []*Descriptor{PortInUse, TokenMissing, TokenMalformed, TokenUnknown, TokenExpired, TokenUsedUp, TokenOfOtherCluster, ClockSkew, UnreachableFromCluster, NotAMember, HasDatabases, OwnAuthority}
+var joinCodes = []*Descriptor{
+	PortInUse, TokenMissing, TokenMalformed, TokenUnknown, TokenExpired, TokenUsedUp, TokenOfOtherCluster, ClockSkew,
+	UnreachableFromCluster, NotAMember, HasDatabases, OwnAuthority,
+}
 
 const fixJoinAgain = "restart that node with --join and a new token"
 
 // Errors on a connection between two nodes.
 var (
 	NotANode = &Descriptor{
-		"not-a-node-certificate", fault.Forbidden, "A public, user or copied certificate was put in place of certificates/node.pem.", "delete certificates/node.pem on that node and restart it",
+		"not-a-node-certificate", fault.Forbidden,
+		"A public, user or copied certificate was put in place of certificates/node.pem.",
+		"delete certificates/node.pem on that node and restart it",
 	}
-	OtherCluster = &Descriptor{"node-of-another-cluster", fault.Forbidden, "An address now leads to a node of another cluster.", "check Cluster.Join and the addresses in rookery cluster status"}
-	NodeExpired  = &Descriptor{"node-certificate-expired", fault.Forbidden, "Nodes renew their own certificates, so a clock is wrong or a disk is full.", "check the clocks and the log of that node"}
-	NodeRetired  = &Descriptor{"node-authority-retired", fault.Forbidden, "The node was away when the cluster's authority was rotated with --now.", fixJoinAgain}
-	NodeRemoved  = &Descriptor{"node-removed", fault.Forbidden, "The node was removed from the cluster.", fixJoinAgain}
+	OtherCluster = &Descriptor{
+		"node-of-another-cluster", fault.Forbidden, "An address now leads to a node of another cluster.",
+		"check Cluster.Join and the addresses in rookery cluster status",
+	}
+	NodeExpired = &Descriptor{
+		"node-certificate-expired", fault.Forbidden,
+		"Nodes renew their own certificates, so a clock is wrong or a disk is full.",
+		"check the clocks and the log of that node",
+	}
+	NodeRetired = &Descriptor{
+		"node-authority-retired", fault.Forbidden, "The node was away when the cluster's authority was rotated with --now.", fixJoinAgain,
+	}
+	NodeRemoved = &Descriptor{"node-removed", fault.Forbidden, "The node was removed from the cluster.", fixJoinAgain}
 )
 
 var nodeCodes = []*Descriptor{NotANode, OtherCluster, NodeExpired, NodeRetired, NodeRemoved}

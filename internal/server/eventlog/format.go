@@ -52,7 +52,8 @@ func appendSlot(dst []byte, e *Event) []byte {
 // decodeSlot decodes a slot of slotBytes bytes. It returns false if the slot is empty, torn,
 // corrupt or has another format version.
 func decodeSlot(slot []byte) (Event, bool) {
-	if slot[formatOffset] != formatVersion || binary.LittleEndian.Uint32(slot[checksumOffset:]) != crc32.Checksum(slot[formatOffset:], castagnoli) {
+	if slot[formatOffset] != formatVersion ||
+		binary.LittleEndian.Uint32(slot[checksumOffset:]) != crc32.Checksum(slot[formatOffset:], castagnoli) {
 		return Event{}, false
 	}
 	var texts [textCount]string

@@ -145,7 +145,8 @@ func (l *Log) List(q Query) ([]Event, Status) {
 }
 
 func (q *Query) matches(e *Event) bool {
-	return !e.At.Before(q.Since) && (len(q.Kinds) == 0 || slices.Contains(q.Kinds, e.Kind)) && (q.Severity == "" || q.Severity == e.Severity) &&
+	return !e.At.Before(q.Since) && (len(q.Kinds) == 0 || slices.Contains(q.Kinds, e.Kind)) &&
+		(q.Severity == "" || q.Severity == e.Severity) &&
 		(q.Node == "" || strings.EqualFold(q.Node, e.Node)) && (q.Database == "" || strings.EqualFold(q.Database, e.Database)) &&
 		(q.Text == "" || strings.Contains(strings.ToLower(e.Text), q.Text))
 }

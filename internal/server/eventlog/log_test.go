@@ -208,7 +208,10 @@ func TestFormat_IsAsDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, at := range map[string]int{"checksum": checksumOffset, "format": formatOffset, "number": numberOffset, "time": timeOffset, "term": termOffset, "count": countOffset, "texts": textsOffset} {
+	for name, at := range map[string]int{
+		"checksum": checksumOffset, "format": formatOffset, "number": numberOffset, "time": timeOffset,
+		"term": termOffset, "count": countOffset, "texts": textsOffset,
+	} {
 		if row := fmt.Sprintf("| %d | %s |", at, name); !strings.Contains(string(page), row) {
 			t.Errorf("the page lacks %q", row)
 		}
@@ -227,7 +230,8 @@ func FuzzDecodeSlot(f *testing.F) {
 		if !ok {
 			return
 		}
-		if all := string(e.Kind) + string(e.Severity) + e.Node + e.Database + e.Text; !utf8.ValidString(all) || strings.ContainsAny(all, "\x00\n\r\x1b\u009b\u202e") {
+		if all := string(e.Kind) + string(e.Severity) + e.Node + e.Database + e.Text; !utf8.ValidString(all) ||
+			strings.ContainsAny(all, "\x00\n\r\x1b\u009b\u202e") {
 			t.Errorf("not printable: %q", all)
 		}
 		if again, ok := decodeSlot(appendSlot(nil, &e)); !ok || again != e {

@@ -41,7 +41,8 @@ func ParseToken(text string) (t Token, err error) {
 	rest, ok := strings.CutPrefix(strings.ToLower(strings.TrimSpace(text)), tokenPrefix)
 	raw, err := tokenEncoding.DecodeString(strings.Replace(rest, "-", "", 1))
 	if !ok || err != nil || len(raw) != authorityBytes+secretBytes+checksumBytes {
-		return t, errcode.TokenMalformed.Errorf("a join token is %q and two groups of 32 characters, and this one has %d characters in all", tokenPrefix, len(text))
+		return t, errcode.TokenMalformed.Errorf("a join token is %q and two groups of 32 characters, and this one has %d characters in all",
+			tokenPrefix, len(text))
 	}
 	copy(t.authority[:], raw)
 	copy(t.secret[:], raw[authorityBytes:])
@@ -53,7 +54,8 @@ func ParseToken(text string) (t Token, err error) {
 
 // Text returns the token as the secret string that is given to the user.
 func (t Token) Text() string {
-	return tokenPrefix + tokenEncoding.EncodeToString(t.authority[:]) + "-" + tokenEncoding.EncodeToString(slices.Concat(t.secret[:], t.sum()[:checksumBytes]))
+	return tokenPrefix + tokenEncoding.EncodeToString(t.authority[:]) + "-" +
+		tokenEncoding.EncodeToString(slices.Concat(t.secret[:], t.sum()[:checksumBytes]))
 }
 
 // String returns a masked form, which keeps the token out of logs.

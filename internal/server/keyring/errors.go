@@ -167,5 +167,6 @@ type ReadOnlySourceError struct{ Source string }
 func (*ReadOnlySourceError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ReadOnlySourceError) Error() string {
-	return fmt.Sprintf("the master key comes from %s, which cannot be written: admit the new key (--to FILE), change it there, then settle (--finish)", e.Source)
+	return fmt.Sprintf("the master key comes from %s, which cannot be written: admit the new key (--to FILE), change it there, then settle (--finish)",
+		e.Source)
 }

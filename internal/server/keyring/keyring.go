@@ -175,7 +175,10 @@ func (f *keyFile) unwrap(key *[crypt.KeyBytes]byte, m *masterKey, db Database) e
 	s := &f.slots[i]
 	defer m.key.Close()
 	if !crypt.Unwrap(key, m.key.Open(), &s.nonce, s.wrapped[:], f.associatedData(path.Base(db.Dir))) {
-		return &KeyFileError{Name: db.Name, What: fmt.Sprintf("it does not open: it is damaged, or was made for another directory than %q", path.Base(db.Dir))}
+		return &KeyFileError{
+			Name: db.Name, What: fmt.Sprintf("it does not open: it is damaged, or was made for another directory than %q",
+				path.Base(db.Dir)),
+		}
 	}
 	return nil
 }

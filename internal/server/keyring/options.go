@@ -49,7 +49,8 @@ type Database struct {
 }
 
 func (o *Options) check() {
-	invariant.Assert(o.FS != nil && o.Databases != "" && o.Random != nil && o.Now != nil, "keyring.Options needs FS, Databases, Random and Now")
+	invariant.Assert(o.FS != nil && o.Databases != "" && o.Random != nil && o.Now != nil,
+		"keyring.Options needs FS, Databases, Random and Now")
 	if o.Master.FS == nil {
 		o.Master.FS = o.FS
 	}

@@ -21,7 +21,8 @@ func TestHandler_RetainsLinesBelowForwardingLevel(t *testing.T) {
 	if lost != 0 || len(lines) != 3 || !strings.HasSuffix(lines[0].Text, "level=INFO msg=two node=A disk.bytes=7") || len(lines[2].Text) > 2048 {
 		t.Errorf("retained: %v", lines)
 	}
-	if got := out.String(); strings.Contains(got, "two") || !strings.Contains(got, "msg=three node=A") || !strings.Contains(got, "four") || b.Level() != slog.LevelInfo {
+	if got := out.String(); strings.Contains(got, "two") || !strings.Contains(got, "msg=three node=A") ||
+		!strings.Contains(got, "four") || b.Level() != slog.LevelInfo {
 		t.Errorf("written: %s", got)
 	}
 }

@@ -38,5 +38,7 @@ func (s *Service) AwaitMembers(ctx context.Context, name string, at changevector
 	if err != nil {
 		return 0, err
 	}
-	return rep.Links.Await(ctx, at, n, func(tag string) bool { return slices.Contains(replica.ConfirmingNodes(&rep.Latest().Topology), tag) })
+	return rep.Links.Await(ctx, at, n, func(tag string) bool {
+		return slices.Contains(replica.ConfirmingNodes(&rep.Latest().Topology), tag)
+	})
 }

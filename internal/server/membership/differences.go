@@ -13,7 +13,8 @@ import (
 // an event when they begin to differ, and reports when they agree again.
 func (s *Service) RunComparison(ctx context.Context) {
 	if allowed, version := s.config.Cluster.VersionMax, s.cluster.State().ClusterVersion(); allowed > 0 && allowed < version {
-		s.log.Warn("the cluster version is above Cluster.MaximalAllowedClusterVersion already, and cannot be lowered", "version", version, "allowed", allowed)
+		s.log.Warn("the cluster version is above Cluster.MaximalAllowedClusterVersion already, and cannot be lowered",
+			"version", version, "allowed", allowed)
 	}
 	var differences []cluster.Difference
 	var upgrade string
@@ -39,7 +40,9 @@ func (s *Service) reportDifferences(before []cluster.Difference) []cluster.Diffe
 		same := func(other cluster.Difference) bool { return other.Key == d.Key }
 		if slices.IndexFunc(before, same) == i && !slices.ContainsFunc(current, same) {
 			s.log.Info("a setting is the same on all nodes again", "setting", d.Key)
-			s.events.Add(eventlog.Event{Kind: eventlog.SettingsEvent, Severity: eventlog.Good, Text: fmt.Sprintf("%s is the same on all nodes again", d.Key)})
+			s.events.Add(eventlog.Event{
+				Kind: eventlog.SettingsEvent, Severity: eventlog.Good, Text: fmt.Sprintf("%s is the same on all nodes again", d.Key),
+			})
 		}
 	}
 	return current

@@ -22,7 +22,9 @@ import (
 func (s *Service) Drain(ctx context.Context, requestID, tag string, moveReplicas bool) error {
 	st := s.cluster.State()
 	if _, ok := st.Node(tag); ok && !slices.ContainsFunc(st.Nodes, func(n state.Node) bool { return n.Tag != tag && !n.Draining }) {
-		return &MaintenanceError{Tag: tag, Action: "drained", Reason: "no other node is in service", Remedy: "add a node, or resume one that is draining"}
+		return &MaintenanceError{
+			Tag: tag, Action: "drained", Reason: "no other node is in service", Remedy: "add a node, or resume one that is draining",
+		}
 	}
 	_, err := s.node.Propose(ctx, requestID, state.SetDraining{Tag: tag, Draining: true, MoveReplicas: moveReplicas})
 	return err
@@ -49,7 +51,8 @@ func (s *Service) RunDrain(ctx context.Context) {
 			continue
 		}
 		available := s.availableNodes(ctx, st)
-		if s.cluster.Leadership().Role == raft.Leader && s.now().Sub(lastOffer) >= offerRetryElectionTimeouts*s.config.Cluster.ElectionTimeout {
+		if s.cluster.Leadership().Role == raft.Leader &&
+			s.now().Sub(lastOffer) >= offerRetryElectionTimeouts*s.config.Cluster.ElectionTimeout {
 			lastOffer = s.now()
 			// fails only when the node is stopping
 			_ = s.cluster.OfferLeadership(ctx, func(tag string) bool { return available[tag] })

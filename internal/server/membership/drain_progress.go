@@ -174,7 +174,8 @@ func (s *Service) checkReplica(ctx context.Context, p *DrainProgress, d *state.D
 	st, jobs := s.cluster.State(), rep.Jobs.States()
 	for _, t := range d.Tasks {
 		// a disabled task keeps its holder
-		runs := t.Kind == state.SubscriptionKind || slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == t.Name && j.Enabled })
+		runs := t.Kind == state.SubscriptionKind ||
+			slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == t.Name && j.Enabled })
 		if next := st.TaskOwner(d, *t).Tag; runs && t.Holder == p.NodeTag && next != p.NodeTag && next != "" {
 			p.Waiting = append(p.Waiting, fmt.Sprintf("database %q: task %s is moving to node %s", d.Name, t.Name, next))
 		}

@@ -77,7 +77,9 @@ func (s *Service) ServeJoins(l net.Listener) {
 func (s *Service) addNode(ctx context.Context, requestID string, n cluster.NewNode) (cluster.MemberResult, error) {
 	// not checked in state.Apply, because older builds would reach a different result
 	if tag := strings.ToUpper(n.Tag); changevector.IsExternalTag(tag) || tag == changevector.RaftTag || tag == changevector.TransactionTag {
-		return cluster.MemberResult{}, &state.InvalidCommandError{Field: "Tag", Why: tag + " has a meaning of its own in change vectors: choose another"}
+		return cluster.MemberResult{}, &state.InvalidCommandError{
+			Field: "Tag", Why: tag + " has a meaning of its own in change vectors: choose another",
+		}
 	}
 	if err := s.checkReachableFrom(n.Address); err != nil {
 		return cluster.MemberResult{}, err
@@ -97,7 +99,9 @@ func (s *Service) MoveNode(ctx context.Context, requestID, tag, nodeURL string) 
 		return cluster.MemberResult{}, err
 	}
 	if node, ok := s.cluster.State().Node(tag); ok && (info.NodeTag != tag || node.Instance != "" && info.ServerID != node.Instance) {
-		return cluster.MemberResult{}, &state.InvalidCommandError{Field: "URL", Why: fmt.Sprintf("%s belongs to a node other than %s", nodeURL, tag)}
+		return cluster.MemberResult{}, &state.InvalidCommandError{
+			Field: "URL", Why: fmt.Sprintf("%s belongs to a node other than %s", nodeURL, tag),
+		}
 	}
 	result, err := s.cluster.SetAddress(ctx, requestID, tag, nodeURL, info.NodeAddress)
 	return cluster.MemberResult{Index: result.Index, Tag: tag}, err
@@ -203,7 +207,8 @@ func fetchNodeInfoHTTP(ctx context.Context, nodeURL string) (NodeInfo, error) {
 	if err != nil {
 		return fail("it does not listen for other nodes", "set ServerUrl.Tcp there")
 	}
-	if addr, err := netip.ParseAddr(host); security.IsLoopback(host) && !security.IsLoopback(u.Hostname()) || err == nil && addr.IsUnspecified() {
+	if addr, err := netip.ParseAddr(host); security.IsLoopback(host) && !security.IsLoopback(u.Hostname()) ||
+		err == nil && addr.IsUnspecified() {
 		host = u.Hostname() // the advertised host is of no use here, but the host of the URL works
 	}
 	info.NodeAddress = net.JoinHostPort(host, port)

@@ -92,7 +92,9 @@ func (s *Service) leaveDatabaseGroups(ctx context.Context, tag string) (pending 
 		case <-changed:
 		case <-ticker.C:
 		case <-ctx.Done():
-			return nil, &DrainError{Tag: tag, Reason: "it is still handing over " + strings.Join(pending, ", "), Remedy: "repeat the command"}
+			return nil, &DrainError{
+				Tag: tag, Reason: "it is still handing over " + strings.Join(pending, ", "), Remedy: "repeat the command",
+			}
 		}
 	}
 }
@@ -138,10 +140,14 @@ func (s *Service) dropReplicas(ctx context.Context, tag string, names []string, 
 		case d.Disabled:
 			return &DrainError{Tag: tag, Reason: fmt.Sprintf("database %q is disabled, and does not replicate", name), Remedy: "enable it"}
 		case !slices.ContainsFunc(d.Topology.Members, func(other string) bool { return other != tag && !unreachable[other] }):
-			return &DrainError{Tag: tag, Reason: fmt.Sprintf("no other member of database %q is reachable", name), Remedy: "start one, or add a replica"}
+			return &DrainError{
+				Tag: tag, Reason: fmt.Sprintf("no other member of database %q is reachable", name), Remedy: "start one, or add a replica",
+			}
 		}
 	}
-	_, err := s.node.Propose(ctx, "", state.DeleteDatabases{Names: names, FromNodes: []string{tag}, IgnoreLock: true, HardDelete: hardDelete})
+	_, err := s.node.Propose(ctx, "", state.DeleteDatabases{
+		Names: names, FromNodes: []string{tag}, IgnoreLock: true, HardDelete: hardDelete,
+	})
 	return err
 }
 
@@ -152,7 +158,8 @@ type DrainError struct{ Tag, Reason, Remedy string }
 func (e *DrainError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *DrainError) Error() string {
-	return fmt.Sprintf("node %s was not removed because %s: %s. To remove it without its unreplicated writes, stop it first", e.Tag, e.Reason, e.Remedy)
+	return fmt.Sprintf("node %s was not removed because %s: %s. To remove it without its unreplicated writes, stop it first",
+		e.Tag, e.Reason, e.Remedy)
 }
 
 // CheckLastMember returns a *LastMemberError if deleting a database from these nodes would leave

@@ -35,7 +35,9 @@ func (s *Service) RunHealthReports(ctx context.Context) {
 		if age := s.now().Sub(hs.at); age > sampleAgeMax {
 			r.Problems = append(
 				slices.Clip(r.Problems),
-				gossip.Problem{Kind: gossip.SlowDisk, Hangs: true, Text: fmt.Sprintf("The disk has not responded for %v.", age.Round(time.Second))},
+				gossip.Problem{
+					Kind: gossip.SlowDisk, Hangs: true, Text: fmt.Sprintf("The disk has not responded for %v.", age.Round(time.Second)),
+				},
 			)
 		} else if err := s.DiskProblem(); err != nil {
 			r.Problems = append(slices.Clip(r.Problems), gossip.Problem{Kind: gossip.SlowDisk, Hangs: true, Text: err.Error()})
@@ -116,14 +118,19 @@ func (hs *healthSampler) sample() gossip.Record {
 	if hs.slowOps > 0 && now.Sub(hs.lastSlowOp) < slowIOReportPeriod {
 		r.Problems = append(
 			r.Problems,
-			gossip.Problem{Kind: gossip.SlowDisk, Text: fmt.Sprintf("%d disk operations took longer than %v.", hs.slowOps, s.config.Storage.SlowIOThreshold)},
+			gossip.Problem{
+				Kind: gossip.SlowDisk, Text: fmt.Sprintf("%d disk operations took longer than %v.", hs.slowOps,
+					s.config.Storage.SlowIOThreshold),
+			},
 		)
 	} else {
 		hs.slowOps = 0
 	}
 	status := s.memory.Status()
 	if status.Severity != memory.Normal {
-		r.Problems = append(r.Problems, gossip.Problem{Kind: gossip.LowMemory, Text: fmt.Sprintf("%d MiB of memory are available.", status.AvailableBytes>>20)})
+		r.Problems = append(r.Problems, gossip.Problem{
+			Kind: gossip.LowMemory, Text: fmt.Sprintf("%d MiB of memory are available.", status.AvailableBytes>>20),
+		})
 	}
 	times, _ := s.CPUTimes()
 	r.Load.CPU, r.Load.MachineCPU = times.SharesSince(hs.cpuTimes)
@@ -185,7 +192,11 @@ func (hs *healthSampler) readDatabase(rep *Replica, r *gossip.Record) (d databas
 		if err != nil {
 			return d, err
 		}
-		d = databaseSample{tx: stats.Tx, Database: gossip.Database{Name: rep.Record.Name, Etag: dbStats.Documents.LastEtag, Documents: dbStats.Documents.Documents}}
+		d = databaseSample{
+			tx: stats.Tx, Database: gossip.Database{
+				Name: rep.Record.Name, Etag: dbStats.Documents.LastEtag, Documents: dbStats.Documents.Documents,
+			},
+		}
 		if err := rep.Links.Measure(); err != nil {
 			return d, err
 		}

@@ -30,7 +30,10 @@ func (s *Service) MemoryLoop() func(context.Context) { return newMemoryMonitor(s
 // newMemoryMonitor returns a monitor that has run its first check, so that a status is available at
 // once.
 func newMemoryMonitor(s *Service) *memoryMonitor {
-	m := &memoryMonitor{service: s, pressure: memory.NewPressureMonitor(s.profile.LowBytes), scavenger: memory.NewScavenger(s.config.Memory.ScavengeAfterIdle)}
+	m := &memoryMonitor{
+		service: s, pressure: memory.NewPressureMonitor(s.profile.LowBytes),
+		scavenger: memory.NewScavenger(s.config.Memory.ScavengeAfterIdle),
+	}
 	m.check(s.now())
 	return m
 }

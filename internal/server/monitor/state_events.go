@@ -60,7 +60,9 @@ func nodeEvents(before, after *state.State) (list []eventlog.Event) {
 		if prev.Role != n.Role {
 			add(
 				eventlog.MembershipEvent, eventlog.Info, n.Tag,
-				"is a "+map[state.Role]string{state.Member: "member and votes", state.Watcher: "watcher", state.Promotable: "promotable node"}[n.Role],
+				"is a "+map[state.Role]string{
+					state.Member: "member and votes", state.Watcher: "watcher", state.Promotable: "promotable node",
+				}[n.Role],
 			)
 		}
 		switch {
@@ -97,7 +99,8 @@ func replicaEvents(before, after *state.State, prev, d *state.Database) (list []
 			add(eventlog.Warning, tag, "the replica on node %s is in rehab")
 		default:
 			if mentor := after.Mentor(d, tag); mentor != before.Mentor(prev, tag) {
-				add(eventlog.Info, tag, "the replica on node %s now has %s", map[bool]string{true: "no mentor", false: "the mentor " + mentor}[mentor == ""])
+				add(eventlog.Info, tag, "the replica on node %s now has %s",
+					map[bool]string{true: "no mentor", false: "the mentor " + mentor}[mentor == ""])
 			}
 		}
 	}
@@ -116,7 +119,9 @@ func decisionEvents(before, after *state.State) (list []eventlog.Event) {
 		if d.Index <= before.Index {
 			continue
 		}
-		e := eventlog.Event{At: d.At, Kind: eventlog.ObserverEvent, Severity: eventlog.Info, Node: d.Node, Database: d.Database, Text: d.Text()}
+		e := eventlog.Event{
+			At: d.At, Kind: eventlog.ObserverEvent, Severity: eventlog.Info, Node: d.Node, Database: d.Database, Text: d.Text(),
+		}
 		switch d.Action {
 		case state.ActionAway, state.ActionRehab, state.ActionSuspend:
 			e.Severity = eventlog.Warning
@@ -137,7 +142,8 @@ func taskEvents(before, after *state.State, prev, d *state.Database) (list []eve
 	names := map[eventlog.Event][]string{}
 	for _, t := range d.Tasks {
 		old := prev.Task(t.TaskName)
-		if after.SameOwnersAs(before) && old.Holder == t.Holder && old.Paused == t.Paused && old.Mentor == t.Mentor && old.Pinned == t.Pinned {
+		if after.SameOwnersAs(before) && old.Holder == t.Holder && old.Paused == t.Paused && old.Mentor == t.Mentor &&
+			old.Pinned == t.Pinned {
 			continue
 		}
 		for _, e := range taskChanges(before, after, prev, d, old, *t) {

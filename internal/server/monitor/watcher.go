@@ -145,7 +145,10 @@ func (w *watcher) compareProblems(tag string, before, current []gossip.Problem) 
 	}
 	for i, p := range before {
 		if !has(current, p) && !has(before[:i], p) {
-			w.record(eventlog.Event{Severity: eventlog.Good, Node: tag, Database: p.Database, Text: fmt.Sprintf("Node %s no longer reports %s", tag, w.problemName(p))})
+			w.record(eventlog.Event{
+				Severity: eventlog.Good, Node: tag, Database: p.Database,
+				Text: fmt.Sprintf("Node %s no longer reports %s", tag, w.problemName(p)),
+			})
 		}
 	}
 }
@@ -178,9 +181,13 @@ func (w *watcher) comparePartitions(current ClusterOverview, from string, prev, 
 	for _, n := range current.Nodes {
 		switch wasPartitioned, isPartitioned := slices.Contains(prev, n.Tag), slices.Contains(next, n.Tag); {
 		case isPartitioned && !wasPartitioned:
-			w.record(eventlog.Event{Severity: eventlog.Warning, Node: n.Tag, Text: fmt.Sprintf("Node %s cannot connect to node %s", from, n.Tag)})
+			w.record(eventlog.Event{
+				Severity: eventlog.Warning, Node: n.Tag, Text: fmt.Sprintf("Node %s cannot connect to node %s", from, n.Tag),
+			})
 		case wasPartitioned && !isPartitioned:
-			w.record(eventlog.Event{Severity: eventlog.Good, Node: n.Tag, Text: fmt.Sprintf("Node %s can connect to node %s again", from, n.Tag)})
+			w.record(eventlog.Event{
+				Severity: eventlog.Good, Node: n.Tag, Text: fmt.Sprintf("Node %s can connect to node %s again", from, n.Tag),
+			})
 		}
 	}
 }
@@ -197,11 +204,15 @@ func (w *watcher) checkConnections(current ClusterOverview) {
 		wasPartitioned := link.rounds >= partitionRounds
 		if err == nil {
 			if wasPartitioned {
-				w.record(eventlog.Event{Severity: eventlog.Good, Node: n.Tag, Text: fmt.Sprintf("Node %s can connect to node %s again", self, n.Tag)})
+				w.record(eventlog.Event{
+					Severity: eventlog.Good, Node: n.Tag, Text: fmt.Sprintf("Node %s can connect to node %s again", self, n.Tag),
+				})
 			}
 			continue
 		}
-		e := eventlog.Event{Severity: eventlog.Warning, Node: n.Tag, Text: fmt.Sprintf("Node %s cannot connect to node %s: %v", self, n.Tag, err)}
+		e := eventlog.Event{
+			Severity: eventlog.Warning, Node: n.Tag, Text: fmt.Sprintf("Node %s cannot connect to node %s: %v", self, n.Tag, err),
+		}
 		if _, isRefused := errors.AsType[*transport.RefusedError](err); isRefused {
 			e.Kind = eventlog.RefusalEvent
 		}

@@ -67,7 +67,8 @@ func (f *certFixture) issue(ca *cert.Pair, days int, key crypto.Signer, change f
 		f.must(err)
 	}
 	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: "db.test"}, DNSNames: []string{"db.test"}, NotBefore: time.Now().AddDate(0, 0, -2), NotAfter: time.Now().AddDate(0, 0, days),
+		Subject: pkix.Name{CommonName: "db.test"}, DNSNames: []string{"db.test"},
+		NotBefore: time.Now().AddDate(0, 0, -2), NotAfter: time.Now().AddDate(0, 0, days),
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
 	if change != nil {
@@ -115,13 +116,17 @@ func (f *certFixture) script(name, text string) []string {
 
 // tryStart starts the node, in memory unless settings override that.
 func (f *certFixture) tryStart(settings ...string) error {
-	cfg, _, err := config.Parse(append([]string{"--DataDir=" + filepath.Join(f.dir, "data"), "--RunInMemory=true", "--ServerUrl=https://127.0.0.1:0"}, settings...), nil, nil)
+	cfg, _, err := config.Parse(append([]string{"--DataDir=" + filepath.Join(f.dir, "data"), "--RunInMemory=true", "--ServerUrl=https://127.0.0.1:0"},
+		settings...),
+		nil, nil)
 	if err != nil {
 		return err
 	}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	f.must(err)
-	n, err := node.Start(node.Options{Config: cfg, Logger: slog.New(slog.DiscardHandler), URL: "https://" + l.Addr().String(), Hosts: []string{"127.0.0.1"}, Listeners: []net.Listener{l}})
+	n, err := node.Start(node.Options{
+		Config: cfg, Logger: slog.New(slog.DiscardHandler), URL: "https://" + l.Addr().String(), Hosts: []string{"127.0.0.1"}, Listeners: []net.Listener{l},
+	})
 	if err == nil {
 		f.Node, f.address, f.kill = n, l.Addr().String(), sync.OnceFunc(func() { f.must(n.Kill()) })
 		f.t.Cleanup(f.kill)
@@ -312,7 +317,8 @@ func TestWellKnown_AreAdministrators(t *testing.T) {
 	s.kill()
 
 	const suite = tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
-	s.must(s.tryStart(server, "--Security.WellKnownCertificates.Admin="+strings.ToLower(cert.Thumbprint(named.Leaf)), "--Security.TlsCipherSuites="+tls.CipherSuiteName(suite)))
+	s.must(s.tryStart(server, "--Security.WellKnownCertificates.Admin="+strings.ToLower(cert.Thumbprint(named.Leaf)),
+		"--Security.TlsCipherSuites="+tls.CipherSuiteName(suite)))
 	s.wantCaller(named, "ClusterAdmin")
 	s.wantCaller(admin, "status 403")
 	for offered, want := range map[uint16]string{suite: "status 200", tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256: "handshake failure"} {
@@ -335,7 +341,9 @@ func TestRenewedCertificate_NeedsTheSameKeyAndIssuer(t *testing.T) {
 	s.must(s.tryStart(s.writeServerCert(admin)))
 	register := func(chain ...*x509.Certificate) {
 		t.Helper()
-		s.want(admin, "PUT", "/admin/certificates", map[string]any{"Name": "app", "SecurityClearance": "Operator", "Certificate": cert.PEM(chain...)}, "status 204")
+		s.want(admin, "PUT", "/admin/certificates",
+			map[string]any{"Name": "app", "SecurityClearance": "Operator", "Certificate": cert.PEM(chain...)},
+			"status 204")
 	}
 	old := s.issue(users, -1, nil, nil)
 	renewed := s.issue(users, 30, old.Key, nil)

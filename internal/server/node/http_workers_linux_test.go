@@ -24,11 +24,12 @@ func TestStream_DetectsDeadPeer(t *testing.T) {
 	standby.create(1, "")
 	standby.put("a", "")
 	var conn *net.TCPConn
-	vanishing := newSecuredShopClient(t, n, &http.Transport{TLSClientConfig: n.TLS(n.Admin), DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-		c, err := new(net.Dialer).DialContext(ctx, network, address)
-		conn, _ = c.(*net.TCPConn)
-		return c, err
-	}})
+	vanishing := newSecuredShopClient(t, n,
+		&http.Transport{TLSClientConfig: n.TLS(n.Admin), DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+			c, err := new(net.Dialer).DialContext(ctx, network, address)
+			conn, _ = c.(*net.TCPConn)
+			return c, err
+		}})
 	vanishing.stream("&ack=explicit").want(`"@id":"a"`)
 	raw, err := conn.SyscallConn()
 	if err != nil {

@@ -99,7 +99,11 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone 
 // isPermanent reports whether err means that retrying with the same token cannot succeed.
 func isPermanent(err error) bool {
 	m := errcode.Of(err)
-	return m != nil && slices.Contains([]*errcode.Descriptor{errcode.TokenMissing, errcode.TokenMalformed, errcode.TokenUnknown, errcode.TokenExpired, errcode.TokenUsedUp, errcode.TokenOfOtherCluster}, m)
+	return m != nil && slices.Contains([]*errcode.Descriptor{
+		errcode.TokenMissing, errcode.TokenMalformed, errcode.TokenUnknown, errcode.TokenExpired, errcode.TokenUsedUp,
+		errcode.TokenOfOtherCluster,
+	},
+		m)
 }
 
 // abortJoin reports a permanent failure to join. A node that has nothing to serve also signals
@@ -115,7 +119,8 @@ func (n *Node) abortJoin(seed string, cause error) {
 func requestJoin(ctx context.Context, seed, ownURL string) error {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodPut, strings.TrimRight(seed, "/")+"/admin/cluster/node?url="+url.QueryEscape(ownURL), nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodPut,
+		strings.TrimRight(seed, "/")+"/admin/cluster/node?url="+url.QueryEscape(ownURL), nil)
 	if err != nil {
 		return err
 	}

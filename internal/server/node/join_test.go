@@ -48,7 +48,9 @@ func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
 		d, ok := c.Server.Cluster().State().Database("Vault")
 		return ok && len(d.Topology.Members) == 3
 	})
-	reader := b.Register(nodetest.ForeignCertificate(t, time.Now()), access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"Vault": access.Read}})
+	reader := b.Register(nodetest.ForeignCertificate(t, time.Now()), access.Grant{
+		Clearance: access.ValidUser, Databases: map[string]access.Level{"Vault": access.Read},
+	})
 	c.CatchUp(b)
 	wantText(t, c.Want(reader, 200, "GET", "/databases/Vault/docs?id=a", ""), "only for replicas")
 	wantText(t, c.Want(reader, 200, "GET", "/topology?name=Vault", ""), b.URL)

@@ -110,7 +110,8 @@ func Start(o Options) (*Node, error) {
 		return nil, errors.Join(err, n.closePorts(), CloseAll(o.Listeners), s.Close())
 	}
 	n.http = &http.Server{
-		Handler:           withHSTS(o.Config, withStudio(api.New(api.Options{Server: s, Now: o.Now, Logger: o.Logger, Logs: o.Logs, Stop: o.Stop}), o.Studio)),
+		Handler: withHSTS(o.Config,
+			withStudio(api.New(api.Options{Server: s, Now: o.Now, Logger: o.Logger, Logs: o.Logs, Stop: o.Stop}), o.Studio)),
 		ReadHeaderTimeout: headerTimeout,
 		ConnContext:       api.WithConn,
 		ErrorLog:          slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),

@@ -35,7 +35,9 @@ func dialAs(t *testing.T, n *nodetest.Node, pair *cert.Pair, instance, service s
 		}),
 		Logger: slog.New(slog.DiscardHandler), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
 		Self: func() transport.Identity {
-			return transport.Identity{ClusterID: n.Server.Cluster().State().ClusterID, RaftID: 77, Tag: "X", Instance: instance, NewestVersion: state.NewestVersion}
+			return transport.Identity{
+				ClusterID: n.Server.Cluster().State().ClusterID, RaftID: 77, Tag: "X", Instance: instance, NewestVersion: state.NewestVersion,
+			}
 		},
 	})
 	t.Cleanup(e.Close)

@@ -27,7 +27,8 @@ func (n *Node) openPorts(o Options) []net.Listener {
 func (n *Node) openPort(l net.Listener, o Options, certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)) net.Listener {
 	sec := n.Server.Security()
 	options := tlsport.Options{
-		Certificate: certificate, Issuers: sec.Issuers, CipherSuites: o.Config.Certificates.CipherSuites, NoRedirect: o.Config.Security.NoRedirect, Logger: o.Logger,
+		Certificate: certificate, Issuers: sec.Issuers, CipherSuites: o.Config.Certificates.CipherSuites,
+		NoRedirect: o.Config.Security.NoRedirect, Logger: o.Logger,
 	}
 	if o.ListenNodes != nil {
 		options.Protocols, options.Workers = []string{security.NodeProtocol, join.Protocol}, true

@@ -86,7 +86,9 @@ func TestSecured_WorkersAreAuthorizedLikeHTTPRequests(t *testing.T) {
 	info := n.Want(n.Admin, http.StatusOK, "GET", ownerPath, "")
 	wantText(t, info, `"tcp://`+strings.TrimPrefix(n.URL, "https://"))
 	user := func(database string, a access.Level) *cert.Pair {
-		return n.Register(nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute)), access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{database: a}})
+		return n.Register(nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute)), access.Grant{
+			Clearance: access.ValidUser, Databases: map[string]access.Level{database: a},
+		})
 	}
 	const opening = workerHeader + `{"SubscriptionName":"feed"}`
 	refused := func(secured *tls.Config, code string) {

@@ -192,7 +192,9 @@ func withStoredSecrets(sent, stored map[string]string) (map[string]string, error
 			continue
 		}
 		if secrets[name] = stored[name]; stored[name] == "" {
-			return nil, &state.InvalidCommandError{Field: name, Why: fmt.Sprintf("is %s, which only stands for a stored secret: send the secret itself", redact.Mask)}
+			return nil, &state.InvalidCommandError{
+				Field: name, Why: fmt.Sprintf("is %s, which only stands for a stored secret: send the secret itself", redact.Mask),
+			}
 		}
 	}
 	return secrets, nil
@@ -208,7 +210,9 @@ func (s *Service) taskSecrets(d *state.Database, t state.OngoingTask) (map[strin
 }
 
 // SetDisabled disables or enables an ongoing task. The task keeps its ID.
-func (s *Service) SetDisabled(ctx context.Context, requestID, database string, ref taskconfig.Ref, disable bool) (taskconfig.Result, error) {
+func (s *Service) SetDisabled(
+	ctx context.Context, requestID, database string, ref taskconfig.Ref, disable bool,
+) (taskconfig.Result, error) {
 	d, t, err := s.Find(ctx, database, ref)
 	if err != nil {
 		return taskconfig.Result{}, asUnknownTask(err)

@@ -15,7 +15,9 @@ func connectionName(c connection.String) state.ConnectionName {
 
 // PutConnectionString creates or replaces a connection string of a database, which restarts the
 // tasks that use it. It does not test the connection.
-func (s *Service) PutConnectionString(ctx context.Context, requestID, database string, c connection.String, byOperator bool) (cluster.Result, error) {
+func (s *Service) PutConnectionString(
+	ctx context.Context, requestID, database string, c connection.String, byOperator bool,
+) (cluster.Result, error) {
 	d, err := s.taskConfig.Record(ctx, database)
 	if err != nil {
 		return cluster.Result{}, err
@@ -78,7 +80,9 @@ func (s *Service) checkPrivileges(c connection.String, approved bool) error {
 }
 
 // DeleteConnectionString deletes a connection string that no task uses.
-func (s *Service) DeleteConnectionString(ctx context.Context, requestID, database string, name state.ConnectionName) (cluster.Result, error) {
+func (s *Service) DeleteConnectionString(
+	ctx context.Context, requestID, database string, name state.ConnectionName,
+) (cluster.Result, error) {
 	st := s.taskConfig.SyncedState(ctx)
 	d, err := st.Find(database)
 	if err != nil {

@@ -53,7 +53,9 @@ func checkCredentials(d *state.Database, t state.OngoingTask) error {
 		return d.MissingConnection(t.ConnectionString)
 	}
 	if len(t.Secrets) == 0 && t.Kind == state.SinkKind && propertiesOf(t.Definition)["CertificateWithPrivateKey"] != nil {
-		return &state.OngoingConflictError{Name: t.Name, Why: "lacks its certificate, because backups and exports do not contain secrets: put the task again with it"}
+		return &state.OngoingConflictError{
+			Name: t.Name, Why: "lacks its certificate, because backups and exports do not contain secrets: put the task again with it",
+		}
 	}
 	return nil
 }
@@ -68,7 +70,9 @@ func (s *Service) loadNode(d *state.Database, c connection.String) connection.No
 // newLoadNode is like loadNode for a connection string that need not be stored. The node's
 // certificate is included only if an operator has approved c.
 func (s *Service) newLoadNode(d *state.Database, c connection.String, approved bool) connection.Node {
-	node := connection.Node{Policy: s.config.Outgoing, Files: s.targets, RequireTLS: d.Encrypted, Now: s.now, Logger: s.log.With("db", d.Name)}
+	node := connection.Node{
+		Policy: s.config.Outgoing, Files: s.targets, RequireTLS: d.Encrypted, Now: s.now, Logger: s.log.With("db", d.Name),
+	}
 	if s.security != nil {
 		if node.RootCAs = s.security.RootCAs(); approved && c.UsesNodeCertificate() {
 			node.Certificate = s.security.OwnCertificate
@@ -100,7 +104,8 @@ func (s *Service) loopbackNodes() (list []netip.AddrPort) {
 func (s *Service) driverFor(c connection.String) (load.Driver, error) {
 	name, err := c.Driver()
 	if err == nil && s.drivers[name] == nil {
-		err = connection.Invalidf("%q needs the driver for %s, which this build of the server does not include: use the full build", c.Name, name)
+		err = connection.Invalidf("%q needs the driver for %s, which this build of the server does not include: use the full build",
+			c.Name, name)
 	}
 	return s.drivers[name], err
 }
@@ -150,7 +155,9 @@ func (s *Service) TestConnection(ctx context.Context, database string, test Conn
 	return report, c.Redact(err)
 }
 
-func (s *Service) tryConnection(ctx context.Context, d *state.Database, c connection.String, node connection.Node, kind string) (load.Report, error) {
+func (s *Service) tryConnection(
+	ctx context.Context, d *state.Database, c connection.String, node connection.Node, kind string,
+) (load.Report, error) {
 	if test := kindOf(kind).Test; test != nil {
 		return test(ctx, s, d, c, node), nil
 	}

@@ -20,7 +20,10 @@ import (
 
 // etlKind returns the hooks that all five kinds of ETL share.
 func etlKind() kindHooks {
-	return kindHooks{Check: checkETL, Run: runETL, Lag: etlLag, Position: etlPosition, Seek: seekETL, Details: etlDetails, AddProperties: addETLProperties}
+	return kindHooks{
+		Check: checkETL, Run: runETL, Lag: etlLag, Position: etlPosition, Seek: seekETL, Details: etlDetails,
+		AddProperties: addETLProperties,
+	}
 }
 
 // newETLRunner returns the runner for the ETL tasks of an open replica.
@@ -29,7 +32,8 @@ func (s *Service) newETLRunner(rep *replica.Replica) *etl.Runner {
 	return etl.New(etl.Options{
 		DB: rep.DB, DatabaseID: rep.Record.ID, Replicas: rep.Links, Scripts: s.scripts, Budget: s.etlBudget, Now: s.now, Logger: s.log,
 		Settings: etl.Settings{
-			DocumentsMax: c.DocumentsMax, FileDocumentsMax: c.FileDocumentsMax, BatchBytesMax: c.BatchBytesMax, TransformTimeMax: c.TransformTimeMax, BackoffMax: c.BackoffMax,
+			DocumentsMax: c.DocumentsMax, FileDocumentsMax: c.FileDocumentsMax, BatchBytesMax: c.BatchBytesMax,
+			TransformTimeMax: c.TransformTimeMax, BackoffMax: c.BackoffMax,
 			FailedThreshold: c.FailedThreshold,
 		},
 		OnEvent: func(e etl.Event) {
@@ -37,7 +41,9 @@ func (s *Service) newETLRunner(rep *replica.Replica) *etl.Runner {
 			if e.Recovered {
 				severity = eventlog.Good
 			}
-			s.events.Add(eventlog.Event{Kind: eventlog.TaskEvent, Severity: severity, Node: s.cluster.Tag(), Database: rep.Record.Name, Text: e.Text})
+			s.events.Add(eventlog.Event{
+				Kind: eventlog.TaskEvent, Severity: severity, Node: s.cluster.Tag(), Database: rep.Record.Name, Text: e.Text,
+			})
 		},
 	})
 }

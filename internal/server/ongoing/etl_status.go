@@ -44,7 +44,9 @@ func (s *Service) ETLStatuses(ctx context.Context, database, name string) (list 
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, ETLStatus{OngoingTask: o.def, Owner: status.Owner.Tag, Aggregate: etl.Aggregate(transforms), Transforms: transforms})
+		list = append(list, ETLStatus{
+			OngoingTask: o.def, Owner: status.Owner.Tag, Aggregate: etl.Aggregate(transforms), Transforms: transforms,
+		})
 	}
 	return list, nil
 }

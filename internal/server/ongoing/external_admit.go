@@ -115,7 +115,10 @@ func (s *Service) termsFor(st *state.State, peer InboundPeer) (t sessionTerms, e
 	case t.record.Disabled:
 		return t, &replica.DisabledError{Name: t.record.Name}
 	case t.record.Encrypted && !peer.TLS:
-		return t, &kindError{FaultKind: fault.Forbidden, Text: fmt.Sprintf("database %q is encrypted, and replicates only over TLS: use the https address", t.record.Name)}
+		return t, &kindError{
+			FaultKind: fault.Forbidden,
+			Text:      fmt.Sprintf("database %q is encrypted, and replicates only over TLS: use the https address", t.record.Name),
+		}
 	case peer.Hub == "":
 		return t, nil
 	case t.task.Key == 0:
@@ -165,7 +168,8 @@ func (s *Service) identifyPeer(t *sessionTerms, peer InboundPeer) (paths repldef
 func errNoHubAccess(hub, reason string) error {
 	return &kindError{
 		FaultKind: fault.Forbidden,
-		Text:      fmt.Sprintf("hub %.128q refuses these credentials, as %s: ask its administrator to run 'rookery replication hub grant'", hub, reason),
+		Text: fmt.Sprintf("hub %.128q refuses these credentials, as %s: ask its administrator to run 'rookery replication hub grant'",
+			hub, reason),
 	}
 }
 
@@ -207,7 +211,8 @@ func (s *Service) responseFor(st *state.State, t sessionTerms, ignorePreferred b
 	case hub.Pinned && hub.Mentor != self:
 		response.Why = fmt.Sprintf("the hub is pinned to node %s, and this is node %s", hub.Mentor, self)
 	case !slices.Contains(tags, self):
-		response.Why = fmt.Sprintf("node %s has no up-to-date replica of the database: connect to node %s", self, strings.Join(tags, " or "))
+		response.Why = fmt.Sprintf("node %s has no up-to-date replica of the database: connect to node %s", self,
+			strings.Join(tags, " or "))
 	case !ignorePreferred && hub.Mentor != self && tags[0] == hub.Mentor && preferred.URL != "":
 		response.Why, response.Otherwise = "the hub prefers node "+hub.Mentor, true
 	}

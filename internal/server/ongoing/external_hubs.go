@@ -23,7 +23,8 @@ import (
 const SinksService = "hub sinks"
 
 var errHubsUnsecured = &kindError{
-	FaultKind: fault.Invalid, Text: "filters and certificates of hubs need a secured server (--secure); this one lets every sink in: connect it by the URL and the name of the hub",
+	FaultKind: fault.Invalid,
+	Text:      "filters and certificates of hubs need a secured server (--secure); this one lets every sink in: connect it by the URL and the name of the hub",
 }
 
 func (s *Service) findHub(ctx context.Context, database, name string) (*state.Database, state.OngoingTask, error) {
@@ -62,7 +63,8 @@ func (s *Service) PutHubAccess(ctx context.Context, requestID, database, hub, na
 	case parsed.WithFiltering && paths.Directions() == 0:
 		return &kindError{
 			FaultKind: fault.Invalid,
-			Text:      fmt.Sprintf(`hub %q filters: give AllowedHubToSinkPaths or AllowedSinkToHubPaths, ["*"] for all documents`, def.Name),
+			Text: fmt.Sprintf(`hub %q filters: give AllowedHubToSinkPaths or AllowedSinkToHubPaths, ["*"] for all documents`,
+				def.Name),
 		}
 	}
 	a := security.HubAccess{Hub: hubID(d, def), Name: name, HubToSink: paths.HubToSink, SinkToHub: paths.SinkToHub}

@@ -79,7 +79,10 @@ func checkSink(o boundTask, old state.OngoingTask, change *Change) error {
 func (o boundTask) checkTLS() error {
 	urls := o.redactedTarget().URLs
 	if i := slices.IndexFunc(urls, func(u string) bool { return !strings.HasPrefix(strings.ToLower(u), "https://") }); i >= 0 && o.d.Encrypted {
-		return &kindError{FaultKind: fault.Invalid, Text: fmt.Sprintf("database %q is encrypted, and %s does not use TLS: use an https address", o.d.Name, urls[i])}
+		return &kindError{
+			FaultKind: fault.Invalid,
+			Text:      fmt.Sprintf("database %q is encrypted, and %s does not use TLS: use an https address", o.d.Name, urls[i]),
+		}
 	}
 	return nil
 }
@@ -90,7 +93,9 @@ func (o boundTask) sinkCertificate() (*cert.Pair, error) {
 		return nil, err
 	}
 	if secrets[SinkCertificateProperty] == "" { // for example after a restore
-		return nil, &kindError{FaultKind: fault.Invalid, Text: "the sink's certificate is not stored here: put the task again with " + SinkCertificateProperty}
+		return nil, &kindError{
+			FaultKind: fault.Invalid, Text: "the sink's certificate is not stored here: put the task again with " + SinkCertificateProperty,
+		}
 	}
 	return parseSinkCertificate(secrets)
 }

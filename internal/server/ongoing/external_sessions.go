@@ -49,7 +49,9 @@ var (
 
 // run registers a session and calls exchange with a context that is canceled when check fails. The
 // error is never nil.
-func (x *externalSessions) run(ctx context.Context, s *Service, check func(*state.State) error, exchange func(context.Context) error) error {
+func (x *externalSessions) run(
+	ctx context.Context, s *Service, check func(*state.State) error, exchange func(context.Context) error,
+) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	session := &externalSession{check: check, cancel: cancel}
@@ -115,7 +117,8 @@ func (x *externalSessions) checkCapacityLocked() error {
 	case len(x.all) >= externalSessionsMax:
 		return &kindError{
 			FaultKind: fault.Unavailable,
-			Text:      fmt.Sprintf("the database has %d connections with other clusters on this node, which is the limit", externalSessionsMax),
+			Text: fmt.Sprintf("the database has %d connections with other clusters on this node, which is the limit",
+				externalSessionsMax),
 		}
 	}
 	return nil

@@ -101,7 +101,8 @@ func (o boundTask) addPeerDetails(peers []replication.PeerStatus, notes []string
 	if i := slices.IndexFunc(peers, func(p replication.PeerStatus) bool { return p.MissedDeletes }); i >= 0 {
 		notes = append(
 			notes,
-			fmt.Sprintf("Database %q was away for so long that it has missed deletes, and may keep documents that are gone here.", peers[i].Database),
+			fmt.Sprintf("Database %q was away for so long that it has missed deletes, and may keep documents that are gone here.",
+				peers[i].Database),
 		)
 	} else if slices.ContainsFunc(peers, func(p replication.PeerStatus) bool { return p.Overdue }) {
 		notes = append(notes, "The other side is so far behind that no tombstones are held for it any more.")

@@ -26,7 +26,8 @@ func (m propertyMap) set(name string, value any) { taskdef.Properties(m).Set(nam
 func Parse(kind string, text []byte) (Change, error) {
 	t, err := taskdef.Parse(kind, text)
 	return Change{
-		Kind: t.Kind, ID: t.ID, Name: t.Name, Definition: t.Definition, Secrets: t.Secrets, ConnectionString: t.ConnectionString, Disabled: t.Disabled, Mentor: t.Mentor, Pinned: t.Pinned,
+		Kind: t.Kind, ID: t.ID, Name: t.Name, Definition: t.Definition, Secrets: t.Secrets,
+		ConnectionString: t.ConnectionString, Disabled: t.Disabled, Mentor: t.Mentor, Pinned: t.Pinned,
 	}, err
 }
 
@@ -56,7 +57,9 @@ func ETLKind(d *state.Database, text []byte) (string, error) {
 	if etlType == "" {
 		return state.RavenEtlKind, nil // older clients omit EtlType only for this kind
 	}
-	return "", &state.InvalidCommandError{Field: "EtlType", Why: fmt.Sprintf("is %q: use Raven, Sql, Olap, ElasticSearch or Queue", etlType)}
+	return "", &state.InvalidCommandError{
+		Field: "EtlType", Why: fmt.Sprintf("is %q: use Raven, Sql, Olap, ElasticSearch or Queue", etlType),
+	}
 }
 
 // StoredJSON returns what TaskJSON would return after c was put, because the check of a kind may

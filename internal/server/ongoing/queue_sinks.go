@@ -19,7 +19,10 @@ import (
 
 // queueSinkKind returns the hooks of queue sinks.
 func queueSinkKind() kindHooks {
-	return kindHooks{Check: checkQueueSink, Run: runQueueSink, Lag: queueSinkLag, Seek: seekQueueSink, Details: queueSinkDetails, AddProperties: addQueueSinkProperties}
+	return kindHooks{
+		Check: checkQueueSink, Run: runQueueSink, Lag: queueSinkLag, Seek: seekQueueSink, Details: queueSinkDetails,
+		AddProperties: addQueueSinkProperties,
+	}
 }
 
 func checkQueueSink(o boundTask, _ state.OngoingTask, change *Change) error {
@@ -74,7 +77,8 @@ func (o boundTask) newConsumer(to connection.String, node connection.Node, queue
 		return nil, err
 	}
 	if o.s.consumers[name] == nil {
-		return nil, connection.Invalidf("%q needs the driver for %s, which this build of the server does not include: use the full build", to.Name, name)
+		return nil, connection.Invalidf("%q needs the driver for %s, which this build of the server does not include: use the full build",
+			to.Name, name)
 	}
 	return o.s.consumers[name](consume.Options{Connection: to, Queues: queues, Name: "rookery-" + o.d.Name + "-" + o.def.Name, Node: node})
 }
@@ -93,8 +97,10 @@ func runQueueSink(ctx context.Context, o boundTask, handle *job.Task) error {
 	}
 	node.Logger = o.s.log.With("db", o.d.Name, "task", o.def.Name)
 	return queuesink.Run(ctx, queuesink.Options{
-		DB: o.replica.DB, Values: executor.ValuesOf(o.s.cluster, o.d.Name, o.d.ID), Now: o.s.now, Key: o.def.Key, Definition: def, Task: handle, Replicas: o.replica.Links,
-		Consumer: func(queues []string) (consume.Consumer, error) { return o.newConsumer(to, node, queues) }, Redact: to.Redact, Logger: node.Logger,
+		DB: o.replica.DB, Values: executor.ValuesOf(o.s.cluster, o.d.Name, o.d.ID), Now: o.s.now, Key: o.def.Key,
+		Definition: def, Task: handle, Replicas: o.replica.Links,
+		Consumer: func(queues []string) (consume.Consumer, error) { return o.newConsumer(to, node, queues) },
+		Redact:   to.Redact, Logger: node.Logger,
 	})
 }
 
@@ -141,7 +147,9 @@ func addQueueSinkProperties(o boundTask, _ job.TaskStatus, properties map[string
 // TestQueueSink runs a script of a queue sink for one message on this node's replica, and writes
 // nothing. If script is empty, it runs the script that reads the message's queue, or else the first
 // one.
-func (s *Service) TestQueueSink(ctx context.Context, database string, o queuesink.Options, script string, m consume.Message) (queuesink.DryRun, error) {
+func (s *Service) TestQueueSink(
+	ctx context.Context, database string, o queuesink.Options, script string, m consume.Message,
+) (queuesink.DryRun, error) {
 	d, err := s.cluster.State().Find(database)
 	if err != nil {
 		return queuesink.DryRun{}, err
@@ -153,7 +161,9 @@ func (s *Service) TestQueueSink(ctx context.Context, database string, o queuesin
 	i := max(0, slices.IndexFunc(scripts, func(sc queuesink.Script) bool { return slices.Contains(sc.Queues, m.Queue) }))
 	if script != "" {
 		if i = slices.IndexFunc(scripts, func(sc queuesink.Script) bool { return strings.EqualFold(sc.Name, script) }); i < 0 {
-			return queuesink.DryRun{}, &queuesink.DefinitionError{Field: "Script", Reason: "the sink has none of that name; its first is " + scripts[0].Name}
+			return queuesink.DryRun{}, &queuesink.DefinitionError{
+				Field: "Script", Reason: "the sink has none of that name; its first is " + scripts[0].Name,
+			}
 		}
 	}
 	m.Queue = cmp.Or(m.Queue, scripts[i].Queues[0])

@@ -72,7 +72,8 @@ func (s *Service) PutRecord(
 		if i := slices.IndexFunc(state.OngoingKinds, func(k state.OngoingKind) bool { return k.Member == name }); i >= 0 && value.Kind() == jsondoc.Array {
 			return stripOngoingTasks(d, state.OngoingKinds[i], value)
 		}
-		if typ, ok := strings.CutSuffix(name, state.RecordConnections("")); ok && slices.Contains(state.ConnectionTypes, typ) && value.Kind() == jsondoc.Object {
+		if typ, ok := strings.CutSuffix(name, state.RecordConnections("")); ok &&
+			slices.Contains(state.ConnectionTypes, typ) && value.Kind() == jsondoc.Object {
 			return s.stripConnections(d, connection.Type(typ), value, &toStore)
 		}
 		return value.Raw(), nil
@@ -119,7 +120,9 @@ func stripOngoingTasks(d *state.Database, kind state.OngoingKind, list jsondoc.V
 // stripConnections returns the connection strings in named that stay in the record: the ones that
 // the record already contained, and the ones that cannot be stored as real connection strings. It
 // appends new and changed connection strings to toStore, and omits unchanged ones.
-func (s *Service) stripConnections(d *state.Database, typ connection.Type, named jsondoc.Value, toStore *[]connection.String) ([]byte, error) {
+func (s *Service) stripConnections(
+	d *state.Database, typ connection.Type, named jsondoc.Value, toStore *[]connection.String,
+) ([]byte, error) {
 	kept, before := propertyMap{}, propertiesOf(d.Field(state.RecordConnections(string(typ))))
 	for name, value := range named.Fields() {
 		c, err := connection.ParseAs(value.Raw(), typ, name)
@@ -179,7 +182,8 @@ func equivalentValues(property string, sent, shown any) bool {
 	case string:
 		known, _ := shown.(string)
 		isFlags := strings.HasSuffix(property, "Mode") // a list of flags, such as "HubToSink, SinkToHub"
-		return sent == known || shown == nil && sent == "00:00:00" || isFlags && strings.ReplaceAll(sent, " ", "") == strings.ReplaceAll(known, " ", "")
+		return sent == known || shown == nil && sent == "00:00:00" ||
+			isFlags && strings.ReplaceAll(sent, " ", "") == strings.ReplaceAll(known, " ", "")
 	}
 	return sent == shown || shown == nil && (sent == false || sent == 0.0)
 }

@@ -53,7 +53,8 @@ func (s *Service) PutServerWide(ctx context.Context, requestID string, text []by
 	}
 	r := state.ServerWideReplication{Paused: c.Disabled, Assign: c.assignment()}
 	m, to := propertiesOf(c.Definition), connection.String{Type: connection.Raven}
-	err = cmp.Or(m.take("ExcludedDatabases", &r.Excluded), m.take("TopologyDiscoveryUrls", &to.URLs), m.take("ApiKey", &to.APIKey), m.take("Certificate", &to.Certificate),
+	err = cmp.Or(m.take("ExcludedDatabases", &r.Excluded), m.take("TopologyDiscoveryUrls", &to.URLs),
+		m.take("ApiKey", &to.APIKey), m.take("Certificate", &to.Certificate),
 		m.take("Authority", &to.Authority), m.take("Database", new(string)))
 	if err != nil {
 		return taskconfig.Result{}, err

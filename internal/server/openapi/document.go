@@ -82,7 +82,8 @@ func (w *writer) paths() schema {
 				item = schema{}
 				if strings.Contains(path, "{db}") {
 					item["parameters"] = []any{schema{
-						"name": "db", "in": "path", "required": true, "description": "the name of the database", "schema": builtinTypes["string"],
+						"name": "db", "in": "path", "required": true, "description": "the name of the database",
+						"schema": builtinTypes["string"],
 					}}
 				}
 				out[path] = item
@@ -170,7 +171,9 @@ func (w *writer) responses(r *Route) schema {
 			w.addContent(r.Pattern, body, content)
 		}
 	}
-	out["default"] = schema{"description": "what went wrong", "content": schema{"application/json": schema{"schema": w.schemaFor("Failure", w.spec.Failure)}}}
+	out["default"] = schema{
+		"description": "what went wrong", "content": schema{"application/json": schema{"schema": w.schemaFor("Failure", w.spec.Failure)}},
+	}
 	return out
 }
 

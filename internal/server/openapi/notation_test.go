@@ -34,7 +34,8 @@ func TestParseType(t *testing.T) {
 
 func TestParseType_ReportsErrorPosition(t *testing.T) {
 	for text, want := range map[string]string{
-		``: "a name at byte 0", `{a: int`: "} at byte 7", `int]`: "the end at byte 3", `'a`: "a closing quote", `{a int}`: ": at byte 3", `(int`: ")", `int |`: "a name", `{[id: int}`: "]",
+		``: "a name at byte 0", `{a: int`: "} at byte 7", `int]`: "the end at byte 3", `'a`: "a closing quote",
+		`{a int}`: ": at byte 3", `(int`: ")", `int |`: "a name", `{[id: int}`: "]",
 	} {
 		if _, err := parseType(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)

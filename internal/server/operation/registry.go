@@ -54,7 +54,10 @@ type activeOperation struct {
 
 // New returns an empty registry.
 func New(o Options) *Registry {
-	return &Registry{now: o.Now, log: o.Logger, lastID: ID(max(0, o.Now().UnixMilli())), active: map[ID]*activeOperation{}, hubs: map[string]*changes.Hub{}}
+	return &Registry{
+		now: o.Now, log: o.Logger, lastID: ID(max(0, o.Now().UnixMilli())), active: map[ID]*activeOperation{},
+		hubs: map[string]*changes.Hub{},
+	}
 }
 
 // Reserve issues an ID for an operation of database that will be started later with StartAs or Run.
@@ -226,7 +229,8 @@ func (r *Registry) logFailureLocked(s *Status) {
 	if p, ok := errors.AsType[*PanicError](s.Err); ok {
 		log = log.With("stack", string(p.Stack))
 	}
-	log.Log(context.Background(), level, "operation failed", "operation", int64(s.ID), "operation_kind", s.Kind, "db", s.Database, "err", s.Err)
+	log.Log(context.Background(), level, "operation failed", "operation", int64(s.ID), "operation_kind", s.Kind, "db",
+		s.Database, "err", s.Err)
 }
 
 // pruneLocked drops the finished operations that exceed finishedRetention or finishedMax.

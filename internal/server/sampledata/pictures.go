@@ -43,6 +43,8 @@ const (
 
 func newPicture(documentID, name, shape string, i int, letters string) Picture {
 	text := fmt.Appendf(nil, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 96 96">`+shape, colors[i%len(colors)])
-	text = fmt.Appendf(text, `<text x="48" y="62" font-family="sans-serif" font-size="40" text-anchor="middle" fill="#fff">%s</text></svg>`+"\n", letters)
+	text = fmt.Appendf(text,
+		`<text x="48" y="62" font-family="sans-serif" font-size="40" text-anchor="middle" fill="#fff">%s</text></svg>`+"\n",
+		letters)
 	return Picture{documentID, name, text}
 }

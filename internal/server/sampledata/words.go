@@ -13,25 +13,37 @@ type categorySpec struct {
 var categorySpecs = []categorySpec{
 	{
 		"Beverages", "What one drinks, hot or cold: coffee, tea, juice, beer and wine",
-		[]string{"Breakfast Tea", "Filter Coffee", "Pale Ale", "Stout", "Cider", "Apple Juice", "Ginger Beer", "Elderflower Cordial", "Red Wine", "White Wine", "Herb Liqueur", "Spring Water"},
+		[]string{
+			"Breakfast Tea", "Filter Coffee", "Pale Ale", "Stout", "Cider", "Apple Juice", "Ginger Beer",
+			"Elderflower Cordial", "Red Wine", "White Wine", "Herb Liqueur", "Spring Water",
+		},
 		[]string{"%d bottles of 500 ml", "%d cans of 330 ml", "%d boxes of 20 bags", "%d bottles of 750 ml"},
 		60, 950,
 	},
 	{
 		"Condiments", "What goes on top: sauces, relishes, oils, spreads and spices",
-		[]string{"Tomato Sauce", "Pepper Sauce", "Plum Chutney", "Mustard", "Olive Oil", "Walnut Oil", "Cider Vinegar", "Sea Salt", "Curry Powder", "Horseradish", "Berry Spread", "Maple Syrup"},
+		[]string{
+			"Tomato Sauce", "Pepper Sauce", "Plum Chutney", "Mustard", "Olive Oil", "Walnut Oil", "Cider Vinegar",
+			"Sea Salt", "Curry Powder", "Horseradish", "Berry Spread", "Maple Syrup",
+		},
 		[]string{"%d jars of 240 g", "%d bottles of 250 ml", "%d tins of 100 g"},
 		180, 900,
 	},
 	{
 		"Confections", "Sweet things: chocolate, biscuits, cakes and candy",
-		[]string{"Dark Chocolate", "Nougat", "Toffee", "Shortbread", "Ginger Biscuits", "Almond Cake", "Marzipan", "Liquorice", "Wafers", "Fruit Jellies", "Honey Cake", "Oat Cookies", "Pralines"},
+		[]string{
+			"Dark Chocolate", "Nougat", "Toffee", "Shortbread", "Ginger Biscuits", "Almond Cake", "Marzipan",
+			"Liquorice", "Wafers", "Fruit Jellies", "Honey Cake", "Oat Cookies", "Pralines",
+		},
 		[]string{"%d boxes of 12 pieces", "%d bars of 100 g", "%d bags of 250 g"},
 		140, 1700,
 	},
 	{
 		"Dairy Products", "From milk: cheese, butter, yoghurt and cream",
-		[]string{"Goat Cheese", "Blue Cheese", "Mountain Cheese", "Smoked Cheese", "Fresh Cheese", "Salted Butter", "Yoghurt", "Sour Cream", "Curd", "Buttermilk"},
+		[]string{
+			"Goat Cheese", "Blue Cheese", "Mountain Cheese", "Smoked Cheese", "Fresh Cheese", "Salted Butter", "Yoghurt",
+			"Sour Cream", "Curd", "Buttermilk",
+		},
 		[]string{"%d packs of 500 g", "%d rounds of 200 g", "%d pots of 150 g"},
 		50, 1100,
 	},
@@ -55,7 +67,10 @@ var categorySpecs = []categorySpec{
 	},
 	{
 		"Seafood", "From the water: fish, shellfish and seaweed",
-		[]string{"Herring", "Smoked Eel", "Crab Meat", "Salmon Fillet", "Mussels", "Squid Rings", "Sardines", "Seaweed", "Clam Chowder", "Cod Roe", "Mackerel", "Shrimp Paste"},
+		[]string{
+			"Herring", "Smoked Eel", "Crab Meat", "Salmon Fillet", "Mussels", "Squid Rings", "Sardines", "Seaweed",
+			"Clam Chowder", "Cod Roe", "Mackerel", "Shrimp Paste",
+		},
 		[]string{"%d tins of 150 g", "%d jars of 200 g", "%d packs of 500 g"},
 		120, 1250,
 	},
@@ -98,7 +113,8 @@ var firstNames = []string{
 // surnames has more entries than there are companies and suppliers, so that each is named after a
 // different family.
 var surnames = []string{
-	"Abbott", "Adeyemi", "Ahlgren", "Albrecht", "Almeida", "Andrade", "Archer", "Aubert", "Baldwin", "Barros", "Becker", "Bellini", "Bergman",
+	"Abbott", "Adeyemi", "Ahlgren", "Albrecht", "Almeida", "Andrade", "Archer", "Aubert", "Baldwin", "Barros", "Becker",
+	"Bellini", "Bergman",
 	"Bianchi", "Blanchard", "Bogdan", "Borges", "Brandt", "Brennan", "Brunner", "Caldwell", "Cardoso", "Castellan", "Chandler", "Chevalier",
 	"Colombo", "Conway", "Corbin", "Costa", "Dahl", "Dalton", "Delgado", "Dietrich", "Donati", "Doyle", "Dubois", "Dvorak", "Eklund",
 	"Ellis", "Engel", "Espinoza", "Fabre", "Falk", "Farkas", "Ferraro", "Finch", "Fischer", "Fontaine", "Forsberg", "Gallagher", "Garnier",

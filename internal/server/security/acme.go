@@ -133,7 +133,8 @@ func (s *Service) orderIfDue(ctx context.Context) error {
 func (s *Service) expiredStateRemovals(except string) (changes []state.SecurityChange) {
 	snapshot, records := s.state(), &s.serving.acme.records
 	for name, r := range records.rows(snapshot) {
-		if c, _ := s.publicCertificate(snapshot, name); name != except && c.Leaf != nil && s.o.Now().Sub(c.Leaf.NotAfter) > expiredStateRetention {
+		if c, _ := s.publicCertificate(snapshot, name); name != except && c.Leaf != nil &&
+			s.o.Now().Sub(c.Leaf.NotAfter) > expiredStateRetention {
 			changes = append(changes, records.remove(name).If(r.etag))
 		}
 	}

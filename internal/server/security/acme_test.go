@@ -48,11 +48,18 @@ func newTestCluster(t *testing.T, settings ...string) *testCluster {
 		disk, ticks, port, log := memfs.New(), time.NewTicker(30*time.Millisecond), network.Join(n.Address), slog.New(slog.DiscardHandler)
 		clustertest.Bootstrap(t, disk, "System", n.Tag, list...)
 		c.must(disk.MkdirAll("data/" + DirName))
-		member, err := cluster.Open(cluster.Options{FS: disk, Dir: "System", Now: time.Now, Rand: mathrand.New(mathrand.NewPCG(uint64(i), 1)), Logger: log, Ticks: ticks.C, Network: port})
+		member, err := cluster.Open(cluster.Options{
+			FS: disk, Dir: "System", Now: time.Now, Rand: mathrand.New(mathrand.NewPCG(uint64(i), 1)), Logger: log, Ticks: ticks.C, Network: port,
+		})
 		c.must(err)
 		member.SetListenAddress(n.Address)
 		go func() { _ = member.Serve(port) }()
-		s := &Service{o: Options{Config: cfg, FS: disk, Disk: vfs.OS(), Cluster: member, Logger: log, Now: func() time.Time { return time.Now().Add(time.Duration(c.clockOffset.Load())) }}}
+		s := &Service{
+			o: Options{
+				Config: cfg, FS: disk, Disk: vfs.OS(), Cluster: member, Logger: log,
+				Now: func() time.Time { return time.Now().Add(time.Duration(c.clockOffset.Load())) },
+			},
+		}
 		key, err := secret.Seal(&[secret.KeyBytes]byte{1}, rand.Reader, secret.Options{})
 		c.must(err)
 		s.clusterKey.Store(key)

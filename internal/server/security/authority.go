@@ -108,7 +108,8 @@ func (s *Service) bootstrap(ctx context.Context) error {
 		return err
 	}
 	s.createdAuthority = true
-	return s.propose(ctx, "", signerChange, s.clients.put(cert.Fingerprint(admin.Leaf), newClient("admin", admin.Leaf, access.Grant{Clearance: access.ClusterAdmin})))
+	return s.propose(ctx, "", signerChange,
+		s.clients.put(cert.Fingerprint(admin.Leaf), newClient("admin", admin.Leaf, access.Grant{Clearance: access.ClusterAdmin})))
 }
 
 // writeAdmin issues an administrator certificate, and writes it to files for the operator to
@@ -132,7 +133,8 @@ func (s *Service) writeAdmin(ca *cert.Pair) (*cert.Pair, error) {
 			return nil, err
 		}
 	}
-	s.o.Logger.Warn("created a certificate with full access: move its files to a safe place", "pfx", s.File(AdminPFXFile), "pem", s.File(AdminPEMFile))
+	s.o.Logger.Warn("created a certificate with full access: move its files to a safe place",
+		"pfx", s.File(AdminPFXFile), "pem", s.File(AdminPEMFile))
 	return admin, nil
 }
 

@@ -53,13 +53,16 @@ func (s *Service) findRenewed(leaf *x509.Certificate) (Client, error) {
 	if !ok || !leaf.NotAfter.After(old.NotAfter) {
 		return old, errcode.Unregistered.Errorf("certificate %.64q (%s) is not registered", leaf.Subject.CommonName, cert.Thumbprint(leaf))
 	}
-	verified := len(old.IssuerCertificate) > 0 && s.serving.verifyCache.check(cert.Fingerprint(leaf)+old.Thumbprint, s.o.Now(), func() bool {
-		issuer, err1 := x509.ParseCertificate(old.IssuerCertificate)
-		registered, err2 := x509.ParseCertificate(old.Certificate)
-		return err1 == nil && err2 == nil && bytes.Equal(leaf.RawSubject, registered.RawSubject) && leaf.CheckSignatureFrom(issuer) == nil
-	})
+	verified := len(old.IssuerCertificate) > 0 &&
+		s.serving.verifyCache.check(cert.Fingerprint(leaf)+old.Thumbprint, s.o.Now(), func() bool {
+			issuer, err1 := x509.ParseCertificate(old.IssuerCertificate)
+			registered, err2 := x509.ParseCertificate(old.Certificate)
+			return err1 == nil && err2 == nil && bytes.Equal(leaf.RawSubject, registered.RawSubject) &&
+				leaf.CheckSignatureFrom(issuer) == nil
+		})
 	if !verified {
-		return old, errcode.UnknownIssuer.Errorf("certificate %.64q (%s) is not registered, and does not count as a renewal of %s", leaf.Subject.CommonName, cert.Thumbprint(leaf), old.Thumbprint)
+		return old, errcode.UnknownIssuer.Errorf("certificate %.64q (%s) is not registered, and does not count as a renewal of %s",
+			leaf.Subject.CommonName, cert.Thumbprint(leaf), old.Thumbprint)
 	}
 	return old, nil
 }

@@ -26,7 +26,10 @@ type Client struct {
 }
 
 func newClient(name string, c *x509.Certificate, g access.Grant) Client {
-	return Client{Grant: g, Name: name, Thumbprint: cert.Thumbprint(c), Certificate: c.Raw, Issuer: c.RawIssuer, KeyHash: cert.KeyHash(c), NotAfter: c.NotAfter}
+	return Client{
+		Grant: g, Name: name, Thumbprint: cert.Thumbprint(c), Certificate: c.Raw, Issuer: c.RawIssuer,
+		KeyHash: cert.KeyHash(c), NotAfter: c.NotAfter,
+	}
 }
 
 // Identify authenticates a client by the chain that it presented in a TLS handshake, which proved
@@ -44,9 +47,11 @@ func (s *Service) Identify(chain []*x509.Certificate) (access.Caller, error) {
 	case err != nil:
 		return access.Caller{}, err
 	case now.After(leaf.NotAfter):
-		return access.Caller{}, errcode.Expired.Errorf("certificate %q (%s) expired at %s", c.Name, c.Thumbprint, leaf.NotAfter.Format(time.RFC3339))
+		return access.Caller{}, errcode.Expired.Errorf("certificate %q (%s) expired at %s", c.Name, c.Thumbprint,
+			leaf.NotAfter.Format(time.RFC3339))
 	case now.Before(leaf.NotBefore):
-		return access.Caller{}, errcode.NotYetValid.Errorf("certificate %q (%s) is not valid before %s", c.Name, c.Thumbprint, leaf.NotBefore.Format(time.RFC3339))
+		return access.Caller{}, errcode.NotYetValid.Errorf("certificate %q (%s) is not valid before %s", c.Name,
+			c.Thumbprint, leaf.NotBefore.Format(time.RFC3339))
 	}
 	return access.Caller{Grant: c.Grant, Via: access.ViaCertificate, ID: c.Thumbprint, Name: c.Name}, nil
 }

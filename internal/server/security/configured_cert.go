@@ -83,9 +83,11 @@ func (s *Service) reload(ctx context.Context, force bool) error {
 		return nil
 	}
 	if shared { // only a warning, because test drivers and container platforms provide such files
-		s.o.Logger.Warn("server certificate file is readable by other users", "err", errcode.FilePermissions.Errorf("other users can read %s", source))
+		s.o.Logger.Warn("server certificate file is readable by other users",
+			"err", errcode.FilePermissions.Errorf("other users can read %s", source))
 	}
-	s.o.Logger.Info("server certificate loaded", "from", source, "thumbprint", cert.Thumbprint(pair.Leaf), "expires", pair.Leaf.NotAfter, "admin", allowsClientAuth(pair.Leaf))
+	s.o.Logger.Info("server certificate loaded", "from", source, "thumbprint", cert.Thumbprint(pair.Leaf),
+		"expires", pair.Leaf.NotAfter, "admin", allowsClientAuth(pair.Leaf))
 	return nil
 }
 

@@ -61,7 +61,9 @@ func (s *Service) PutHubAccess(ctx context.Context, requestID string, a HubAcces
 	a.Thumbprint, a.Certificate = cert.Thumbprint(c), c.Raw
 	put := s.sinks.put(record, a)
 	if len(put.Value) > hubAccessBytesMax {
-		return &RequestError{fmt.Sprintf("the certificate and the paths take more than %d KiB: use prefixes such as orders/*", hubAccessBytesMax>>10)}
+		return &RequestError{
+			fmt.Sprintf("the certificate and the paths take more than %d KiB: use prefixes such as orders/*", hubAccessBytesMax>>10),
+		}
 	}
 	var changes []state.SecurityChange
 	hubs, inDatabase := existingHubs(st), 0
@@ -115,7 +117,8 @@ func (s *Service) IdentifySink(h Hub, chain []*x509.Certificate) (a HubAccess, f
 	case now.After(leaf.NotAfter):
 		err = errcode.Expired.Errorf("certificate %q (%s) expired at %s", a.Name, a.Thumbprint, leaf.NotAfter.Format(time.RFC3339))
 	case now.Before(leaf.NotBefore):
-		err = errcode.NotYetValid.Errorf("certificate %q (%s) is not valid before %s", a.Name, a.Thumbprint, leaf.NotBefore.Format(time.RFC3339))
+		err = errcode.NotYetValid.Errorf("certificate %q (%s) is not valid before %s", a.Name, a.Thumbprint,
+			leaf.NotBefore.Format(time.RFC3339))
 	}
 	return r.value, found, err
 }

@@ -92,7 +92,9 @@ func (s *Service) Join(ctx context.Context, address, url string) error {
 		join.Refuse(conn, err) // so that the member logs the reason too
 		return err
 	}
-	request := join.Request{Token: token.Text(), Instance: s.o.Cluster.NodeID(), URL: url, Address: s.o.Cluster.NodeAddress(), Hosts: s.o.Hosts}
+	request := join.Request{
+		Token: token.Text(), Instance: s.o.Cluster.NodeID(), URL: url, Address: s.o.Cluster.NodeAddress(), Hosts: s.o.Hosts,
+	}
 	var admitted join.Admitted
 	if err := roundTrip(conn, request, &admitted); err != nil {
 		return err
@@ -131,7 +133,8 @@ func (s *Service) verifyMember(conn net.Conn, address string, token join.Token) 
 		return errcode.TokenOfOtherCluster.Errorf("the join token is not for the cluster at %s", address)
 	}
 	if own := s.state().ClusterID; !s.NeedsToJoin() && member.ClusterID != own {
-		return errcode.OtherCluster.Errorf("the node that is to join belongs to cluster %s, and %s to cluster %s", own, address, member.ClusterID)
+		return errcode.OtherCluster.Errorf("the node that is to join belongs to cluster %s, and %s to cluster %s", own,
+			address, member.ClusterID)
 	}
 	return nil
 }

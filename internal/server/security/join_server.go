@@ -166,7 +166,9 @@ func (s *Service) sendCredentials(conn net.Conn, request join.Request) error {
 	key := slices.Clone(sealed.Open()[:])
 	sealed.Close()
 	defer clear(key)
-	return join.Send(conn, join.Admitted{Chain: rawCertificates(chain), Authorities: rawCertificates(s.trusted().authorities), ClusterKey: key})
+	return join.Send(conn, join.Admitted{
+		Chain: rawCertificates(chain), Authorities: rawCertificates(s.trusted().authorities), ClusterKey: key,
+	})
 }
 
 func hostOf(address string) string {

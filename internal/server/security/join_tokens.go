@@ -107,7 +107,8 @@ func (s *Service) checkToken(j joinCandidate) (r row[JoinToken], isRetry bool, e
 	st := s.state()
 	r, ok := s.tokens.rows(st)[j.token.Hash()]
 	t := &r.value
-	isRetry = slices.Contains(t.UsedBy, j.keyHash) && !slices.ContainsFunc(st.Removed, func(n state.Node) bool { return n.Instance == j.instance })
+	isRetry = slices.Contains(t.UsedBy, j.keyHash) &&
+		!slices.ContainsFunc(st.Removed, func(n state.Node) bool { return n.Instance == j.instance })
 	switch {
 	case !ok:
 		err = errcode.TokenUnknown.Errorf("the cluster does not know this join token")

@@ -97,7 +97,8 @@ func (k *Keys) Create(ctx context.Context, want APIKey) (created APIKey, text st
 	}
 	// Do not pass the request ID: a retried request generates a different key, which must be stored
 	// too.
-	if err := k.s.change(ctx, "", k.s.keys.records.put(want.ID, keyRecord{APIKey: want, Public: key.Public(), Sealed: sealed}).If(0)); err != nil {
+	if err := k.s.change(ctx, "",
+		k.s.keys.records.put(want.ID, keyRecord{APIKey: want, Public: key.Public(), Sealed: sealed}).If(0)); err != nil {
 		return created, "", err
 	}
 	return want, key.Text(), nil

@@ -84,7 +84,9 @@ func (s *Service) hasName(host string) bool {
 
 // completeLogin authenticates a caller as the holder of the key id, and records the successful
 // login. The function verify checks the caller's proof against the key's record.
-func (s *Service) completeLogin(ctx context.Context, source string, id login.ID, via access.Via, verify func(*keyRecord) bool) (*unsealedKey, access.Caller, error) {
+func (s *Service) completeLogin(
+	ctx context.Context, source string, id login.ID, via access.Via, verify func(*keyRecord) bool,
+) (*unsealedKey, access.Caller, error) {
 	r, err := s.authenticateKey(ctx, source, id, verify)
 	if err != nil {
 		return nil, access.Caller{}, err
@@ -138,7 +140,8 @@ func (s *Service) catchUp(ctx context.Context) error {
 func (s *Service) acceptKey(r *keyRecord, via access.Via) (*unsealedKey, access.Caller, error) {
 	now := s.o.Now()
 	if r.expired(now) {
-		return nil, access.Caller{}, errcode.KeyExpired.Errorf("API key %q (%s) expired at %s", r.fullName(), r.ID, r.NotAfter.Format(time.RFC3339))
+		return nil, access.Caller{}, errcode.KeyExpired.Errorf("API key %q (%s) expired at %s", r.fullName(), r.ID,
+			r.NotAfter.Format(time.RFC3339))
 	}
 	key, err := s.unsealKey(r)
 	if err != nil {

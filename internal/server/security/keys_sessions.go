@@ -40,7 +40,8 @@ type endedSession struct {
 }
 
 func (o signOuts) has(t login.Token) bool {
-	return !t.Expires().After(o.Until) || slices.ContainsFunc(o.Sessions, func(e endedSession) bool { return bytes.Equal(e.Nonce, t.Nonce()) })
+	return !t.Expires().After(o.Until) ||
+		slices.ContainsFunc(o.Sessions, func(e endedSession) bool { return bytes.Equal(e.Nonce, t.Nonce()) })
 }
 
 func (o signOuts) with(t login.Token, now time.Time) signOuts {

@@ -43,7 +43,9 @@ func (s *Service) RecheckKey(id string) (access.Caller, error) {
 
 // authenticateToken verifies a token, and returns it with the record of its key. It does not check
 // whether the token has expired. For an invalid token, it returns refusal.
-func (s *Service) authenticateToken(ctx context.Context, source, text string, use login.Use, refusal error) (login.Token, *keyRecord, error) {
+func (s *Service) authenticateToken(
+	ctx context.Context, source, text string, use login.Use, refusal error,
+) (login.Token, *keyRecord, error) {
 	token, ok := login.ParseToken(text)
 	if !ok {
 		_ = s.failLogin(ctx, source, "", nil)

@@ -33,7 +33,9 @@ func (s *Service) unsealKey(r *keyRecord) (*unsealedKey, error) {
 		if err != nil {
 			return nil, &keysUnavailableError{err}
 		}
-		known, _ = s.keys.unsealed.LoadOrStore(r.ID, &unsealedKey{tokenSecret: secrets[:tokenSecretBytes], proof: secrets[tokenSecretBytes:]})
+		known, _ = s.keys.unsealed.LoadOrStore(r.ID, &unsealedKey{
+			tokenSecret: secrets[:tokenSecretBytes], proof: secrets[tokenSecretBytes:],
+		})
 	}
 	return known.(*unsealedKey), nil
 }

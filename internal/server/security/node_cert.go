@@ -181,7 +181,8 @@ func (s *Service) recordAdmission(ctx context.Context) error {
 	issuer, known := s.issuerOf(st, leaf)
 	want := admission{RaftID: s.o.Cluster.RaftID(), Authority: issuer, NotAfter: leaf.NotAfter}
 	recorded := s.admissions.rows(st)[admissionName(self)].value
-	if _, isMember := st.NodeByID(want.RaftID); !known || !isMember || recorded.RaftID == want.RaftID && recorded.Authority == issuer && recorded.NotAfter.Equal(want.NotAfter) {
+	if _, isMember := st.NodeByID(want.RaftID); !known || !isMember ||
+		recorded.RaftID == want.RaftID && recorded.Authority == issuer && recorded.NotAfter.Equal(want.NotAfter) {
 		return nil
 	}
 	return s.change(ctx, "", s.admissions.put(admissionName(self), want))

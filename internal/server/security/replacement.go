@@ -71,7 +71,8 @@ func (s *Service) upload(ctx context.Context, requestID string, pair *cert.Pair)
 	if err := s.change(ctx, requestID, s.serving.replacement.records.put(uploadedName, upload{sealed, s.o.Now()})); err != nil {
 		return err
 	}
-	s.o.Logger.Info("server certificate replaced", "thumbprint", cert.Thumbprint(pair.Leaf), "names", pair.Leaf.DNSNames, "expires", pair.Leaf.NotAfter)
+	s.o.Logger.Info("server certificate replaced", "thumbprint", cert.Thumbprint(pair.Leaf), "names", pair.Leaf.DNSNames,
+		"expires", pair.Leaf.NotAfter)
 	return s.updateServingCerts(ctx)
 }
 

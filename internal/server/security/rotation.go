@@ -61,7 +61,8 @@ func (s *Service) Authorities() (list []AuthorityStatus) {
 	}
 	order := []AuthorityState{Signing, Trusted, Retired}
 	slices.SortFunc(list, func(a, b AuthorityStatus) int {
-		return cmp.Or(slices.Index(order, a.State)-slices.Index(order, b.State), b.Certificate.NotBefore.Compare(a.Certificate.NotBefore), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(slices.Index(order, a.State)-slices.Index(order, b.State),
+			b.Certificate.NotBefore.Compare(a.Certificate.NotBefore), cmp.Compare(a.ID, b.ID))
 	})
 	return list
 }
@@ -80,7 +81,8 @@ func (s *Service) nodesIn(st *state.State) (list []NodeStatus) {
 	for _, n := range st.Nodes {
 		a := newest[n.ID()].value
 		list = append(list, NodeStatus{
-			Tag: n.Tag, Authority: a.Authority[:min(len(a.Authority), authorityIDLength)], NotAfter: a.NotAfter, Current: signer != "" && a.Authority == signer, isVoter: n.Role == state.Member,
+			Tag: n.Tag, Authority: a.Authority[:min(len(a.Authority), authorityIDLength)], NotAfter: a.NotAfter,
+			Current: signer != "" && a.Authority == signer, isVoter: n.Role == state.Member,
 		})
 	}
 	return list
@@ -106,7 +108,9 @@ func (s *Service) Rotate(ctx context.Context) error {
 		return err
 	}
 	if tags, _ := s.nodesNotRenewed(s.state()); s.isRotating() && len(tags) > 0 {
-		return &RequestError{fmt.Sprintf("the last rotation still waits for node %s: start or remove it, or rotate with --now", strings.Join(tags, ", "))}
+		return &RequestError{
+			fmt.Sprintf("the last rotation still waits for node %s: start or remove it, or rotate with --now", strings.Join(tags, ", ")),
+		}
 	}
 	if err := s.replaceSigner(ctx); err != nil {
 		return err
@@ -130,7 +134,10 @@ func (s *Service) RotateNow(ctx context.Context) error {
 	}
 	st := s.awaitRenewals(ctx)
 	if tags, voters := s.nodesNotRenewed(st); 2*voters >= st.Voters() {
-		return &RequestError{fmt.Sprintf("the old authority is still trusted, because the cluster would lose its majority without node %s: check its log, and rotate again", strings.Join(tags, ", "))}
+		return &RequestError{
+			fmt.Sprintf("the old authority is still trusted, because the cluster would lose its majority without node %s: check its log, and rotate again",
+				strings.Join(tags, ", ")),
+		}
 	}
 	return s.retire(ctx, st)
 }
@@ -156,7 +163,8 @@ func (s *Service) replaceSigner(ctx context.Context, extra ...state.SecurityChan
 	if err != nil {
 		return err
 	}
-	return s.change(ctx, "", append(extra, signerChange, s.authorities.put(name, authority{Certificate: old.value.Certificate}).If(old.etag))...)
+	return s.change(ctx, "",
+		append(extra, signerChange, s.authorities.put(name, authority{Certificate: old.value.Certificate}).If(old.etag))...)
 }
 
 // awaitRenewals waits until all nodes that this node can reach have renewed their certificates, or
@@ -184,7 +192,8 @@ func (s *Service) warnIfAuthorityExpiring() bool {
 	if len(all) == 0 || all[0].Certificate.NotAfter.Sub(s.o.Now()) > authorityWarnBefore {
 		return false
 	}
-	s.o.Logger.Warn("the cluster's certificate authority expires soon: run rookery cert rotate-authority, and give clients the new ca.pem", "expires", all[0].Certificate.NotAfter)
+	s.o.Logger.Warn("the cluster's certificate authority expires soon: run rookery cert rotate-authority, and give clients the new ca.pem",
+		"expires", all[0].Certificate.NotAfter)
 	return true
 }
 

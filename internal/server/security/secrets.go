@@ -109,7 +109,9 @@ func (x *Secrets) find(name string) (row[storedSecret], error) {
 func CheckSecretName(name string) error {
 	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/"
 	if name == "" || len(name) > secretNameBytesMax || strings.Trim(name, allowed) != "" {
-		return &RequestError{fmt.Sprintf("a secret needs a name of 1 to %d characters: ASCII letters, digits and . _ - /", secretNameBytesMax)}
+		return &RequestError{
+			fmt.Sprintf("a secret needs a name of 1 to %d characters: ASCII letters, digits and . _ - /", secretNameBytesMax),
+		}
 	}
 	return nil
 }

@@ -127,12 +127,14 @@ func matchesHello(c *x509.Certificate, hello *tls.ClientHelloInfo) bool {
 
 // hasUsage reports whether c permits usage. A certificate without extended key usages permits all.
 func hasUsage(c *x509.Certificate, usage x509.ExtKeyUsage) bool {
-	return len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) == 0 || slices.Contains(c.ExtKeyUsage, usage) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
+	return len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) == 0 || slices.Contains(c.ExtKeyUsage, usage) ||
+		slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
 
 func checkValidityPeriod(c *x509.Certificate, now time.Time, source string) error {
 	if now.Before(c.NotBefore) || now.After(c.NotAfter) {
-		return errcode.NotCurrent.Errorf("the certificate in %s is valid from %s to %s", source, c.NotBefore.Format(time.RFC3339), c.NotAfter.Format(time.RFC3339))
+		return errcode.NotCurrent.Errorf("the certificate in %s is valid from %s to %s", source,
+			c.NotBefore.Format(time.RFC3339), c.NotAfter.Format(time.RFC3339))
 	}
 	return nil
 }
@@ -205,7 +207,8 @@ func (s *Service) checkExpiry(context.Context) (err error) {
 	for _, c := range s.currentCerts().list {
 		left := c.Leaf.NotAfter.Sub(s.o.Now())
 		if left < min(c.Leaf.NotAfter.Sub(c.Leaf.NotBefore)/9, warnBeforeMax) && (left > 0 || c.Source != FromACME) {
-			err = errors.Join(err, errcode.NotCurrent.Errorf("the server certificate %s is only valid until %s", cert.Thumbprint(c.Leaf), c.Leaf.NotAfter.Format(time.RFC3339)))
+			err = errors.Join(err, errcode.NotCurrent.Errorf("the server certificate %s is only valid until %s",
+				cert.Thumbprint(c.Leaf), c.Leaf.NotAfter.Format(time.RFC3339)))
 		}
 	}
 	return err

@@ -54,7 +54,8 @@ func (s *Service) trusted() *trustStore {
 // retired.
 func (s *Service) issuerOf(st *state.State, leaf *x509.Certificate) (name string, known bool) {
 	for name, r := range s.authorities.rows(st) {
-		if ca, err := x509.ParseCertificate(r.value.Certificate); err == nil && bytes.Equal(ca.RawSubject, leaf.RawIssuer) && leaf.CheckSignatureFrom(ca) == nil {
+		if ca, err := x509.ParseCertificate(r.value.Certificate); err == nil &&
+			bytes.Equal(ca.RawSubject, leaf.RawIssuer) && leaf.CheckSignatureFrom(ca) == nil {
 			return name, true
 		}
 	}

@@ -44,7 +44,8 @@ func (s *Service) loadWellKnown() error {
 			}
 		}
 		if !issuer.IsCA {
-			return errcode.NotAnIssuer.Errorf("%q in Security.WellKnownIssuers.Admin is not a certificate authority", issuer.Subject.CommonName)
+			return errcode.NotAnIssuer.Errorf("%q in Security.WellKnownIssuers.Admin is not a certificate authority",
+				issuer.Subject.CommonName)
 		}
 		if _, own := s.authorities.rows(s.state())[cert.KeyHash(issuer)]; own {
 			return errcode.NotAnIssuer.Errorf("Security.WellKnownIssuers.Admin has the cluster's own authority, which would make every user an administrator")
@@ -63,7 +64,8 @@ func (s *Service) clearanceBySettings(chain []*x509.Certificate) access.Clearanc
 	switch own := s.currentCerts().admin; {
 	case own != nil && own.Equal(leaf):
 		return access.ClusterNode
-	case len(thumbprints) > 0 && (slices.Contains(thumbprints, cert.Thumbprint(leaf)) || slices.Contains(thumbprints, strings.ToUpper(cert.Fingerprint(leaf)))):
+	case len(thumbprints) > 0 &&
+		(slices.Contains(thumbprints, cert.Thumbprint(leaf)) || slices.Contains(thumbprints, strings.ToUpper(cert.Fingerprint(leaf)))):
 		return access.ClusterAdmin
 	case len(s.serving.wellKnown.issuers) > 0 && s.hasWellKnownIssuer(chain[:min(len(chain), chainLengthMax)]):
 		return access.ClusterAdmin
@@ -82,7 +84,8 @@ func (s *Service) hasWellKnownIssuer(chain []*x509.Certificate) bool {
 			intermediates.AddCert(c)
 		}
 		paths, _ := chain[0].Verify(x509.VerifyOptions{ // paths is empty on error
-			Roots: s.serving.wellKnown.roots, Intermediates: intermediates, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+			Roots: s.serving.wellKnown.roots, Intermediates: intermediates, CurrentTime: now,
+			KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 		})
 		return slices.ContainsFunc(paths, func(path []*x509.Certificate) bool {
 			// a joining node only learns the cluster's CAs after Open has checked the issuers

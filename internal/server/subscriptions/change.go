@@ -80,7 +80,9 @@ func (s *Service) Update(ctx context.Context, requestID, dbName string, c Change
 
 // Delete deletes a subscription, unless check returns an error for its definition. Errors: those of
 // replica.Source.Await, Node.Propose and state.DeleteSubscription.
-func (s *Service) Delete(ctx context.Context, requestID, dbName string, ref taskconfig.Ref, check func(state.Subscription) error) (Result, error) {
+func (s *Service) Delete(
+	ctx context.Context, requestID, dbName string, ref taskconfig.Ref, check func(state.Subscription) error,
+) (Result, error) {
 	return s.retryEdit(ctx, requestID, dbName, func(e *editAttempt) (Result, error) {
 		def, err := ref.FindSubscription(e.record)
 		if err == nil {
@@ -134,7 +136,9 @@ func (e *editAttempt) create(ctx context.Context, c Change) (Result, error) {
 		}
 		return Result{}, &state.SubscriptionExistsError{Name: old.Name}
 	}
-	cmd := state.CreateSubscription{Name: e.record.Name, DatabaseID: e.record.ID, Subscription: def, Paused: c.Disabled != nil && *c.Disabled}
+	cmd := state.CreateSubscription{
+		Name: e.record.Name, DatabaseID: e.record.ID, Subscription: def, Paused: c.Disabled != nil && *c.Disabled,
+	}
 	if err := e.check(def); err != nil {
 		return Result{}, err
 	}
@@ -248,7 +252,9 @@ func (e *editAttempt) propose(ctx context.Context, id uint64, cmd state.Command)
 	case err != nil:
 		return Result{}, err
 	case len(result.Outcomes) != 1:
-		return Result{}, &state.InvalidCommandError{Field: "raft-request-id", Why: fmt.Sprintf("%q was used for another request", e.requestID)}
+		return Result{}, &state.InvalidCommandError{
+			Field: "raft-request-id", Why: fmt.Sprintf("%q was used for another request", e.requestID),
+		}
 	case id == 0:
 		id = result.Index
 	}

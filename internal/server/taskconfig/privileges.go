@@ -44,7 +44,8 @@ func (s *Service) CheckTargets(targets objstore.Settings) error {
 			return err
 		}
 		if l := to.Local; l != nil && l.FolderPath != "" && s.config.Backup.LocalRoot == "" && !filepath.IsAbs(l.FolderPath) {
-			return objstore.Invalidf("LocalSettings.FolderPath is %q: use an absolute path on the server, or set Backup.LocalRootPath", l.FolderPath)
+			return objstore.Invalidf("LocalSettings.FolderPath is %q: use an absolute path on the server, or set Backup.LocalRootPath",
+				l.FolderPath)
 		}
 	}
 	return nil

@@ -52,7 +52,8 @@ func (n serverNode) authorize(ctx context.Context, conn net.Conn, database strin
 func refusalEntry(caller access.Caller, conn net.Conn, database string, refusal error) audit.Entry {
 	e := audit.Entry{
 		Caller: caller.Name, Credential: caller.ID, Via: string(caller.Via), From: conn.RemoteAddr().String(),
-		Action: "TCP Subscription", Target: "database=" + database, Outcome: audit.Refused, Status: http.StatusForbidden, Reason: refusal.Error(),
+		Action: "TCP Subscription", Target: "database=" + database, Outcome: audit.Refused, Status: http.StatusForbidden,
+		Reason: refusal.Error(),
 	}
 	if host, _, err := net.SplitHostPort(e.From); err == nil {
 		e.From = host // the audit log groups refusals by host

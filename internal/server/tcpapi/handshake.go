@@ -74,7 +74,8 @@ func replyTo(h header) headerReply {
 	i := slices.IndexFunc(versions, func(v int) bool { return v <= h.OperationVersion })
 	switch {
 	case h.Operation != "Subscription":
-		return mismatch(versionNone, fmt.Sprintf("the operation %.40q is not supported: clients use this port for subscriptions only", h.Operation))
+		return mismatch(versionNone,
+			fmt.Sprintf("the operation %.40q is not supported: clients use this port for subscriptions only", h.Operation))
 	case i < 0:
 		return mismatch(versionNone, fmt.Sprintf("version %d is not supported: the oldest is %d", h.OperationVersion, versionBase))
 	case versions[i] != h.OperationVersion:

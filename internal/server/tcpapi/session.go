@@ -53,7 +53,10 @@ func newSession(s *Server, conn net.Conn, end context.CancelCauseFunc) *session 
 		}
 		socket = outer.NetConn()
 	}
-	return &session{server: s, conn: conn, socket: socket, in: newDecoder(conn), out: &encoder{conn: conn, writeTimeout: s.writeTimeout}, end: end, acks: make(chan struct{}, 1)}
+	return &session{
+		server: s, conn: conn, socket: socket, in: newDecoder(conn),
+		out: &encoder{conn: conn, writeTimeout: s.writeTimeout}, end: end, acks: make(chan struct{}, 1),
+	}
 }
 
 // abort ends the session and closes its socket. It does not block.
@@ -79,7 +82,8 @@ func (s *session) run(ctx context.Context) {
 	} else if isInternalError(err) {
 		level = slog.LevelError
 	}
-	s.server.log.Log(connCtx, level, "worker connection ended", "db", s.database, "subscription", s.name, "from", s.conn.RemoteAddr().String(), "err", err)
+	s.server.log.Log(connCtx, level, "worker connection ended", "db", s.database, "subscription", s.name, "from",
+		s.conn.RemoteAddr().String(), "err", err)
 	s.sendFinalMessage(err)
 	closeConn()
 	s.work.Wait()

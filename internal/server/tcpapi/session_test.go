@@ -117,7 +117,8 @@ func (n *fakeNode) dial() *client {
 }
 
 func headerOf(version int) string {
-	return fmt.Sprintf(`{"DatabaseName":"Shop","Operation":"Subscription","SourceNodeTag":null,"OperationVersion":%d,"AuthorizeInfo":null,"LicensedFeatures":{"dataCompression":true}}`, version)
+	return fmt.Sprintf(`{"DatabaseName":"Shop","Operation":"Subscription","SourceNodeTag":null,"OperationVersion":%d,"AuthorizeInfo":null,"LicensedFeatures":{"dataCompression":true}}`,
+		version)
 }
 
 // open connects a client, and sends the header and the options.
@@ -126,7 +127,8 @@ func (n *fakeNode) open(version int) *client {
 	c := n.dial()
 	c.send(headerOf(version))
 	c.want(fmt.Sprintf(`{"Status":"Ok","Message":null,"Version":%d,"LicensedFeatures":{"DataCompression":false}}`, version))
-	c.send(`{"SubscriptionName":"feed","TimeToWaitBeforeConnectionRetry":"00:00:05.0000000","Strategy":"TakeOver","MaxDocsPerBatch":7,"CloseWhenNoDocsLeft":true,"WorkerId":"w1"}` + "\n")
+	c.send(`{"SubscriptionName":"feed","TimeToWaitBeforeConnectionRetry":"00:00:05.0000000","Strategy":"TakeOver","MaxDocsPerBatch":7,"CloseWhenNoDocsLeft":true,"WorkerId":"w1"}` +
+		"\n")
 	return c
 }
 
@@ -190,12 +192,15 @@ func TestSession_SendsOnlyMessagesOfNegotiatedVersion(t *testing.T) {
 		runCase(t, fmt.Sprint(version), func(s *fakeNode) {
 			c := s.open(version)
 			c.want(`{"Type":"ConnectionStatus","Status":"Accepted"}`)
-			if want := (subscription.WorkerOptions{ID: "w1", Strategy: "TakeOver", MaxDocs: 7, CloseWhenNoDocsLeft: true, Protocol: "TCP", Address: "pipe"}); s.options != want {
+			if want := (subscription.WorkerOptions{
+				ID: "w1", Strategy: "TakeOver", MaxDocs: 7, CloseWhenNoDocsLeft: true, Protocol: "TCP", Address: "pipe",
+			}); s.options != want {
 				s.t.Errorf("got %+v, want %+v", s.options, want)
 			}
 			s.batches <- &subscription.Batch{
 				ID: "1", Items: []subscription.Item{{Data: []byte(`{"N":1}`)}, {Data: []byte(`{}`), Exception: `"boom"`}},
-				Includes: []byte(`{"a/1":null}`), CounterIncludes: []byte(`{"u/1":[null]}`), IncludedCounterNames: []byte(`{"u/1":["likes"]}`), TimeSeriesIncludes: []byte(`{"u/1":{}}`),
+				Includes: []byte(`{"a/1":null}`), CounterIncludes: []byte(`{"u/1":[null]}`),
+				IncludedCounterNames: []byte(`{"u/1":["likes"]}`), TimeSeriesIncludes: []byte(`{"u/1":{}}`),
 			}
 			c.want(`{"Type":"Data","Data":{"N":1}}`, `{"Type":"Data","Data":{},"Exception":"\"boom\""}`)
 			c.want(extras[:known]...)
@@ -270,7 +275,8 @@ func TestSession_SendsReasonForClosing(t *testing.T) {
 	f(&subscription.BatchExpiredError{}, `"Status":"ConcurrencyReconnect"`)
 	f(&subscription.ClosedError{Reason: "dropped"}, `"Status":"Closed"`, `"Data":{"CanReconnect":false}`, "dropped")
 	f(&subscription.ClosedError{CanReconnect: true}, `"Status":"Closed"`, `"Data":{"CanReconnect":true}`)
-	f(&subscription.ElsewhereError{Tag: "B"}, `"Status":"Redirect"`, `"RedirectedTag":"B"`, `"redirectedTag":"B"`, `"CurrentTag":"A"`, `"currentTag":"A"`, "InTicks")
+	f(&subscription.ElsewhereError{Tag: "B"}, `"Status":"Redirect"`, `"RedirectedTag":"B"`, `"redirectedTag":"B"`,
+		`"CurrentTag":"A"`, `"currentTag":"A"`, "InTicks")
 	f(&subscription.ElsewhereError{}, `"RedirectedTag":null`, `"redirectedTag":null`)
 	f(&state.DatabaseMissingError{Name: "Shop"}, `"Type":"Error"`, "DatabaseDoesNotExistException")
 	f(errors.New("disk"), `"Type":"Error"`, "disk")

@@ -136,8 +136,10 @@ func Dump(w io.Writer, tx storage.Tx) error {
 		if current == d.ID {
 			use = "new values"
 		}
-		if _, err := fmt.Fprintf(w, "dictionary %d of %q, for %s: %d bytes, trained %s on %d samples, ratio %.3f, registered by %d, needed by %d\n",
-			d.ID, d.Name, use, len(d.Bytes), d.Trained.Format("2006-01-02T15:04:05.000Z"), d.Samples, d.Ratio, u.registeredTx, u.values); err != nil {
+		if _, err := fmt.Fprintf(w,
+			"dictionary %d of %q, for %s: %d bytes, trained %s on %d samples, ratio %.3f, registered by %d, needed by %d\n",
+			d.ID, d.Name, use, len(d.Bytes), d.Trained.Format("2006-01-02T15:04:05.000Z"), d.Samples, d.Ratio,
+			u.registeredTx, u.values); err != nil {
 			return err
 		}
 	}

@@ -237,7 +237,9 @@ func TestOpen_LeavesNewerCopiesAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer env.Close()
-	_, err = compression.Open(compression.Options{Env: env, FS: disk, Dir: storagetest.Dir, ManualTraining: true, Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2))})
+	_, err = compression.Open(compression.Options{
+		Env: env, FS: disk, Dir: storagetest.Dir, ManualTraining: true, Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
+	})
 	if newer, ok := errors.AsType[*zdict.NewerFormatError](err); !ok || newer.Found != 2 || newer.Readable != 1 {
 		t.Errorf("got %v, want *NewerFormatError with both versions", err)
 	}

@@ -162,7 +162,9 @@ func TestFormat_AgreesWithTheDocument(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("code (-) and document (+) differ:\n%s", diff)
 	}
-	for _, words := range []string{"`rookery pages 1`", "`rookery journal 1`", "`rookery header 1`", "| 1 | " + crypt.AESGCM.String(), "| 2 | " + crypt.ChaCha20Poly1305.String()} {
+	for _, words := range []string{
+		"`rookery pages 1`", "`rookery journal 1`", "`rookery header 1`", "| 1 | " + crypt.AESGCM.String(), "| 2 | " + crypt.ChaCha20Poly1305.String(),
+	} {
 		if !strings.Contains(string(text), words) {
 			t.Errorf("the document does not say %s", words)
 		}

@@ -22,7 +22,10 @@ func sample() iometrics.Export {
 		Environments: []iometrics.Environment{
 			{Name: "documents", Type: "Documents", Path: "data/Databases/northwind", Lost: 3, Events: []iometrics.Event{
 				{Sequence: 4, Kind: iometrics.JournalWrite, File: "journals/0000000000000000002.journal", Start: at, Duration: 123456, Bytes: 4096},
-				{Sequence: 5, Kind: iometrics.DataWrite, File: "data", Start: at.Add(time.Second), Duration: 2500 * time.Millisecond, Bytes: 1 << 20, Failed: true},
+				{
+					Sequence: 5, Kind: iometrics.DataWrite, File: "data", Start: at.Add(time.Second),
+					Duration: 2500 * time.Millisecond, Bytes: 1 << 20, Failed: true,
+				},
 			}},
 			{Name: "Users/\"ByName\"", Type: "Index", Path: "data/Databases/northwind/Indexes/1", Lost: 1, Events: []iometrics.Event{
 				{Sequence: 1 << 60, Kind: iometrics.Sync, File: "data", Start: at.Add(2 * time.Second), Duration: iometrics.DurationMax, Bytes: 1},

@@ -86,7 +86,8 @@ func (t Timeline) drawTracks(b *strings.Builder, events []Event, from, to time.T
 		column++ // round up, so that the last event falls into the last column
 	}
 	left, right := formatTime(from), "+"+formatDuration(to.Sub(from))
-	fmt.Fprintf(b, "  %s%s%s, %s a column\n", left, strings.Repeat(" ", max(1, t.Width+10-len(left)-len(right))), right, formatDuration(column))
+	fmt.Fprintf(b, "  %s%s%s, %s a column\n", left, strings.Repeat(" ", max(1, t.Width+10-len(left)-len(right))), right,
+		formatDuration(column))
 	for track := range trackEnd {
 		line, busy := drawTrack(events, track, from, column, t.Width)
 		if busy {
@@ -169,7 +170,8 @@ func writeLongest(b *strings.Builder, events []Event) {
 }
 
 func writeEvent(b *strings.Builder, e Event) {
-	fmt.Fprintf(b, "    %s %10s %10s  %-13s %s\n", formatTime(e.Start), formatDuration(e.Duration), formatBytes(e.Bytes), e.Kind, printable(e.File))
+	fmt.Fprintf(b, "    %s %10s %10s  %-13s %s\n", formatTime(e.Start), formatDuration(e.Duration), formatBytes(e.Bytes),
+		e.Kind, printable(e.File))
 }
 
 // formatTime formats t in UTC with millisecond precision.
@@ -179,7 +181,8 @@ func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05
 func formatDuration(d time.Duration) string {
 	for _, unit := range []time.Duration{time.Second, time.Millisecond, time.Microsecond} {
 		if d >= unit {
-			return formatThreeDigits(float64(d)/float64(unit)) + map[time.Duration]string{time.Second: " s", time.Millisecond: " ms", time.Microsecond: " µs"}[unit]
+			return formatThreeDigits(float64(d)/float64(unit)) +
+				map[time.Duration]string{time.Second: " s", time.Millisecond: " ms", time.Microsecond: " µs"}[unit]
 		}
 	}
 	return fmt.Sprintf("%d ns", int64(d))

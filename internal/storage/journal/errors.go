@@ -41,7 +41,8 @@ type NewerVersionError struct {
 func (*NewerVersionError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *NewerVersionError) Error() string {
-	return fmt.Sprintf("journal %d at byte %d: a record of version %d, this program reads up to %d", e.At.Journal, e.At.Off, e.Found, Version)
+	return fmt.Sprintf("journal %d at byte %d: a record of version %d, this program reads up to %d", e.At.Journal,
+		e.At.Off, e.Found, Version)
 }
 
 // TooLargeError reports a transaction whose changes do not fit in one record.

@@ -196,7 +196,9 @@ func TestRetire_RecyclesUsedFiles(t *testing.T) {
 		t.Errorf("%d bytes on disk", used)
 	}
 	// Stale records in a recycled file must not be replayed.
-	got, _, err := replay(options(disk), journal.Start{Position: journal.Position{Journal: s.FirstNumber}, Tx: firstTx(t, disk, s.FirstNumber) - 1, Hash: prevHash(t, disk, s.FirstNumber)})
+	got, _, err := replay(options(disk), journal.Start{
+		Position: journal.Position{Journal: s.FirstNumber}, Tx: firstTx(t, disk, s.FirstNumber) - 1, Hash: prevHash(t, disk, s.FirstNumber),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,9 @@ func (r *Rebuilder) Add(record []byte) error {
 	h.State = nil
 	if r.first.Tx == 0 {
 		r.first = h
-	} else if err := checkFollows(h, r.last.Env, Start{Position: Position{Journal: r.last.Journal}, Tx: r.last.Tx, Hash: r.last.Hash}); err != nil {
+	} else if err := checkFollows(h, r.last.Env, Start{
+		Position: Position{Journal: r.last.Journal}, Tx: r.last.Tx, Hash: r.last.Hash,
+	}); err != nil {
 		return err
 	}
 	if r.file == nil || h.Journal != r.last.Journal {

@@ -28,7 +28,8 @@ func (v View) dumpPage(w io.Writer, h headerPage, i int) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(w, "  page %d level %d room %d rows %d slots %d\n", h.data(i), h.levels()[i], d.freeBytes(), d.rows(), d.slotCount())
+	_, err = fmt.Fprintf(w, "  page %d level %d room %d rows %d slots %d\n", h.data(i), h.levels()[i], d.freeBytes(),
+		d.rows(), d.slotCount())
 	for slot := 0; slot < d.slotCount() && err == nil; slot++ {
 		err = v.dumpRow(w, d, rowID(h.data(i), slot))
 	}

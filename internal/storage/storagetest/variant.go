@@ -19,7 +19,8 @@ func Encryption(algorithm crypt.Algorithm, seed byte) *storage.Encryption {
 		panic(err) // could not allocate 32 bytes
 	}
 	return &storage.Encryption{
-		Key: sealed, Memory: secret.NewArena(secret.Options{}), Algorithm: algorithm, Random: &sharedRandom{random: rand.NewChaCha8([32]byte{seed})},
+		Key: sealed, Memory: secret.NewArena(secret.Options{}), Algorithm: algorithm,
+		Random: &sharedRandom{random: rand.NewChaCha8([32]byte{seed})},
 	}
 }
 

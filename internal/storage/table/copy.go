@@ -96,7 +96,9 @@ func (c *tableCopier) checkCounts(from storage.Tx) error {
 	rows := c.table.sections(from).State().Rows
 	for _, ix := range c.order {
 		if n := ix.entries(from); n != rows {
-			return &CorruptIndexError{Table: c.table.schema.Name, Index: ix.Name, Reason: fmt.Sprintf("it has %d entries for %d rows", n, rows)}
+			return &CorruptIndexError{
+				Table: c.table.schema.Name, Index: ix.Name, Reason: fmt.Sprintf("it has %d entries for %d rows", n, rows),
+			}
 		}
 	}
 	return nil

@@ -321,7 +321,9 @@ func (w *writeOp) removeEntry(ix *index, t *indexTree) {
 		found, w.err = t.tree.Delete(w.keyWithRowID(t.oldKey, w.oldID))
 	}
 	if w.err == nil && !found {
-		w.err = &CorruptIndexError{Table: w.table.schema.Name, Index: ix.Name, Key: bytes.Clone(t.oldKey), Reason: "the row's entry is missing"}
+		w.err = &CorruptIndexError{
+			Table: w.table.schema.Name, Index: ix.Name, Key: bytes.Clone(t.oldKey), Reason: "the row's entry is missing",
+		}
 	}
 }
 

@@ -26,10 +26,12 @@ import (
 func order(b *testing.B, r *rand.Rand, no int) *database.Put {
 	b.Helper()
 	var text strings.Builder
-	fmt.Fprintf(&text, `{"@metadata":{"@collection":"Orders"},"Company":"companies/%d","OrderedAt":"2026-%02d-%02dT%02d:00:00Z","Lines":[`, r.IntN(5000), 1+r.IntN(12), 1+r.IntN(28), r.IntN(24))
+	fmt.Fprintf(&text, `{"@metadata":{"@collection":"Orders"},"Company":"companies/%d","OrderedAt":"2026-%02d-%02dT%02d:00:00Z","Lines":[`,
+		r.IntN(5000), 1+r.IntN(12), 1+r.IntN(28), r.IntN(24))
 	for range 10 {
 		product := r.IntN(800)
-		fmt.Fprintf(&text, `{"Product":"products/%d","ProductName":"Product number %d of the catalog","PricePerUnit":%d.5,"Quantity":%d},`, product, product, product%90, r.IntN(40))
+		fmt.Fprintf(&text, `{"Product":"products/%d","ProductName":"Product number %d of the catalog","PricePerUnit":%d.5,"Quantity":%d},`,
+			product, product, product%90, r.IntN(40))
 	}
 	fmt.Fprintf(&text, `{}],"Freight":%d}`, r.IntN(100))
 	return put(b, fmt.Sprint("orders/", no), text.String())

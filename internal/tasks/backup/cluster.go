@@ -14,7 +14,9 @@ import (
 )
 
 func (r *Runner) source() clusterdata.Source {
-	return clusterdata.Source{Cluster: r.o.Cluster, Database: r.o.DB.Name(), Keys: r.o.Keys, Encrypted: r.c.Key != nil, ClearText: r.c.AllowClearText}
+	return clusterdata.Source{
+		Cluster: r.o.Cluster, Database: r.o.DB.Name(), Keys: r.o.Keys, Encrypted: r.c.Key != nil, ClearText: r.c.AllowClearText,
+	}
 }
 
 func (r *Runner) record() (*state.Database, bool) {

@@ -53,7 +53,8 @@ func (fi *faultInjector) fault(c targettest.Call) targettest.Fault {
 		return targettest.None
 	}
 	f := fi.faults[fi.faultRand.IntN(len(fi.faults))]
-	if f == targettest.Lose && c.Verb != targettest.Put || c.Verb == targettest.Get && (f == targettest.Flip || f == targettest.Shorten) && fi.faultRand.IntN(2) == 0 {
+	if f == targettest.Lose && c.Verb != targettest.Put ||
+		c.Verb == targettest.Get && (f == targettest.Flip || f == targettest.Shorten) && fi.faultRand.IntN(2) == 0 {
 		return targettest.None
 	}
 	fi.damaged = fi.damaged || f == targettest.Flip || f == targettest.Shorten
@@ -237,7 +238,9 @@ func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 	if schedules < 300 || t.Failed() {
 		return
 	}
-	for _, rare := range []string{"a power cut in a call", "a resumed backup", "a removal", "a gap", "a reported point compared", "Incremental", "Log", "Unchanged"} {
+	for _, rare := range []string{
+		"a power cut in a call", "a resumed backup", "a removal", "a gap", "a reported point compared", "Incremental", "Log", "Unchanged",
+	} {
 		if seen[rare] == 0 {
 			t.Errorf("no schedule had %s", rare)
 		}

@@ -56,7 +56,9 @@ func withFixture(t *testing.T, seed uint64, targets int, test func(w *fixture)) 
 			t: t, rng: rand.New(rand.NewPCG(seed, 21)), disk: memfs.New(), states: map[uint64]backuptest.Contents{}, stop: func() {},
 			config:  Config{TaskID: 7, Name: "nightly", Kind: archive.Snapshot},
 			storage: database.StorageOptions{JournalBytesMin: 64 << 10, JournalBytesMax: 64 << 10},
-			tuning:  tuning{partPages: 16, logFileBytes: 32 << 10, tailBytesMax: 128 << 10, replayBytesMax: replayBytesMax, compareLogBytesMin: compareLogBytesMin},
+			tuning: tuning{
+				partPages: 16, logFileBytes: 32 << 10, tailBytesMax: 128 << 10, replayBytesMax: replayBytesMax, compareLogBytesMin: compareLogBytesMin,
+			},
 		}
 		for i := range targets {
 			w.targets = append(w.targets, targettest.Named(fmt.Sprint("/target", i)))

@@ -64,7 +64,9 @@ func (l *logicalBackup) write(ctx context.Context) error {
 	}
 	stream.Name = m.ExportName()
 	m.Export, m.Finished = &stream, l.o.Now()
-	m.Counts = map[string]int64{"Documents": result.Counts.Documents, "Revisions": result.Counts.Revisions, "Versions": result.Counts.Versions}
+	m.Counts = map[string]int64{
+		"Documents": result.Counts.Documents, "Revisions": result.Counts.Revisions, "Versions": result.Counts.Versions,
+	}
 	l.cluster.addTo(m)
 	l.beginStage(StageUploading, 0, stream.Size)
 	startFanOut(ctx, l.uploads, l.send).wait(true)

@@ -56,7 +56,8 @@ func New(o Options, c Config) *Runner {
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler)).With("db", o.DB.Name(), "task", c.Name)
 	c.FullEvery = cmp.Or(c.FullEvery, c.LockFor)
 	r := &Runner{
-		o: o, c: c, env: o.DB.Env(), owner: archive.Owner{DatabaseID: o.DB.GroupID(), Task: c.TaskID}, created: o.Now(), runMu: newCtxMutex(), tuning: defaultTuning,
+		o: o, c: c, env: o.DB.Env(), owner: archive.Owner{DatabaseID: o.DB.GroupID(), Task: c.TaskID}, created: o.Now(),
+		runMu: newCtxMutex(), tuning: defaultTuning,
 		packing: archive.Packing{Compression: c.Compression, Key: c.Key}, limiter: objstore.NewLimiter(c.BytesPerSecond),
 	}
 	for _, d := range c.Destinations {
@@ -144,7 +145,8 @@ func (r *Runner) Status() Status {
 	for _, d := range r.destinations {
 		m := d.state
 		t := TargetStatus{
-			Target: string(d.Kind()), Location: d.Location(), LastFull: m.LastFull, LastIncremental: m.LastIncremental, Error: m.Error, SentBytes: d.sent.Load(),
+			Target: string(d.Kind()), Location: d.Location(), LastFull: m.LastFull, LastIncremental: m.LastIncremental,
+			Error: m.Error, SentBytes: d.sent.Load(),
 			LastDrill: m.LastDrill, LastProven: m.LastProven, LastVerification: m.LastVerification, Damaged: m.damagedNames(),
 		}
 		if r.c.Continuous {
@@ -159,7 +161,9 @@ func (r *Runner) Status() Status {
 func (r *Runner) checkConfig() error {
 	switch {
 	case len(r.destinations) == 0:
-		return &InvalidError{Reason: fmt.Sprintf("backup task %q has no target: add a folder, a bucket, a container or an SFTP server", r.c.Name)}
+		return &InvalidError{
+			Reason: fmt.Sprintf("backup task %q has no target: add a folder, a bucket, a container or an SFTP server", r.c.Name),
+		}
 	case r.c.Kind != archive.Snapshot && r.c.Kind != archive.Logical:
 		return &InvalidError{Reason: fmt.Sprintf("backup task %q has the unknown kind %q", r.c.Name, r.c.Kind)}
 	case r.c.Kind == archive.Logical && r.o.Cluster == nil:

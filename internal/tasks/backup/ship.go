@@ -90,7 +90,8 @@ func (r *Runner) runBaseBackups(ctx context.Context) {
 		}
 		// Back off after a success too: a target that corrupts every file must not cause an endless
 		// series of backups.
-		for until := time.Now().Add(delay); time.Now().Before(until) && !r.otherTargetNeedsBackup(result) && retry.Sleep(ctx, pollEvery) == nil; {
+		for until := time.Now().Add(delay); time.Now().Before(until) && !r.otherTargetNeedsBackup(result) &&
+			retry.Sleep(ctx, pollEvery) == nil; {
 		}
 		delay = retry.Backoff{Min: retryMin, Max: retryMax}.Next(delay)
 	}

@@ -35,7 +35,8 @@ func (f *fixture) ship() {
 func (f *fixture) wantProtected() {
 	f.t.Helper()
 	for i := range f.targets {
-		if s := f.status(i).Log; s.UnprotectedFor != 0 || s.Error != nil || s.HeldBytes != 0 || slices.ContainsFunc(s.Gaps, func(g Gap) bool { return g.To.IsZero() }) {
+		if s := f.status(i).Log; s.UnprotectedFor != 0 || s.Error != nil || s.HeldBytes != 0 ||
+			slices.ContainsFunc(s.Gaps, func(g Gap) bool { return g.To.IsZero() }) {
 			f.t.Fatalf("target %d: %+v, error %+v", i, s, s.Error)
 		}
 	}
@@ -132,7 +133,8 @@ func TestShip_SurvivesTargetOutage(t *testing.T) {
 			middle := w.change(5)
 			w.wait(5 * time.Minute)
 			w.wantPoint(w.targets[1], plan.Request{}, middle)
-			if s := w.status(0).Log; (s.UnprotectedFor-5*time.Minute).Abs() > pollEvery || s.Error == nil || s.HeldBytes == 0 || w.status(1).Log.UnprotectedFor != 0 {
+			if s := w.status(0).Log; (s.UnprotectedFor-5*time.Minute).Abs() > pollEvery || s.Error == nil ||
+				s.HeldBytes == 0 || w.status(1).Log.UnprotectedFor != 0 {
 				w.t.Errorf("fault %d: %+v, and of the other target %+v", fault, s, w.status(1).Log)
 			}
 			w.restart()

@@ -322,7 +322,8 @@ func (s *shipper) recordGap(g Gap) {
 		}
 	}
 	m.openGap(g)
-	s.r.o.Logger.Warn("the continuous log has a gap, which the next backup closes", "target", s.d.Location(), "from", g.From, "tx", g.AfterTx, "reason", g.Reason)
+	s.r.o.Logger.Warn("the continuous log has a gap, which the next backup closes", "target", s.d.Location(),
+		"from", g.From, "tx", g.AfterTx, "reason", g.Reason)
 }
 
 // dropHold records that the database has discarded journals that hold retained. The shipper has no
@@ -332,7 +333,10 @@ func (s *shipper) dropHold(hold *storage.LogHold, gone *storage.LogGoneError) {
 	known := s.hold != hold
 	if !known {
 		if s.isConnected() {
-			s.recordGap(Gap{AfterTx: s.position.Tx, From: cmp.Or(later(s.upTo, s.d.state.SafeAt), s.r.created), Reason: fmt.Sprintf("%s: %s", reasonJournalsGone, gone.Reason)})
+			s.recordGap(Gap{
+				AfterTx: s.position.Tx, From: cmp.Or(later(s.upTo, s.d.state.SafeAt), s.r.created),
+				Reason: fmt.Sprintf("%s: %s", reasonJournalsGone, gone.Reason),
+			})
 		}
 		s.hold = nil
 	}

@@ -191,7 +191,10 @@ func (s *snapshot) copyRound(ctx context.Context, env *storage.Env, round int, e
 	}
 	defer x.Close()
 	journaled, c := env.Stats().JournaledBytes, &s.draft.Copy
-	e = archive.Environment{Name: c.Name, Identity: env.Identity(), DataBytes: int64(x.Pages()) * archive.PageBytes, Since: c.Since, Start: x.Start(), End: x.Start()}
+	e = archive.Environment{
+		Name: c.Name, Identity: env.Identity(), DataBytes: int64(x.Pages()) * archive.PageBytes, Since: c.Since,
+		Start: x.Start(), End: x.Start(),
+	}
 	if c.Name == "" {
 		s.beginStage(StageDocuments, round, e.DataBytes)
 	} else {
@@ -322,13 +325,14 @@ func (s *snapshot) send(ctx context.Context, o archive.Object, content io.Reader
 		return errAllTargetsFailed
 	}
 	keepUntil := s.draft.Manifest.KeepUntil
-	s.inFlight = append(s.inFlight, inFlightFile{draft: s.draft, fanOut: startFanOut(ctx, s.uploads, func(ctx context.Context, up *targetUpload) error {
-		err := up.put(ctx, yieldingTarget{up.target, s.env}, o, content, keepUntil)
-		if err == nil {
-			s.addSentBytes(up, o.Size)
-		}
-		return err
-	})})
+	s.inFlight = append(s.inFlight,
+		inFlightFile{draft: s.draft, fanOut: startFanOut(ctx, s.uploads, func(ctx context.Context, up *targetUpload) error {
+			err := up.put(ctx, yieldingTarget{up.target, s.env}, o, content, keepUntil)
+			if err == nil {
+				s.addSentBytes(up, o.Size)
+			}
+			return err
+		})})
 	return nil
 }
 

@@ -33,7 +33,8 @@ func (r *Runner) currentTimeline() *archive.Timeline {
 // reused.
 func (r *Runner) startTimeline(old *archive.Timeline, reason string) *archive.Timeline {
 	tl := &archive.Timeline{
-		Owner: r.owner, Database: r.o.DB.Name(), Node: r.o.NodeTag, ReplicaID: r.o.DB.ID(), Identity: r.env.Identity(), Encrypted: r.c.Key != nil, Reason: reason,
+		Owner: r.owner, Database: r.o.DB.Name(), Node: r.o.NodeTag, ReplicaID: r.o.DB.ID(), Identity: r.env.Identity(),
+		Encrypted: r.c.Key != nil, Reason: reason,
 	}
 	if old == nil {
 		tl.Parent = r.origin()
@@ -71,6 +72,7 @@ func (r *Runner) origin() *archive.Branch {
 	}
 	from := d.Restore.From
 	return &archive.Branch{
-		DatabaseID: from.DatabaseID, Timeline: from.Timeline, Point: storage.LogPoint{Tx: storage.TxID(from.Transaction), Hash: from.Hash, Time: from.Time},
+		DatabaseID: from.DatabaseID, Timeline: from.Timeline,
+		Point: storage.LogPoint{Tx: storage.TxID(from.Transaction), Hash: from.Hash, Time: from.Time},
 	}
 }

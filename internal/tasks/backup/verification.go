@@ -43,7 +43,8 @@ func (r *Runner) drill(ctx context.Context, d *destination, want plan.Request) e
 	t, err := r.open(ctx, d)
 	if err == nil {
 		result, err = verify.Drill(ctx, verify.DrillOptions{
-			Target: t, Key: r.c.Key, Owner: r.owner, Request: want, DB: r.o.DB, Cluster: r.source(), FS: r.o.TempFS, TempDir: r.o.TempDir, Round: round, Now: r.o.Now,
+			Target: t, Key: r.c.Key, Owner: r.owner, Request: want, DB: r.o.DB, Cluster: r.source(), FS: r.o.TempFS,
+			TempDir: r.o.TempDir, Round: round, Now: r.o.Now,
 		})
 	}
 	if err != nil && (ctx.Err() != nil || r.checkOpen() != nil) {
@@ -52,7 +53,9 @@ func (r *Runner) drill(ctx context.Context, d *destination, want plan.Request) e
 	if damage, ok := errors.AsType[*archive.DamagedError](err); ok {
 		r.recordProblem(d, damage.Name, damage.Damage)
 	}
-	outcome := &Drill{Time: r.o.Now(), Duration: result.Duration, Summary: strings.Join(append([]string{result.Summary}, result.Notes...), " ")}
+	outcome := &Drill{
+		Time: r.o.Now(), Duration: result.Duration, Summary: strings.Join(append([]string{result.Summary}, result.Notes...), " "),
+	}
 	r.mu.Lock()
 	m, b := d.state, d.base
 	m.NoRoom = is[*verify.NoSpaceError](err)
@@ -126,7 +129,9 @@ func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) 
 		report, err = verify.Files(ctx, t, r.c.Key, o)
 		readOK = err == nil
 	}
-	v := Verification{Time: r.o.Now(), Files: report.Files, Bytes: report.Bytes, Warnings: report.Warnings[:min(len(report.Warnings), reportedNamesMax)]}
+	v := Verification{
+		Time: r.o.Now(), Files: report.Files, Bytes: report.Bytes, Warnings: report.Warnings[:min(len(report.Warnings), reportedNamesMax)],
+	}
 	for i, p := range report.Problems {
 		if r.recordProblem(d, p.File, p.Damage); i < reportedNamesMax {
 			v.Damaged = append(v.Damaged, p.File)
@@ -210,7 +215,8 @@ func (s *shipper) requestAudit(name string) {
 		return
 	}
 	s.auditRequested = true
-	if inFolder(name, s.timeline.Folder+"/cluster") && !slices.Contains(s.damagedClusterFiles, name) && len(s.damagedClusterFiles) < damagedMax {
+	if inFolder(name, s.timeline.Folder+"/cluster") && !slices.Contains(s.damagedClusterFiles, name) &&
+		len(s.damagedClusterFiles) < damagedMax {
 		s.stale, s.damagedClusterFiles = true, append(s.damagedClusterFiles, name) // a snapshot contains all cluster data
 	}
 }

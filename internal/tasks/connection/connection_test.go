@@ -68,8 +68,14 @@ var withSecrets = []struct{ text, driver, location string }{
 	{sql("Oracle.ManagedDataAccess.Client", `scott/hunter2@db`), "", ""},
 	{rabbit("amqps://u:hunter2@mq/vhost"), connection.RabbitMQDriver, "amqps://mq/vhost"},
 	{rabbit("u:hunter2@mq"), connection.RabbitMQDriver, "mq"},
-	{kafka("k:9092", `"sasl.password":"hunter2","ssl.key.pem":"hunter2","sasl.oauthbearer.client.secret":"hunter2","x":"-----BEGIN PRIVATE KEY hunter2"`), connection.KafkaDriver, "k:9092"},
-	{`{"Type":"Raven","Database":"b","TopologyDiscoveryUrls":["https://b/"],"ApiKey":"hunter2","Certificate":"hunter2"}`, connection.RookeryDriver, "https://b/databases/b"},
+	{
+		kafka("k:9092", `"sasl.password":"hunter2","ssl.key.pem":"hunter2","sasl.oauthbearer.client.secret":"hunter2","x":"-----BEGIN PRIVATE KEY hunter2"`),
+		connection.KafkaDriver, "k:9092",
+	},
+	{
+		`{"Type":"Raven","Database":"b","TopologyDiscoveryUrls":["https://b/"],"ApiKey":"hunter2","Certificate":"hunter2"}`,
+		connection.RookeryDriver, "https://b/databases/b",
+	},
 	{`{"Type":"Olap","S3Settings":{"BucketName":"b","AwsSecretKey":"hunter2"},"FtpSettings":{"Password":"hunter2"}}`, connection.ParquetDriver, "s3://b"},
 	{`{"Type":"ElasticSearch","Nodes":["https://u:hunter2@es"],"Authentication":{"ApiKey":{"ApiKey":"hunter2","EncodedApiKey":"hunter2"},"Basic":{"Password":"hunter2"},
 		"Certificate":{"CertificatesBase64":["hunter2"]}}}`, connection.ElasticsearchDriver, "https://es"},

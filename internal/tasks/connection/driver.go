@@ -39,7 +39,8 @@ func (c String) Driver() (name string, err error) {
 	case c.Type == SQL && c.driver() != "":
 		return c.driver(), nil
 	case c.Type == SQL:
-		return "", Invalidf("%q has the FactoryName %q, which this server can store but not connect to: use %s", c.Name, c.FactoryName, factoryNames)
+		return "", Invalidf("%q has the FactoryName %q, which this server can store but not connect to: use %s", c.Name,
+			c.FactoryName, factoryNames)
 	}
 	return "", Invalidf("%q is for a system that this server cannot connect to", c.Name)
 }

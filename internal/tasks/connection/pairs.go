@@ -34,7 +34,8 @@ func Pairs(text string) (pairs []Pair, err error) {
 		}
 		n := strings.IndexAny(text[at:], "=;")
 		if n <= 0 || text[at+n] == ';' {
-			return nil, Invalidf("ConnectionString has no key=value at byte %d: write it like Host=db;Database=dw, with quotes around a value that has a semicolon", at+1)
+			return nil, Invalidf("ConnectionString has no key=value at byte %d: write it like Host=db;Database=dw, with quotes around a value that has a semicolon",
+				at+1)
 		}
 		p := Pair{Key: strings.TrimSpace(text[at : at+n]), from: skip(text, at+n+1, whitespace)}
 		if err := p.readValue(text); err != nil {

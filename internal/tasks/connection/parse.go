@@ -42,7 +42,8 @@ func ParseAs(text []byte, t Type, name string) (String, error) {
 		if typeErr.Field == "" {
 			return String{}, Invalidf("it must be a JSON object, not a JSON %s", got)
 		}
-		return String{}, Invalidf("%s cannot be this %s (at byte %d)", typeErr.Field[strings.LastIndexByte(typeErr.Field, '.')+1:], got, typeErr.Offset)
+		return String{}, Invalidf("%s cannot be this %s (at byte %d)",
+			typeErr.Field[strings.LastIndexByte(typeErr.Field, '.')+1:], got, typeErr.Offset)
 	}
 	if syntaxErr, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return String{}, Invalidf("it is not valid JSON at byte %d", syntaxErr.Offset)
@@ -123,7 +124,8 @@ func (c String) Validate() error {
 	case Queue:
 		return c.QueueSettings.validate()
 	case Olap:
-		if s := c.Settings; s.Local == nil && s.S3 == nil && s.Azure == nil && s.SFTP == nil && len(s.GoogleCloud)+len(s.FTP)+len(s.Glacier) == 0 {
+		if s := c.Settings; s.Local == nil && s.S3 == nil && s.Azure == nil && s.SFTP == nil &&
+			len(s.GoogleCloud)+len(s.FTP)+len(s.Glacier) == 0 {
 			return Invalidf("it has no target: add LocalSettings, S3Settings, AzureSettings or SftpSettings")
 		}
 	}

@@ -41,7 +41,9 @@ func (c String) UsesNodeCertificate() bool {
 // certificate. Without approval, such a string does not get the node's certificate.
 func (c String) Privileges() (list []Privilege) {
 	if c.UsesNodeCertificate() && c.Type != Raven {
-		list = append(list, Privilege{Property: "KafkaConnectionSettings.UseRavenCertificate", Action: "connect with the certificate of the server"})
+		list = append(list, Privilege{
+			Property: "KafkaConnectionSettings.UseRavenCertificate", Action: "connect with the certificate of the server",
+		})
 	}
 	if c.Kafka != nil {
 		for _, key := range slices.Sorted(maps.Keys(c.Kafka.ConnectionOptions)) {

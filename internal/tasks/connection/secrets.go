@@ -66,7 +66,8 @@ func (c String) WithSecretsOf(old String, secrets Secrets) (complete String, err
 		case secrets[property] == "":
 			err = cmp.Or(err, Invalidf("%s is %s, which only stands for a stored secret: send the secret itself", property, redact.Mask))
 		case !isSame:
-			err = cmp.Or(err, Invalidf("%s is %s, but the server, the account or the TLS settings have changed: send the secret itself", property, redact.Mask))
+			err = cmp.Or(err, Invalidf("%s is %s, but the server, the account or the TLS settings have changed: send the secret itself",
+				property, redact.Mask))
 		}
 		return secrets[property]
 	})
@@ -120,7 +121,8 @@ func (c String) changesRecipientSecrets(stored Secrets) bool {
 // isSecretName reports whether a key names a secret. It matches substrings, since each provider has
 // its own keys.
 func isSecretName(key string) bool {
-	return containsAny(key, "password", "pwd", "psw", "passphrase", "secret", "accountkey", "accesskey", "apikey", "key.pem", "jaas", "oauthbearer.config") ||
+	return containsAny(key, "password", "pwd", "psw", "passphrase", "secret", "accountkey", "accesskey", "apikey",
+		"key.pem", "jaas", "oauthbearer.config") ||
 		strings.HasSuffix(strings.ToLower(key), "token") || strings.EqualFold(key, "pass") || strings.EqualFold(key, "ssl_key")
 }
 
@@ -193,7 +195,9 @@ func (s ElasticSettings) mapSecrets(f visitor) ElasticSettings {
 	}
 	a := *s.Authentication
 	if k := a.APIKey; k != nil {
-		a.APIKey = &ElasticAPIKey{ID: k.ID, Key: f("Authentication.ApiKey.ApiKey", k.Key), Encoded: f("Authentication.ApiKey.EncodedApiKey", k.Encoded)}
+		a.APIKey = &ElasticAPIKey{
+			ID: k.ID, Key: f("Authentication.ApiKey.ApiKey", k.Key), Encoded: f("Authentication.ApiKey.EncodedApiKey", k.Encoded),
+		}
 	}
 	if b := a.Basic; b != nil {
 		a.Basic = &ElasticBasic{Username: b.Username, Password: f("Authentication.Basic.Password", b.Password)}
@@ -211,7 +215,9 @@ func (s ElasticSettings) mapSecrets(f visitor) ElasticSettings {
 
 func (s QueueSettings) mapSecrets(f visitor) QueueSettings {
 	if s.RabbitMQ != nil {
-		s.RabbitMQ = &RabbitMQSettings{ConnectionString: mapURL("RabbitMqConnectionSettings.ConnectionString", s.RabbitMQ.ConnectionString, f)}
+		s.RabbitMQ = &RabbitMQSettings{
+			ConnectionString: mapURL("RabbitMqConnectionSettings.ConnectionString", s.RabbitMQ.ConnectionString, f),
+		}
 	}
 	if s.Kafka != nil {
 		s.Kafka = new(*s.Kafka)

@@ -213,7 +213,10 @@ func TestRecord_ReplacesAStrayDocument(t *testing.T) {
 	db, l := open(t)
 	record(db, 7, dead("a"))
 	id, _ := stored(db)
-	for _, text := range []string{`{"Id":"a","State":"Dead"}`, `{"Id":7,"State":[],"@metadata":{"@collection":"@failed-deliveries"}}`, `{"@metadata":{"@collection":"@failed-deliveries"}}`} {
+	for _, text := range []string{
+		`{"Id":"a","State":"Dead"}`, `{"Id":7,"State":[],"@metadata":{"@collection":"@failed-deliveries"}}`,
+		`{"@metadata":{"@collection":"@failed-deliveries"}}`,
+	} {
 		db.MustDo(&database.Delete{ID: id})
 		db.MustPut(id, text)
 		wantPage(t, db, l, "")

@@ -109,7 +109,10 @@ func (e *Entry) encode() (jsondoc.Doc, error) {
 	if e.Deleted {
 		text = append(text, `,"Deleted":true`...)
 	}
-	for _, property := range [...][2]string{{`,"OrderingKey":`, e.OrderingKey}, {`,"Script":`, e.Script}, {`,"Step":`, e.Step}, {`,"Input":`, e.Input}, {`,"Origin":`, e.Origin}} {
+	for _, property := range [...][2]string{
+		{`,"OrderingKey":`, e.OrderingKey}, {`,"Script":`, e.Script}, {`,"Step":`, e.Step}, {`,"Input":`, e.Input},
+		{`,"Origin":`, e.Origin},
+	} {
 		if property[1] != "" {
 			text = appendText(text, property[0], property[1])
 		}

@@ -61,7 +61,8 @@ func (c *Record) SizeBytes() int {
 	n := len(c.Remove) * entryBytes
 	for i := range c.Put {
 		e := &c.Put[i]
-		n += entryBytes + len(e.ID) + len(e.ChangeVector) + len(e.OrderingKey) + len(e.Input) + len(e.Origin) + min(len(e.Error), ErrorBytesMax)
+		n += entryBytes + len(e.ID) + len(e.ChangeVector) + len(e.OrderingKey) + len(e.Input) + len(e.Origin) +
+			min(len(e.Error), ErrorBytesMax)
 	}
 	return n
 }

@@ -55,7 +55,9 @@ func moveIn(ctx context.Context, db *database.DB, collection string, tasks map[u
 				after = d.Etag
 				number, rest, _ := strings.Cut(strings.TrimPrefix(string(docstore.Folded(d.ID)), collection+"/"), "/")
 				if old, err := strconv.ParseUint(number, 10, 64); err == nil && tasks[old] != 0 {
-					put := docstore.Put{ID: prefixIn(collection, tasks[old]) + rest, Data: bytes.Clone(d.Data), Separator: docstore.NoSeparator}
+					put := docstore.Put{
+						ID: prefixIn(collection, tasks[old]) + rest, Data: bytes.Clone(d.Data), Separator: docstore.NoSeparator,
+					}
 					batch.Commands = append(batch.Commands, &database.Delete{ID: d.ID}, &database.Put{In: put})
 				}
 			}

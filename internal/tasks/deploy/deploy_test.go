@@ -79,7 +79,10 @@ func TestExport_OmitsSecretsAndLocalProperties(t *testing.T) {
 }
 
 func TestPlan_IsIdempotentAndKeepsLocalProperties(t *testing.T) {
-	stored := map[string]string{"Old": `{"Name":"Old"}`, "Same": `{"Name":"Same","TaskId":3}`, "Orders": `{"Name":"Orders","TaskId":7,"Disabled":true,"Script":"a\nb\nc","To":{"Key":"s3cret"}}`}
+	stored := map[string]string{
+		"Old": `{"Name":"Old"}`, "Same": `{"Name":"Same","TaskId":3}`,
+		"Orders": `{"Name":"Orders","TaskId":7,"Disabled":true,"Script":"a\nb\nc","To":{"Key":"s3cret"}}`,
+	}
 	files := []string{
 		"tasks/same.json", `{"Name":"same","Off":false,"Disabled":true}`, "Tasks/new.json", `{"Name":"New","TaskId":7,"Disabled":true,"Key":"***"}`,
 		"tasks/any name.json", `{"Name":"Orders","Disabled":false,"Script":"a\nB\nc","To":{}}`,
@@ -95,7 +98,10 @@ func TestPlan_IsIdempotentAndKeepsLocalProperties(t *testing.T) {
 	if err := pruned.Apply(); err != nil || pruned.ID() == kept.ID() {
 		t.Fatal(err, pruned.ID())
 	}
-	want := map[string]string{"New": `{"Name":"New","Disabled":true}`, "Same": `{"Name":"Same","TaskId":3}`, "Orders": `{"Name":"Orders","Disabled":true,"Script":"a\nB\nc","TaskId":7,"To":{"Key":"***"}}`}
+	want := map[string]string{
+		"New": `{"Name":"New","Disabled":true}`, "Same": `{"Name":"Same","TaskId":3}`,
+		"Orders": `{"Name":"Orders","Disabled":true,"Script":"a\nB\nc","TaskId":7,"To":{"Key":"***"}}`,
+	}
 	if diff := cmp.Diff(want, stored); diff != "" {
 		t.Error(diff)
 	}
@@ -105,7 +111,8 @@ func TestPlan_IsIdempotentAndKeepsLocalProperties(t *testing.T) {
 }
 
 func TestPlan_ReportsEachInvalidFile(t *testing.T) {
-	plan, summary := planOf(t, nil, false, "task/a.json", `{}`, "tasks/b.json", `[]`, "tasks/c.json", `{}`, "tasks/d.json", `{"Name":"d","Script":"wrong"}`, "tasks/e.json", `{"Name":"D"}`,
+	plan, summary := planOf(t, nil, false, "task/a.json", `{}`, "tasks/b.json", `[]`, "tasks/c.json", `{}`,
+		"tasks/d.json", `{"Name":"d","Script":"wrong"}`, "tasks/e.json", `{"Name":"D"}`,
 		"tasks/f.json", `{"Name":"f","To":{"Key":"s3cret"}}`)
 	want := []string{
 		"Refused task/a.json it is in none of the folders tasks", "Refused tasks/b.json a definition is a JSON object", "Refused tasks/c.json it has no Name",

@@ -131,7 +131,9 @@ func (k *Kind) compare(files []File) (changes, extra Plan, err error) {
 	for i, s := range list {
 		if seen[strings.ToLower(s.Name)] == "" {
 			old, _ := k.portable(s.Text) // a definition that is not a JSON object can still be deleted
-			extra = append(extra, &Change{Kind: k.Name, Name: s.Name, File: paths[i], Action: Keep, Diff: k.diff(paths[i], old, nil), Old: &list[i], kind: k})
+			extra = append(extra, &Change{
+				Kind: k.Name, Name: s.Name, File: paths[i], Action: Keep, Diff: k.diff(paths[i], old, nil), Old: &list[i], kind: k,
+			})
 		}
 	}
 	return changes, extra, nil

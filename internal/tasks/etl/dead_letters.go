@@ -101,7 +101,8 @@ func (s *session) recordDeadLetters(ctx context.Context, b *batch, items []*item
 func (s *session) newDeadLetter(tx storage.Tx, it *item) (deadletter.Entry, error) {
 	c := &it.change
 	letter := deadletter.Entry{
-		ID: c.ID, ChangeVector: c.ChangeVector, Revision: s.keyOf(it).Revision != "", Deleted: c.Deleted, Origin: c.Collection, Script: s.pipe.name,
+		ID: c.ID, ChangeVector: c.ChangeVector, Revision: s.keyOf(it).Revision != "", Deleted: c.Deleted,
+		Origin: c.Collection, Script: s.pipe.name,
 		Step: it.failure.step, Error: it.failure.message, Line: it.failure.line, Tries: 1, FailedAt: s.o.Now().UTC(), Dead: true,
 	}
 	row, ok, err := s.cursor.GetVersion(tx, c.ID, c.ChangeVector)

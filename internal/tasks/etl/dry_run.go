@@ -56,14 +56,19 @@ func (e *DryRunError) Error() string { return e.Reason }
 // driver.
 func (r *Runner) DryRun(ctx context.Context, task Task, request DryRun) (results []DryRunResult, err error) {
 	if n := len(request.IDs) + len(request.Documents); n > DryRunDocumentsMax {
-		return nil, &DryRunError{Reason: fmt.Sprintf("a dry run takes at most %d documents, not %d", DryRunDocumentsMax, n), kind: fault.Invalid}
+		return nil, &DryRunError{
+			Reason: fmt.Sprintf("a dry run takes at most %d documents, not %d", DryRunDocumentsMax, n), kind: fault.Invalid,
+		}
 	}
 	pipelines, err := r.o.sourceDB().newPipelines(&task, request.Transform)
 	if err != nil {
 		return nil, err
 	}
 	for _, p := range pipelines {
-		d := dryRunner{o: &r.o, pipe: p, request: request, DryRunResult: DryRunResult{Transform: p.name, Steps: []load.Step{}, Documents: []DryRunDocument{}}}
+		d := dryRunner{
+			o: &r.o, pipe: p, request: request,
+			DryRunResult: DryRunResult{Transform: p.name, Steps: []load.Step{}, Documents: []DryRunDocument{}},
+		}
 		if err := r.o.DB.View(func(tx *storage.ReadTx) error { return d.transform(ctx, tx) }); err != nil {
 			return nil, err
 		}
@@ -77,7 +82,9 @@ func (r *Runner) DryRun(ctx context.Context, task Task, request DryRun) (results
 			return slices.ContainsFunc(r.Documents, func(d DryRunDocument) bool { return strings.EqualFold(d.ID, id) })
 		}
 		if !slices.ContainsFunc(results, has) {
-			return nil, &DryRunError{Reason: fmt.Sprintf("document %.200q does not exist in the collections of the task", id), kind: fault.NotFound}
+			return nil, &DryRunError{
+				Reason: fmt.Sprintf("document %.200q does not exist in the collections of the task", id), kind: fault.NotFound,
+			}
 		}
 	}
 	return results, nil
@@ -159,12 +166,17 @@ func (d *dryRunner) add(id string, result transform.Result, err error) error {
 		return err
 	}
 	if d.bytes += result.Bytes; d.bytes > dryRunBytesMax {
-		return &DryRunError{Reason: fmt.Sprintf("the script makes more than %d MiB of these documents: try fewer", dryRunBytesMax>>20), kind: fault.TooLarge}
+		return &DryRunError{
+			Reason: fmt.Sprintf("the script makes more than %d MiB of these documents: try fewer", dryRunBytesMax>>20),
+			kind:   fault.TooLarge,
+		}
 	}
 	if !failed && !result.Skip {
 		d.changes, d.documentIndex = append(d.changes, result.Change), append(d.documentIndex, len(d.Documents))
 	}
-	d.Documents = append(d.Documents, DryRunDocument{ID: id, Rows: len(result.Change.Rows), Output: append([]string{}, result.Output...), Error: scriptErr})
+	d.Documents = append(d.Documents, DryRunDocument{
+		ID: id, Rows: len(result.Change.Rows), Output: append([]string{}, result.Output...), Error: scriptErr,
+	})
 	return nil
 }
 

@@ -71,7 +71,8 @@ func (s *session) checkFailures(b *batch) error {
 
 func (s *session) failureRateError() error {
 	return &tooManyFailuresError{
-		transform: s.pipe.name, summary: fmt.Sprintf("%d of the last %d documents failed in transform %s", s.window.failing, s.window.size(), s.pipe.name),
+		transform: s.pipe.name, summary: fmt.Sprintf("%d of the last %d documents failed in transform %s",
+			s.window.failing, s.window.size(), s.pipe.name),
 		advice: "fix the script or the destination, and resume the task to send them again", lastError: s.lastFailure,
 	}
 }

@@ -60,10 +60,14 @@ func withNode(t *testing.T, s etl.Settings, test func(n *node)) {
 		n := &node{t: t, db: databasetest.OpenWith(t, time.Now(), engine), store: &loadtest.Store{}}
 		defer n.db.MustClose()
 		n.o = etl.Options{
-			DB: n.db.DB, DatabaseID: "id", Scripts: engine, Budget: memory.NewBudget(64 << 20), Settings: s, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
+			DB: n.db.DB, DatabaseID: "id", Scripts: engine, Budget: memory.NewBudget(64 << 20), Settings: s,
+			Now: time.Now, Logger: slog.New(slog.DiscardHandler),
 			OnEvent: func(e etl.Event) { n.locked(func() { n.events = append(n.events, e) }) },
 		}
-		n.def = etldef.Definition{Name: "sales", ConnectionStringName: "dw", EtlType: connection.Queue, Transforms: []etldef.Transform{{Name: "main", Collections: []string{"Orders"}, Script: throwingScript}}}
+		n.def = etldef.Definition{
+			Name: "sales", ConnectionStringName: "dw", EtlType: connection.Queue,
+			Transforms: []etldef.Transform{{Name: "main", Collections: []string{"Orders"}, Script: throwingScript}},
+		}
 		n.def.Queues = []etldef.Queue{{Name: "Orders", SendDeletes: true}}
 		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = isLong })
 		n.takeOver()

@@ -49,7 +49,8 @@ type Settings struct {
 
 func (s Settings) withDefaults() Settings {
 	return Settings{
-		DocumentsMax: cmp.Or(s.DocumentsMax, 8192), FileDocumentsMax: cmp.Or(s.FileDocumentsMax, 65536), BatchBytesMax: cmp.Or(s.BatchBytesMax, 64<<20),
+		DocumentsMax: cmp.Or(s.DocumentsMax, 8192), FileDocumentsMax: cmp.Or(s.FileDocumentsMax, 65536),
+		BatchBytesMax:    cmp.Or(s.BatchBytesMax, 64<<20),
 		TransformTimeMax: cmp.Or(s.TransformTimeMax, 30*time.Second), BackoffMax: cmp.Or(s.BackoffMax, 900*time.Second),
 		FailedThreshold: cmp.Or(s.FailedThreshold, 0.9), DeadLettersMax: cmp.Or(s.DeadLettersMax, DeadLettersMax),
 	}

@@ -287,8 +287,12 @@ func TestProgress_FitsTheClusterState(t *testing.T) {
 	for range etldef.TransformsMax {
 		now := time.Now()
 		p = append(p, etl.TransformProgress{
-			Name: hostile[:etldef.NameBytesMax], Guarantee: load.ExactlyOnce, Note: etl.Message(hostile), RanAt: now, NextTry: now, Loaded: 1 << 60, Outage: true, Paused: true, Overdue: true, LastError: etl.Failure{At: now, Message: etl.Message(hostile)},
-			Mark: etl.Mark{Epoch: "0123456789abcdef", Sequence: 1 << 60, Processed: 1 << 60, Position: strings.Repeat("x", etl.PositionsBytesMax/etldef.TransformsMax)},
+			Name: hostile[:etldef.NameBytesMax], Guarantee: load.ExactlyOnce, Note: etl.Message(hostile), RanAt: now,
+			NextTry: now, Loaded: 1 << 60, Outage: true, Paused: true, Overdue: true,
+			LastError: etl.Failure{At: now, Message: etl.Message(hostile)},
+			Mark: etl.Mark{
+				Epoch: "0123456789abcdef", Sequence: 1 << 60, Processed: 1 << 60, Position: strings.Repeat("x", etl.PositionsBytesMax/etldef.TransformsMax),
+			},
 		})
 	}
 	if size := len(state.MustMarshal(job.Progress{Position: p.String(), LastError: job.Failure{Message: hostile[:1024]}})); size > state.TaskProgressBytesMax-256 {

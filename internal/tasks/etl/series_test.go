@@ -45,5 +45,7 @@ func TestRun_KeepsAFailedChangeOfASeriesWhenItsDocumentChanges(t *testing.T) {
 }
 
 func (n *node) appendEntry(value float64) {
-	n.db.MustDo(&database.ChangeSeries{In: bundle.SeriesChange{ID: "orders/1", Name: "Heat", Appends: []timeseries.Entry{{At: timeseries.Instant(1000 * value), Values: []float64{value}}}}})
+	n.db.MustDo(&database.ChangeSeries{
+		In: bundle.SeriesChange{ID: "orders/1", Name: "Heat", Appends: []timeseries.Entry{{At: timeseries.Instant(1000 * value), Values: []float64{value}}}},
+	})
 }

@@ -114,7 +114,10 @@ func (s *session) chooseMark(saved TransformProgress, stored Mark) (_ Mark, err 
 	s.confirmed = cmp.Or(stored.Sequence, saved.Loaded)
 	switch {
 	case s.confirmed < saved.Loaded:
-		s.o.OnEvent(Event{Text: fmt.Sprintf("ETL task %s sends again what %s has lost, but for deletes whose tombstones are gone", s.task.Definition.Name, s.task.Connection.Name)})
+		s.o.OnEvent(Event{
+			Text: fmt.Sprintf("ETL task %s sends again what %s has lost, but for deletes whose tombstones are gone",
+				s.task.Definition.Name, s.task.Connection.Name),
+		})
 		stored.Sequence = saved.Sequence // so that the next checkpoint supersedes any saved mark
 		stored.Position, err = feed.Rewound(stored.Position)
 		return stored, err

@@ -91,7 +91,9 @@ func statusOf(d etldef.Definition, progress Progress, paused bool, now time.Time
 // addMetrics adds the metrics that this replica can compute to s.
 func (r *Runner) addMetrics(t state.OngoingTask, source feed.Source, s *Status) (err error) {
 	var counter *deadletter.Counter
-	r.withTransformState(t.Key, s.Name, func(t *transformState) { s.BatchSize, s.Batches, counter = t.size, slices.Clone(t.batches), &t.counter })
+	r.withTransformState(t.Key, s.Name, func(t *transformState) {
+		s.BatchSize, s.Batches, counter = t.size, slices.Clone(t.batches), &t.counter
+	})
 	counts, err := counter.Count(deadletter.List{DB: r.o.DB, Task: t.Key, Script: s.Name})
 	if s.DeadLetters = counts.Dead + counts.Retrying; err != nil {
 		return err
@@ -143,7 +145,8 @@ func (r *Runner) Lag(t state.OngoingTask, position string) (sum feed.Lag, err er
 		if err != nil {
 			return sum, err
 		}
-		if sum.Documents, sum.AtLeast = sum.Documents+lag.Documents, sum.AtLeast || lag.AtLeast; sum.Oldest.IsZero() || lag.Documents > 0 && lag.Oldest.Before(sum.Oldest) {
+		if sum.Documents, sum.AtLeast = sum.Documents+lag.Documents, sum.AtLeast || lag.AtLeast; sum.Oldest.IsZero() ||
+			lag.Documents > 0 && lag.Oldest.Before(sum.Oldest) {
 			sum.Oldest = lag.Oldest
 		}
 	}

@@ -105,10 +105,13 @@ func (w *worker) recordFailure(err error) time.Duration {
 		s.NextTry, s.Outage = now.Add(wait), s.Outage || isOutage
 	})
 	if isNew {
-		w.o.Logger.Warn("ETL task failed to load and will retry", "db", w.o.DB.Name(), "task", w.task.Definition.Name, "transform", w.pipe.name, "err", text)
+		w.o.Logger.Warn("ETL task failed to load and will retry", "db", w.o.DB.Name(), "task", w.task.Definition.Name,
+			"transform", w.pipe.name, "err", text)
 	}
 	if isOutage {
-		w.o.OnEvent(Event{Text: fmt.Sprintf("ETL task %s cannot load to %s, and keeps trying", w.task.Definition.Name, w.task.Connection.Name)})
+		w.o.OnEvent(Event{
+			Text: fmt.Sprintf("ETL task %s cannot load to %s, and keeps trying", w.task.Definition.Name, w.task.Connection.Name),
+		})
 	}
 	return wait
 }
@@ -122,7 +125,9 @@ func (w *worker) recordSuccess() {
 		w.o.Logger.Info("ETL task resumed loading", "db", w.o.DB.Name(), "task", w.task.Definition.Name, "transform", w.pipe.name)
 	}
 	if previous.Outage {
-		w.o.OnEvent(Event{Text: fmt.Sprintf("ETL task %s loads to %s again", w.task.Definition.Name, w.task.Connection.Name), Recovered: true})
+		w.o.OnEvent(Event{
+			Text: fmt.Sprintf("ETL task %s loads to %s again", w.task.Definition.Name, w.task.Connection.Name), Recovered: true,
+		})
 	}
 }
 

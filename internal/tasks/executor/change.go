@@ -47,7 +47,8 @@ func (e *Executor) Delete(from Source, req Request) (*Change, error) {
 		return nil, err
 	}
 	return &Change{
-		StaleTimeout: WaitMax, query: q, command: func(id string) database.Command { return &database.Delete{ID: id} }, locateError: func(err error) error { return err },
+		StaleTimeout: WaitMax, query: q, command: func(id string) database.Command { return &database.Delete{ID: id} },
+		locateError: func(err error) error { return err },
 	}, nil
 }
 

@@ -35,7 +35,8 @@ type TooManyMatchesError struct{ Count int64 }
 func (*TooManyMatchesError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *TooManyMatchesError) Error() string {
-	return fmt.Sprintf("the query matches more than %d documents, whose IDs exceed the memory limit of one operation: add a limit or a narrower condition, and repeat the operation", e.Count)
+	return fmt.Sprintf("the query matches more than %d documents, whose IDs exceed the memory limit of one operation: add a limit or a narrower condition, and repeat the operation",
+		e.Count)
 }
 
 // SharedMemoryLimitError reports that an operation cannot hold the IDs of its matches, because the

@@ -53,7 +53,9 @@ func (s *IndexSnapshot) close() {
 
 // view calls fn with the index snapshot and with a newer snapshot of the documents, which the view
 // argument provides.
-func (s *IndexSnapshot) view(view func(func(*storage.ReadTx) error) error, db query.Database, fn func(*storage.ReadTx, query.Database) error) error {
+func (s *IndexSnapshot) view(
+	view func(func(*storage.ReadTx) error) error, db query.Database, fn func(*storage.ReadTx, query.Database) error,
+) error {
 	if s.err != nil {
 		return s.err
 	}

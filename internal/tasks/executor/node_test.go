@@ -34,7 +34,9 @@ func startNode(t *testing.T) *node {
 	n := &node{t: t}
 	n.Executor = executor.New(executor.Options{Node: n, Now: time.Now})
 	var err error
-	n.cluster, err = cluster.Open(cluster.Options{FS: disk, Dir: "System", Now: time.Now, Rand: random(), Logger: log, Ticks: make(chan time.Time), NodeURL: "http://a"})
+	n.cluster, err = cluster.Open(cluster.Options{
+		FS: disk, Dir: "System", Now: time.Now, Rand: random(), Logger: log, Ticks: make(chan time.Time), NodeURL: "http://a",
+	})
 	n.must(err)
 	t.Cleanup(func() { n.must(n.cluster.Close()) })
 	_, err = n.cluster.Propose(t.Context(), cluster.Proposal{Command: state.CreateDatabase{Name: "db1"}})

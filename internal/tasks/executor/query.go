@@ -133,7 +133,8 @@ func (v View) Warnings() []string {
 	if v.db.Index == nil || !v.db.Index.Temporary {
 		return nil
 	}
-	return []string{"node " + v.query.executor.node.Cluster().Tag() + " could not reach a majority of the cluster to create " + v.db.Index.Name +
+	return []string{"node " + v.query.executor.node.Cluster().Tag() +
+		" could not reach a majority of the cluster to create " + v.db.Index.Name +
 		": it answered by a scan of its own documents, which it keeps as a temporary index"}
 }
 
@@ -209,7 +210,9 @@ func (q *Query) Explain(ctx context.Context) (indexName string, list []index.Exp
 	case q.Plan.Index() != "":
 		return q.Plan.Index(), []index.Explanation{{Index: q.Plan.Index(), Reason: "the query names it"}}, nil
 	default:
-		return q.Plan.IndexName(), []index.Explanation{{Index: q.Plan.IndexName(), Reason: "the query needs no index: it reads the documents themselves"}}, nil
+		return q.Plan.IndexName(), []index.Explanation{
+			{Index: q.Plan.IndexName(), Reason: "the query needs no index: it reads the documents themselves"},
+		}, nil
 	}
 	indexes := q.Source.DB.Indexes()
 	chosen := indexes.Covering(*need)
@@ -220,7 +223,9 @@ func (q *Query) Explain(ctx context.Context) (indexName string, list []index.Exp
 			return "", nil, err
 		}
 		if absent.empty {
-			return q.Plan.IndexName(), []index.Explanation{{Index: q.Plan.IndexName(), Reason: "the query needs no index: there are no documents"}}, nil
+			return q.Plan.IndexName(), []index.Explanation{
+				{Index: q.Plan.IndexName(), Reason: "the query needs no index: there are no documents"},
+			}, nil
 		}
 		if len(need.GroupBy) == 0 {
 			need = new(need.Without(absent.paths))

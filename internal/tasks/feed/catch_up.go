@@ -55,7 +55,9 @@ func AwaitHandled(ctx context.Context, db *database.DB, source Source, text stri
 // awaitReach waits until the replica has everything in p.reach. It gives up after idleTimeout
 // without progress, or after timeout in total, and then returns isBehind and the replica's known
 // vector.
-func (p *position) awaitReach(ctx context.Context, db *database.DB, idleTimeout, timeout time.Duration) (known vector, isBehind bool, err error) {
+func (p *position) awaitReach(
+	ctx context.Context, db *database.DB, idleTimeout, timeout time.Duration,
+) (known vector, isBehind bool, err error) {
 	start := time.Now()
 	lastProgress, progress := start, int64(-1)
 	for len(p.reach) > 0 && !mutation.Is(mutation.TrustBehind) && ctx.Err() == nil {

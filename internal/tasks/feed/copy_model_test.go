@@ -59,7 +59,10 @@ func newCopyModel(t *testing.T, seed uint64) *copyModel {
 }
 
 func (m *copyModel) run() {
-	actions := []func(){m.put, m.put, m.delete, m.changeCounter, m.changeCounter, m.changeCounter, m.changeSeries, m.changeSeries, m.changeSeries, m.deliver, m.deliver, m.deliver, m.follow, m.move}
+	actions := []func(){
+		m.put, m.put, m.delete, m.changeCounter, m.changeCounter, m.changeCounter, m.changeSeries, m.changeSeries,
+		m.changeSeries, m.deliver, m.deliver, m.deliver, m.follow, m.move,
+	}
 	if m.rand.IntN(3) == 0 {
 		actions = append(actions, m.keepConflicts)
 	}
@@ -126,7 +129,10 @@ func (m *copyModel) put() {
 
 func (m *copyModel) changeCounter() {
 	r, id := m.anyReplica(), m.anyID()
-	op := counter.Op{Kind: []counter.OpKind{counter.Increment, counter.Increment, counter.Increment, counter.Delete}[m.rand.IntN(4)], Name: fmt.Sprint("c", m.rand.IntN(2)), Value: 1}
+	op := counter.Op{
+		Kind: []counter.OpKind{counter.Increment, counter.Increment, counter.Increment, counter.Delete}[m.rand.IntN(4)],
+		Name: fmt.Sprint("c", m.rand.IntN(2)), Value: 1,
+	}
 	m.logf("%s changes %s %+v: %v", r.tag, id, op, r.Do(m.t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{op}}))
 }
 

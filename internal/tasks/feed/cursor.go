@@ -96,7 +96,10 @@ func Open(db *database.DB, source Source, text string, replicas Replicas) (*Curs
 		p.epoch = newEpoch()
 	}
 	c.initial, c.readPos = p, c.readUpTo
-	c.progress = progress{cuts: slices.Clone(p.cuts), inherited: len(p.cuts), unlisted: slices.Clone(p.reach), writers: changevector.Merge(writers, p.reach), needsScan: true, live: true, wake: make(chan struct{}, 1)}
+	c.progress = progress{
+		cuts: slices.Clone(p.cuts), inherited: len(p.cuts), unlisted: slices.Clone(p.reach),
+		writers: changevector.Merge(writers, p.reach), needsScan: true, live: true, wake: make(chan struct{}, 1),
+	}
 	c.parts.handled = p.parts
 	for _, cut := range p.cuts {
 		c.limiter.top = changevector.Merge(c.limiter.top, cut.done)

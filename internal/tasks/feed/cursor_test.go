@@ -89,7 +89,10 @@ func TestStart(t *testing.T) {
 	a.put("Items", "3")
 	g.sync()
 	starts := map[string]string{}
-	wants := map[string]string{"": "1 2 3 4", "beginningOfTime": "1 2 3 4", "LastDocument": "4", afterTwo: "3 4", "2030-01-01T00:30:00Z": "3 4", "2030-01-02": "", "1800-01-01": "1 2 3 4"}
+	wants := map[string]string{
+		"": "1 2 3 4", "beginningOfTime": "1 2 3 4", "LastDocument": "4", afterTwo: "3 4", "2030-01-01T00:30:00Z": "3 4",
+		"2030-01-02": "", "1800-01-01": "1 2 3 4",
+	}
 	for from := range wants {
 		var err error
 		starts[from], err = feed.Start(a.DB, from)

@@ -15,7 +15,8 @@ type StartError struct {
 func (e *StartError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *StartError) Error() string {
-	text := fmt.Sprintf("%.200q is not a starting point: use %s, %s, a change vector, or a time such as 2026-01-31T12:00:00Z", e.From, BeginningOfTime, LastDocument)
+	text := fmt.Sprintf("%.200q is not a starting point: use %s, %s, a change vector, or a time such as 2026-01-31T12:00:00Z",
+		e.From, BeginningOfTime, LastDocument)
 	if e.Cause != nil {
 		text += fmt.Sprintf(" (%v)", e.Cause)
 	}

@@ -19,8 +19,10 @@ func vectorOf(a, b int64) vector {
 func sample() position {
 	return position{
 		epoch: 7, since: time.Date(2030, 1, 2, 3, 4, 5, 600, time.UTC), read: vectorOf(100, 0), reach: vectorOf(121, 80),
-		cuts:   []cut{{done: vectorOf(50, 70), owed: versionSet{vectorOf(3, 4)}}, {done: vectorOf(99, 60), departures: true}},
-		beyond: newVersionSet([]vector{vectorOf(101, 0), vectorOf(103, 0), vectorOf(105, 0), vectorOf(107, 0), vectorOf(109, 0), vectorOf(0, 80), vectorOf(120, 71), vectorOf(121, 2)}),
+		cuts: []cut{{done: vectorOf(50, 70), owed: versionSet{vectorOf(3, 4)}}, {done: vectorOf(99, 60), departures: true}},
+		beyond: newVersionSet([]vector{
+			vectorOf(101, 0), vectorOf(103, 0), vectorOf(105, 0), vectorOf(107, 0), vectorOf(109, 0), vectorOf(0, 80), vectorOf(120, 71), vectorOf(121, 2),
+		}),
 	}
 }
 
@@ -52,7 +54,8 @@ func TestFormat_IsBounded(t *testing.T) {
 	}
 	text := encode(sample(), beyond)
 	p, err := decode(text)
-	if err != nil || len(text) > PositionBytesMax || len(p.cuts) != 2 || len(p.beyond) < 1000 || !slices.EqualFunc(p.beyond, newVersionSet(beyond[:len(p.beyond)]), slices.Equal[vector]) {
+	if err != nil || len(text) > PositionBytesMax || len(p.cuts) != 2 || len(p.beyond) < 1000 ||
+		!slices.EqualFunc(p.beyond, newVersionSet(beyond[:len(p.beyond)]), slices.Equal[vector]) {
 		t.Errorf("%d bytes have %d cuts and %d versions: %v", len(text), len(p.cuts), len(p.beyond), err)
 	}
 }

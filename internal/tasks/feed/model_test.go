@@ -79,8 +79,14 @@ func versionOfRow(row feed.Row) docVersion { return docVersion{row.ID, row.Chang
 
 func newModel(t *testing.T, seed uint64) *model {
 	t.Helper()
-	m := &model{group: newGroup(t, 3), rand: rand.New(rand.NewPCG(seed, 0)), docs: []int{6, 40}[seed%2], readAt: map[int64]int{}, latest: map[string]delivery{}, written: map[string]bool{}, handled: map[docVersion]bool{}, confirmed: map[docVersion]*feed.Cursor{}}
-	m.source = []feed.Source{{Collection: "items"}, {Collection: "Items", Deletes: true}, {Deletes: true}, {Collection: "Items"}, {Collection: "Items", Revisions: true}}[seed%5]
+	m := &model{
+		group: newGroup(t, 3), rand: rand.New(rand.NewPCG(seed, 0)), docs: []int{6, 40}[seed%2], readAt: map[int64]int{},
+		latest: map[string]delivery{}, written: map[string]bool{}, handled: map[docVersion]bool{},
+		confirmed: map[docVersion]*feed.Cursor{},
+	}
+	m.source = []feed.Source{
+		{Collection: "items"}, {Collection: "Items", Deletes: true}, {Deletes: true}, {Collection: "Items"}, {Collection: "Items", Revisions: true},
+	}[seed%5]
 	for _, r := range m.replicas {
 		m.configure(r)
 	}
@@ -347,7 +353,8 @@ func (m *model) finish() {
 	}
 	m.save()
 	for _, row := range m.cursor.r.cursor(m.source, "").read(all) {
-		if last := m.latest[row.ID].vector; last != "" && !m.source.Revisions && !m.hasLeft(row) && changevector.Compare(parse(last), parse(row.ChangeVector)) == changevector.Before {
+		if last := m.latest[row.ID].vector; last != "" && !m.source.Revisions && !m.hasLeft(row) &&
+			changevector.Compare(parse(last), parse(row.ChangeVector)) == changevector.Before {
 			m.t.Errorf("the consumer is left with %s instead of %v", last, versionOfRow(row))
 		}
 		if !m.handled[versionOfRow(row)] && !(m.hasLeft(row) && m.sawDelete(row.ID)) && !m.isLateRevision(row) {

@@ -141,7 +141,8 @@ func (c *Cursor) checkpointParts(tx storage.Tx, last int64) error {
 	defer c.mu.Unlock()
 	if err == nil && c.readPos >= c.readUpTo { // otherwise the cursor was rewound in the meantime
 		c.parts.promote(c.front())
-		c.parts.checkpoints = append(c.parts.checkpoints[:min(len(c.parts.checkpoints), 1)], partCheckpoint{known: withoutZeros(known), last: last})
+		c.parts.checkpoints = append(c.parts.checkpoints[:min(len(c.parts.checkpoints), 1)],
+			partCheckpoint{known: withoutZeros(known), last: last})
 	}
 	return err
 }

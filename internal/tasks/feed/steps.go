@@ -25,10 +25,14 @@ func (s Source) steps(tx storage.Tx, store *bundle.Store, after int64) iter.Seq2
 	return func(yield func(*step, error) bool) {
 		var inputs []*mergeInput
 		for _, name := range s.collectionNames() {
-			inputs = append(inputs, &mergeInput{after: after, open: func(after int64) iter.Seq2[*step, error] { return s.stepsIn(tx, store, name, after) }})
+			inputs = append(inputs, &mergeInput{
+				after: after, open: func(after int64) iter.Seq2[*step, error] { return s.stepsIn(tx, store, name, after) },
+			})
 		}
 		if s.hasParts() {
-			inputs = append(inputs, &mergeInput{after: after, open: func(after int64) iter.Seq2[*step, error] { return s.partSteps(tx, store, after) }})
+			inputs = append(inputs, &mergeInput{
+				after: after, open: func(after int64) iter.Seq2[*step, error] { return s.partSteps(tx, store, after) },
+			})
 		}
 		if err := s.merge(inputs, yield); err != nil {
 			yield(nil, err)

@@ -143,7 +143,8 @@ func (t *taskTracker) retainTombstones(ctx context.Context) error {
 		reason = fmt.Sprintf("More than %d deletes behind: tombstones no longer stay for it", t.o.HeldTombstonesMax)
 	}
 	if overdue && !t.overdue {
-		t.o.Logger.Warn("task is too far behind to retain its tombstones and may miss deletes", "db", t.o.DB.Name(), "task", t.task.Name, "tombstones", held)
+		t.o.Logger.Warn("task is too far behind to retain its tombstones and may miss deletes", "db", t.o.DB.Name(),
+			"task", t.task.Name, "tombstones", held)
 		if t.position.epoch != 0 { // otherwise the task has sent nothing, so it cannot miss a delete
 			if err := t.o.DB.Do(ctx, setBookmarks{overdueMark(t.key): 1}); err != nil {
 				return err

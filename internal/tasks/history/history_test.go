@@ -326,7 +326,9 @@ func TestDelete(t *testing.T) {
 	for n := range 2000 {
 		m.put("users/1", fmt.Sprintf(`{"n":%d}`, n))
 	}
-	n, err := history.Delete(context.Background(), m.DB.DB, []string{"users/404", "Users/1"}, docstore.RevisionFilter{From: baseTime.Add(100 * time.Second), To: baseTime.Add(1899 * time.Second)})
+	n, err := history.Delete(context.Background(), m.DB.DB, []string{"users/404", "Users/1"}, docstore.RevisionFilter{
+		From: baseTime.Add(100 * time.Second), To: baseTime.Add(1899 * time.Second),
+	})
 	if n != 1800 || err != nil || m.revisions("users/1") != 200 {
 		t.Errorf("removed %d, %v; %d are left", n, err, m.revisions("users/1"))
 	}

@@ -30,7 +30,8 @@ var conflictResolution = Job{
 		sum := func() string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE(append([]byte(o.DB.ID()), text...))) }
 		resolver := func(position string) *resolution.Resolver {
 			r := &resolution.Resolver{DB: o.ownedDB(), Config: c}
-			if at := conflictPosition.FindStringSubmatch(position); at != nil && at[1] == o.Cluster.Tag() && (at[3] == "" || at[3] == sum()) {
+			if at := conflictPosition.FindStringSubmatch(position); at != nil && at[1] == o.Cluster.Tag() &&
+				(at[3] == "" || at[3] == sum()) {
 				r.After, _ = strconv.ParseInt(at[2], 10, 64) // the pattern guarantees a valid number
 			}
 			return r

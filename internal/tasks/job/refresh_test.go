@@ -18,7 +18,8 @@ func TestRefresh_IsPromptWithDelayedSubscription(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &fixture{t: t, db: databasetest.Open(t, time.Now())}
 		b.Set = job.New(job.Options{
-			DB: b.db.DB, DatabaseID: groupID, Cluster: newFakeCluster(t, state.FirstVersion, "A").nodes["A"], Now: time.Now, FirstLive: func() string { return "A" },
+			DB: b.db.DB, DatabaseID: groupID, Cluster: newFakeCluster(t, state.FirstVersion, "A").nodes["A"],
+			Now: time.Now, FirstLive: func() string { return "A" },
 			TombstoneCleanupInterval: time.Minute, ElectionTimeout: time.Second, Logger: slog.New(slog.DiscardHandler),
 		})
 		defer b.db.MustClose()
@@ -37,7 +38,9 @@ func TestRefresh_IsPromptWithDelayedSubscription(t *testing.T) {
 			})
 		}
 		off := record{"Refresh": `{"Disabled":true}`}
-		b.Reconcile(off.database(state.Subscription{ID: 1, Etag: 1, Name: "jobs", Query: "from Jobs", SubscriptionOptions: state.SubscriptionOptions{Delayed: true}}))
+		b.Reconcile(off.database(state.Subscription{
+			ID: 1, Etag: 1, Name: "jobs", Query: "from Jobs", SubscriptionOptions: state.SubscriptionOptions{Delayed: true},
+		}))
 		delay("late", time.Minute)
 		b.sleep(time.Second)
 		delay("early", 2*time.Second)

@@ -226,7 +226,10 @@ func TestSet_LeavesWorkToAnotherNode(t *testing.T) {
 		b.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, Next: began.Add(10 * time.Second)})
 		b.otherNodeIsFirst.Store(false)
 		b.sleep(10 * time.Second)
-		b.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, Next: began.Add(20 * time.Second), Last: job.Run{Start: began.Add(10 * time.Second), Done: 1}})
+		b.wantState(job.State{
+			Name: "Counting", Placement: job.OneNode, Enabled: true, Next: began.Add(20 * time.Second),
+			Last: job.Run{Start: began.Add(10 * time.Second), Done: 1},
+		})
 	})
 }
 

@@ -155,7 +155,9 @@ func (s *Set) latestProgress(cs *state.State, saved state.Task) Progress {
 		t.mu.Lock()
 		progress, known := t.progress, t.progressTerm
 		t.mu.Unlock()
-		if known == saved.Term && (modeOf(cs) != modeClaimed || (saved.Kind == state.SubscriptionKind || saved.IsOngoing()) && saved.Holder == s.o.Cluster.Tag()) {
+		if known == saved.Term &&
+			(modeOf(cs) != modeClaimed ||
+				(saved.Kind == state.SubscriptionKind || saved.IsOngoing()) && saved.Holder == s.o.Cluster.Tag()) {
 			return progress
 		}
 	}

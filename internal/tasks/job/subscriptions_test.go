@@ -60,7 +60,9 @@ func startSubscriptions(t *testing.T, names ...string) *subscriptionFixture {
 }
 
 func (s *subscriptionFixture) create(name string) {
-	s.commit(state.CreateSubscription{Name: "db1", DatabaseID: groupID, Subscription: state.Subscription{Name: name, Query: "q1"}, Assign: state.Assignment{Mentor: "A"}})
+	s.commit(state.CreateSubscription{
+		Name: "db1", DatabaseID: groupID, Subscription: state.Subscription{Name: name, Query: "q1"}, Assign: state.Assignment{Mentor: "A"},
+	})
 }
 
 func (s *subscriptionFixture) record(def state.Subscription, hold *job.Task, what string) {

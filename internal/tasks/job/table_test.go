@@ -52,7 +52,9 @@ func TestJobs_WorkByTheClock(t *testing.T) {
 		for i := range 2 {
 			b.db.MustPut(fmt.Sprint("new/", i), fmt.Sprintf(`{"@metadata":{"@collection":"Users","@refresh":%q}}`, soon))
 		}
-		b.db.MustDo(&database.ChangeSeries{In: bundle.SeriesChange{ID: "new/1", Name: "HR", Appends: []timeseries.Entry{{At: timeseries.InstantOf(began), Values: []float64{7}}}}})
+		b.db.MustDo(&database.ChangeSeries{
+			In: bundle.SeriesChange{ID: "new/1", Name: "HR", Appends: []timeseries.Entry{{At: timeseries.InstantOf(began), Values: []float64{7}}}},
+		})
 
 		b.Reconcile(record{}.database())
 		synctest.Wait()
@@ -64,13 +66,21 @@ func TestJobs_WorkByTheClock(t *testing.T) {
 		}
 		b.Reconcile(configured.database())
 		b.sleep(99 * time.Second)
-		want(map[string]int64{"TimeSeriesPolicies": 0, "Expiration": 0, "Refresh": 0, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
+		want(map[string]int64{
+			"TimeSeriesPolicies": 0, "Expiration": 0, "Refresh": 0, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0,
+		})
 		b.sleep(2 * time.Second)
-		want(map[string]int64{"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 0, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
+		want(map[string]int64{
+			"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 0, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0,
+		})
 		b.sleep(10 * time.Second)
-		want(map[string]int64{"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 2, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
+		want(map[string]int64{
+			"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 2, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0,
+		})
 		b.sleep(70 * time.Second) // one pass after the pass that first saw the tombstones
-		want(map[string]int64{"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 2, "TombstoneCleanup": 3, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
+		want(map[string]int64{
+			"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 2, "TombstoneCleanup": 3, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0,
+		})
 		var left []string
 		b.db.MustView(func(tx *storage.ReadTx) error {
 			for d, err := range b.db.Store().Newest(tx) {
@@ -111,7 +121,10 @@ func TestJobs_AreNamed(t *testing.T) {
 				t.Errorf("%s runs at %q", s.Name, s.Placement)
 			}
 		}
-		if diff := cmp.Diff([]string{"TimeSeriesPolicies", "Expiration", "Refresh", "TombstoneCleanup", "ReceiptCleanup", "DeadLetterCleanup", "AutoIndexCleanup", "ConflictResolution"}, names); diff != "" {
+		if diff := cmp.Diff([]string{
+			"TimeSeriesPolicies", "Expiration", "Refresh", "TombstoneCleanup", "ReceiptCleanup", "DeadLetterCleanup", "AutoIndexCleanup", "ConflictResolution",
+		},
+			names); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
 	})

@@ -70,7 +70,8 @@ func (e *UnavailableError) Unwrap() error { return e.Err }
 
 func (e *UnavailableError) Error() string {
 	if e.Attempts > 1 {
-		return fmt.Sprintf("%s is unavailable after %d attempts: %v. Check its address, the network and its server", e.Location, e.Attempts, e.Err)
+		return fmt.Sprintf("%s is unavailable after %d attempts: %v. Check its address, the network and its server",
+			e.Location, e.Attempts, e.Err)
 	}
 	return fmt.Sprintf("%s is unavailable: %v", e.Location, e.Err)
 }

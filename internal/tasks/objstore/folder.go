@@ -247,7 +247,10 @@ func (f *Folder) convertError(ctx context.Context, action, name string, err erro
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case errors.Is(err, fs.ErrPermission):
-		return &RefusedError{Location: f.location, Action: action, Name: name, Reason: "permission denied. Give the user that runs the server access to the folder"}
+		return &RefusedError{
+			Location: f.location, Action: action, Name: name,
+			Reason: "permission denied. Give the user that runs the server access to the folder",
+		}
 	case errors.Is(err, vfs.ErrNoSpace):
 		err = fmt.Errorf("%w. Free some space there, or shorten the retention", err)
 	}

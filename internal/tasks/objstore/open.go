@@ -39,7 +39,8 @@ func (o Options) Check(d Destination) error { return cmp.Or(d.Validate(), o.allo
 func (o Options) allow(d Destination) error {
 	switch script := d.script(); {
 	case script != nil && !slices.Contains(o.Programs, script.Exec):
-		return Invalidf("%sSettings.GetBackupConfigurationScript: this server may not run %q. Add it to the setting Backup.AllowedPrograms of each node", d.Kind(), script.Exec)
+		return Invalidf("%sSettings.GetBackupConfigurationScript: this server may not run %q. Add it to the setting Backup.AllowedPrograms of each node",
+			d.Kind(), script.Exec)
 	case d.Kind() == Local && script == nil && d.Local != nil:
 		_, err := o.folder(d.Local.FolderPath)
 		return err

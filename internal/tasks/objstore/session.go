@@ -44,7 +44,9 @@ type credentials struct {
 }
 
 func newSession(ctx context.Context, o Options, d Destination) (*Session, error) {
-	sess := &Session{Policy: o.Policy, RootCAs: o.RootCAs, Backoff: o.Backoff, configured: d, secrets: o.Secrets, sem: make(chan struct{}, 1)}
+	sess := &Session{
+		Policy: o.Policy, RootCAs: o.RootCAs, Backoff: o.Backoff, configured: d, secrets: o.Secrets, sem: make(chan struct{}, 1),
+	}
 	sess.StallTimeout, sess.PartBytes = cmp.Or(o.StallTimeout, StallTimeoutDefault), cmp.Or(o.PartBytes, PartBytesDefault)
 	var err error
 	sess.current, err = sess.fetch(ctx)
@@ -96,7 +98,8 @@ func (sess *Session) credentials(ctx context.Context, refusedSerial int) (creden
 	case err != nil:
 		return credentials{}, err
 	case fresh.Location() != sess.Destination.Location():
-		return credentials{}, Invalidf("GetBackupConfigurationScript now names %s instead of %s: disable and enable the task to move it", fresh.Destination, sess.Destination)
+		return credentials{}, Invalidf("GetBackupConfigurationScript now names %s instead of %s: disable and enable the task to move it",
+			fresh.Destination, sess.Destination)
 	default:
 		fresh.serial = sess.current.serial + 1
 		sess.current = fresh
@@ -162,14 +165,17 @@ func (c *credentials) addSecret(secrets redact.Source) error {
 }
 
 func (c *credentials) addOutput(ctx context.Context, s *Script) error {
-	p := subprocess.Program{Path: s.Exec, Arguments: s.Arguments, Timeout: cmp.Or(time.Duration(s.TimeoutInMs)*time.Millisecond, programTimeoutDefault)}
+	p := subprocess.Program{
+		Path: s.Exec, Arguments: s.Arguments, Timeout: cmp.Or(time.Duration(s.TimeoutInMs)*time.Millisecond, programTimeoutDefault),
+	}
 	output, err := p.Call(ctx, subprocess.Request{Operation: "GetBackupConfiguration", Name: string(c.Kind())}, programOutputBytesMax)
 	if err != nil {
 		return &UnavailableError{Location: cmp.Or(c.Location(), "the folder"), Err: fmt.Errorf("GetBackupConfigurationScript: %w", err)}
 	}
 	defer clear(output)
 	if !c.addJSON(bytes.TrimPrefix(output, []byte("\ufeff"))) { // PowerShell writes a byte order mark
-		return Invalidf("GetBackupConfigurationScript: %q must print one JSON object with members of %sSettings, and optionally Expiration as an RFC 3339 time", s.Exec, c.Kind())
+		return Invalidf("GetBackupConfigurationScript: %q must print one JSON object with members of %sSettings, and optionally Expiration as an RFC 3339 time",
+			s.Exec, c.Kind())
 	}
 	return nil
 }

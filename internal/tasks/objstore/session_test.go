@@ -37,13 +37,15 @@ func (i *issuer) Secret(string) (redact.Value, error) {
 		return redact.Value{}, errors.New("the issuer is down")
 	}
 	i.count++
-	return redact.New(fmt.Sprintf(`{"AwsAccessKey":"%d","AwsSecretKey":"hunter2","Expiration":%q}`, i.count, time.Now().Add(10*time.Minute).Format(time.RFC3339))), nil
+	return redact.New(fmt.Sprintf(`{"AwsAccessKey":"%d","AwsSecretKey":"hunter2","Expiration":%q}`, i.count,
+		time.Now().Add(10*time.Minute).Format(time.RFC3339))), nil
 }
 
 func TestSession_RenewsCredentials(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source := &issuer{}
-		session, err := sessionOf(t, objstore.Options{Secrets: source}, objstore.Destination{S3: &objstore.S3Settings{BucketName: "bucket", SecretName: "backup/s3"}}.Sub("shop"))
+		session, err := sessionOf(t, objstore.Options{Secrets: source},
+			objstore.Destination{S3: &objstore.S3Settings{BucketName: "bucket", SecretName: "backup/s3"}}.Sub("shop"))
 		if must(t, err); session.Destination.S3.RemoteFolderName != "shop" {
 			t.Errorf("the folder is %q", session.Destination.S3.RemoteFolderName)
 		}

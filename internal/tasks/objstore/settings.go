@@ -114,7 +114,8 @@ func (s Settings) Validate() error {
 	const refusal = "%s: backups to %s are not supported. %s, and remove these settings or set Disabled in them"
 	switch {
 	case s.GoogleCloud.enabled():
-		return Invalidf(refusal, "GoogleCloudSettings", "Google Cloud's own API", "Use S3Settings with an HMAC key and the CustomServerUrl https://storage.googleapis.com")
+		return Invalidf(refusal, "GoogleCloudSettings", "Google Cloud's own API",
+			"Use S3Settings with an HMAC key and the CustomServerUrl https://storage.googleapis.com")
 	case s.FTP.enabled():
 		return Invalidf(refusal, "FtpSettings", "FTP servers", "Use SftpSettings")
 	case s.Glacier.enabled():
@@ -141,7 +142,8 @@ func (s Settings) WithSecretsOf(old Settings) (Settings, error) {
 	if s.S3 != nil && old.S3 != nil && s.S3.CustomServerURL != old.S3.CustomServerURL {
 		old.S3 = nil
 	}
-	if s.Azure != nil && old.Azure != nil && (s.Azure.CustomServerURL != old.Azure.CustomServerURL || s.Azure.AccountName != old.Azure.AccountName) {
+	if s.Azure != nil && old.Azure != nil &&
+		(s.Azure.CustomServerURL != old.Azure.CustomServerURL || s.Azure.AccountName != old.Azure.AccountName) {
 		old.Azure = nil
 	}
 	if s.SFTP != nil && old.SFTP != nil && (s.SFTP.Host != old.SFTP.Host || s.SFTP.Port != old.SFTP.Port) {
@@ -157,7 +159,8 @@ func (s Settings) WithSecretsOf(old Settings) (Settings, error) {
 		case value != redact.Mask:
 			return value, nil
 		case known[property] == "":
-			return "", Invalidf("%s is %s, which only stands for a secret that is stored for the same server: send the secret itself", property, redact.Mask)
+			return "", Invalidf("%s is %s, which only stands for a secret that is stored for the same server: send the secret itself",
+				property, redact.Mask)
 		}
 		return known[property], nil
 	})

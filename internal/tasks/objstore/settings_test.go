@@ -88,7 +88,9 @@ func TestSettings_RedactsSecrets(t *testing.T) {
 	}
 }
 
-var locations = []string{"/var/backups", "s3://bucket", "s3://bucket/100% é", "azure://account/box/a/b", "sftp://ada@host/srv", "sftp://ada@[::1]:2222/~/a", "sftp://ada@host/~"}
+var locations = []string{
+	"/var/backups", "s3://bucket", "s3://bucket/100% é", "azure://account/box/a/b", "sftp://ada@host/srv", "sftp://ada@[::1]:2222/~/a", "sftp://ada@host/~",
+}
 
 func TestParseURL(t *testing.T) {
 	for _, text := range locations {
@@ -96,7 +98,10 @@ func TestParseURL(t *testing.T) {
 			t.Errorf("%s is read as %s, %v", text, d, err)
 		}
 	}
-	for _, text := range []string{"", "ftp://host/a", "s3://", "s3://key:hunter2@bucket", "azure://account", "azure://a/b?sig=hunter2", "sftp://ada:hunter2@host/a", "sftp://ada@host:x/a"} {
+	for _, text := range []string{
+		"", "ftp://host/a", "s3://", "s3://key:hunter2@bucket", "azure://account", "azure://a/b?sig=hunter2",
+		"sftp://ada:hunter2@host/a", "sftp://ada@host:x/a",
+	} {
 		_, err := objstore.ParseURL(text)
 		wantError[*objstore.InvalidError](t, err)
 	}

@@ -160,7 +160,8 @@ func (s *SFTPSettings) Fingerprints() []string {
 
 func urlProblem(text string) string {
 	u, err := url.Parse(text)
-	if text != "" && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "") {
+	if text != "" && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || u.User != nil ||
+		u.RawQuery != "" || u.Fragment != "") {
 		return "CustomServerUrl must look like https://storage.example.com:9000, without credentials or a query"
 	}
 	return ""

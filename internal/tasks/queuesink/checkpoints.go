@@ -64,7 +64,8 @@ func (s checkpointStore) offsets(tx storage.Tx, store *bundle.Store, topic strin
 		return topicOffsets{}, err
 	}
 	if json.Unmarshal(d.Data.Text(), &o) != nil { // starting over would apply all messages twice
-		return topicOffsets{}, fmt.Errorf("document %s does not have the offsets of topic %q: repair it, or delete it to read the topic again", d.ID, topic)
+		return topicOffsets{}, fmt.Errorf("document %s does not have the offsets of topic %q: repair it, or delete it to read the topic again",
+			d.ID, topic)
 	}
 	return o, nil
 }

@@ -270,7 +270,8 @@ func (r replicatedReceipt) SizeBytes() int { return 0 }
 func (r replicatedReceipt) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	data, _ := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"@queue-sinks"}}`))
 	_, err := store.Documents().Apply(tx, docstore.Incoming{
-		ID: queuesink.ReceiptID(taskKey, &consume.Message{Queue: "q", ID: r.id}), ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", r.etag), At: time.Now(), Data: data,
+		ID:           queuesink.ReceiptID(taskKey, &consume.Message{Queue: "q", ID: r.id}),
+		ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", r.etag), At: time.Now(), Data: data,
 	}, nil)
 	return err
 }

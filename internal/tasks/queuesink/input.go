@@ -34,7 +34,8 @@ func (o *Options) program(s *Script) *program {
 	engine, limits := o.DB.Scripts()
 	return &program{
 		Script: s, runner: &patch.Runner{Engine: engine, Store: o.DB.Store(), Limits: limits, Now: o.Now}, values: o.Values,
-		setsMetadata: metadataAccess.MatchString(s.Script), readsMessage: strings.Contains(s.Script, "$message") || strings.Contains(s.Script, "arg"),
+		setsMetadata: metadataAccess.MatchString(s.Script),
+		readsMessage: strings.Contains(s.Script, "$message") || strings.Contains(s.Script, "arg"),
 	}
 }
 
@@ -64,7 +65,9 @@ func (p *program) this(m *consume.Message) (jsondoc.Doc, error) {
 	body := m.Body
 	if m.Tombstone {
 		if !p.Tombstones {
-			return nil, &MessageError{`the record is a tombstone: set "Tombstones": true for the script, and have it look at $message.Tombstone`}
+			return nil, &MessageError{
+				`the record is a tombstone: set "Tombstones": true for the script, and have it look at $message.Tombstone`,
+			}
 		}
 		body = []byte("{}")
 	}
@@ -85,7 +88,10 @@ func (p *program) this(m *consume.Message) (jsondoc.Doc, error) {
 
 // argsOf returns the script arguments that provide $message.
 func argsOf(m *consume.Message) (jsondoc.Doc, error) {
-	fields := map[string]any{"Queue": m.Queue, "Id": nil, "Key": nil, "Headers": struct{}{}, "Time": nil, "Partition": nil, "Offset": nil, "Tombstone": m.Tombstone}
+	fields := map[string]any{
+		"Queue": m.Queue, "Id": nil, "Key": nil, "Headers": struct{}{}, "Time": nil, "Partition": nil, "Offset": nil,
+		"Tombstone": m.Tombstone,
+	}
 	if m.ID != "" {
 		fields["Id"] = m.ID
 	}

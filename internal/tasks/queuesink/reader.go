@@ -112,7 +112,10 @@ func (r *reader) processBatch(ctx context.Context, consumer consume.Consumer, me
 	for i := range messages {
 		m := &messages[i]
 		if len(m.Body) > MessageBytesMax {
-			return pauseError{fmt.Errorf("message %s has %d bytes, and the limit is %d: remove it at the broker, then resume the task", deadLetterID(m), len(m.Body), MessageBytesMax)}
+			return pauseError{
+				fmt.Errorf("message %s has %d bytes, and the limit is %d: remove it at the broker, then resume the task",
+					deadLetterID(m), len(m.Body), MessageBytesMax),
+			}
 		}
 		items[i] = item{message: m, program: r.program}
 	}
@@ -133,7 +136,10 @@ func (r *reader) processBatch(ctx context.Context, consumer consume.Consumer, me
 		}
 	}
 	if r.failures > failuresMax {
-		return pauseError{fmt.Errorf("%d of the last %d messages have failed: look at the dead letters, correct the script, then resume the task", r.failures, min(r.count, failuresWindow))}
+		return pauseError{
+			fmt.Errorf("%d of the last %d messages have failed: look at the dead letters, correct the script, then resume the task",
+				r.failures, min(r.count, failuresWindow)),
+		}
 	}
 	return nil
 }

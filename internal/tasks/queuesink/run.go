@@ -68,7 +68,9 @@ type pauseError struct{ error }
 // Run stores messages until ctx is canceled or it pauses the task. It keeps retrying while the
 // broker is unreachable.
 func Run(ctx context.Context, o Options) error {
-	s := &sink{Options: o, checkpoints: checkpointsOf(o.Key), letters: deadletter.List{DB: o.DB, Task: o.Key}, status: newStatusTracker(o.Task)}
+	s := &sink{
+		Options: o, checkpoints: checkpointsOf(o.Key), letters: deadletter.List{DB: o.DB, Task: o.Key}, status: newStatusTracker(o.Task),
+	}
 	s.restart, s.isFresh = s.status.current.Restart, s.status.current.Written == ""
 	s.status.pruneDeliveries(o.Definition.Scripts)
 	s.catchUp(ctx)

@@ -234,12 +234,14 @@ func TestTry_ShowsWhatAScriptDoes(t *testing.T) {
 			}
 		}
 		body := func(text string) consume.Message { return consume.Message{Body: []byte(text)} }
-		f(queuesink.Script{Script: `this['@metadata']['@collection'] = 'Users'; put(this.Id, this); del('old'); console.log('hi')`}, body(`{"Id":"u/1","N":1.10}`),
+		f(queuesink.Script{Script: `this['@metadata']['@collection'] = 'Users'; put(this.Id, this); del('old'); console.log('hi')`},
+			body(`{"Id":"u/1","N":1.10}`),
 			`[{"Type":"PUT","Id":"u/1","Document":{"Id":"u/1","N":1.10,"@metadata":{"@collection":"Users"}}},{"Type":"DELETE","Id":"old"}],"Output":["hi"],"Error":null`)
 		f(queuesink.Script{Script: `for (const o of this) put('o/' + o, {})`}, body(`[1,2]`), `"Id":"o/2"`)
 		f(queuesink.Script{Script: `put($message.Id, { K: $message.Key, H: $message.Headers.h })`},
 			consume.Message{ID: "i", Key: "k", Headers: map[string]string{"h": "v"}, Body: []byte("{}")}, `"Id":"i","Document":{"K":"k","H":"v"}`)
-		f(queuesink.Script{Script: `if ($message.Tombstone) del($message.Key)`, Tombstones: true}, consume.Message{Key: "k", Tombstone: true}, `"DELETE","Id":"k"`)
+		f(queuesink.Script{Script: `if ($message.Tombstone) del($message.Key)`, Tombstones: true},
+			consume.Message{Key: "k", Tombstone: true}, `"DELETE","Id":"k"`)
 		f(queuesink.Script{Script: `put('a/', this)`}, consume.Message{Tombstone: true}, `the record is a tombstone`)
 		f(queuesink.Script{Script: "\nnothing()"}, body(`{}`), `"Line":2`)
 		f(queuesink.Script{Script: "for (;;);"}, body(`{}`), `over the limit`)

@@ -77,7 +77,9 @@ type workerFailure struct {
 }
 
 func newStatusTracker(task Task) *statusTracker {
-	return &statusTracker{task: task, current: StatusOf(task.Position()), backlogs: map[string]int64{}, failures: map[string]workerFailure{}}
+	return &statusTracker{
+		task: task, current: StatusOf(task.Position()), backlogs: map[string]int64{}, failures: map[string]workerFailure{},
+	}
 }
 
 // recordCommit updates the status after a commit.
@@ -166,5 +168,6 @@ func (d *Definition) Guarantee(s Status) (_ load.Guarantee, note string) {
 	case d.Window() == 0:
 		return load.AtLeastOnce, note
 	}
-	return load.AtLeastOnce, strings.TrimSpace("A message with an ID is applied once within " + timespan.Span(d.Window()).String() + ". " + note)
+	return load.AtLeastOnce, strings.TrimSpace("A message with an ID is applied once within " +
+		timespan.Span(d.Window()).String() + ". " + note)
 }

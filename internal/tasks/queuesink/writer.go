@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-var errContended = fmt.Errorf("other writes keep changing what the script reads, and it takes over %s, so it cannot run while they wait: make it faster", urgentTimeMax)
+var errContended = fmt.Errorf("other writes keep changing what the script reads, and it takes over %s, so it cannot run while they wait: make it faster",
+	urgentTimeMax)
 
 // store commits items, in one transaction unless they are large or slow or a write is rejected. It
 // returns the database's last etag after the commit. After an error, the first all.done items are

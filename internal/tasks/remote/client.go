@@ -31,7 +31,9 @@ func New(to connection.RavenSettings, node connection.Node) (*Client, error) {
 	if to.APIKey != "" {
 		key, ok := parseKey(to.APIKey)
 		if !ok {
-			return nil, &SettingsError{"the ApiKey of the connection string is incomplete or has a typo: copy the whole key, which begins with rk1-"}
+			return nil, &SettingsError{
+				"the ApiKey of the connection string is incomplete or has a typo: copy the whole key, which begins with rk1-",
+			}
 		}
 		if c.tokens = (&tokenCache{key: key, now: node.Now, byOrigin: map[string]token{}}); node.Now == nil {
 			c.tokens.now = time.Now
@@ -43,7 +45,9 @@ func New(to connection.RavenSettings, node connection.Node) (*Client, error) {
 func tlsSettings(to connection.RavenSettings, node connection.Node) (*tls.Config, error) {
 	roots := rootPool(node)
 	if to.Authority != "" && !roots.AppendCertsFromPEM([]byte(to.Authority)) {
-		return nil, &SettingsError{"the Authority of the connection string has no certificate in PEM format: use certificates/ca.pem of the other cluster"}
+		return nil, &SettingsError{
+			"the Authority of the connection string has no certificate in PEM format: use certificates/ca.pem of the other cluster",
+		}
 	}
 	clientCert := node.Certificate
 	switch {
@@ -52,7 +56,9 @@ func tlsSettings(to connection.RavenSettings, node connection.Node) (*tls.Config
 	case to.Certificate != "":
 		pair, err := tls.X509KeyPair([]byte(to.Certificate), []byte(to.Certificate))
 		if err != nil { // do not wrap err, which may quote the key
-			return nil, &SettingsError{"the Certificate of the connection string is not a certificate with its unencrypted key in PEM format"}
+			return nil, &SettingsError{
+				"the Certificate of the connection string is not a certificate with its unencrypted key in PEM format",
+			}
 		}
 		// a cluster includes its CA in the certificate files that it generates
 		for _, der := range pair.Certificate[1:] {

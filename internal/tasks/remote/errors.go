@@ -46,7 +46,9 @@ func Refusal(resp *http.Response) *RefusedError {
 	if json.NewDecoder(io.LimitReader(resp.Body, responseBytesMax)).Decode(&body) != nil || !strings.HasSuffix(body.Type, "Exception") {
 		return &RefusedError{Status: resp.StatusCode}
 	}
-	return &RefusedError{Status: resp.StatusCode, Type: body.Type, Message: strings.ToValidUTF8(body.Message[:min(len(body.Message), messageBytesMax)], "")}
+	return &RefusedError{
+		Status: resp.StatusCode, Type: body.Type, Message: strings.ToValidUTF8(body.Message[:min(len(body.Message), messageBytesMax)], ""),
+	}
 }
 
 // explain adds advice to connection and TLS handshake errors.

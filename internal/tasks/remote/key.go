@@ -43,7 +43,9 @@ func parseKey(text string) (k apiKey, ok bool) {
 	if err1 != nil || err2 != nil || len(id) != 16 || len(seed) != 32 || parts[3] != hex.EncodeToString(sum[:4]) {
 		return k, false
 	}
-	return apiKey{id: id, signer: ed25519.NewKeyFromSeed(mac(seed, []byte("rookery key 1 sign"))), proof: mac(seed, []byte("rookery key 1 proof"))}, true
+	return apiKey{
+		id: id, signer: ed25519.NewKeyFromSeed(mac(seed, []byte("rookery key 1 sign"))), proof: mac(seed, []byte("rookery key 1 proof")),
+	}, true
 }
 
 // beginLogin returns a login request for the node with the public key server, and a function that

@@ -68,7 +68,8 @@ func (t *tokenCache) logIn(ctx context.Context, origin string, send sender) (str
 			return "", err
 		}
 		var status int
-		if status, body, err = doLoginRequest(ctx, send, http.MethodPost, origin+"/login?origin="+url.QueryEscape(origin), request); err != nil {
+		if status, body, err = doLoginRequest(ctx, send, http.MethodPost,
+			origin+"/login?origin="+url.QueryEscape(origin), request); err != nil {
 			return "", err
 		}
 		if status == http.StatusOK {

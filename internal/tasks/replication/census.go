@@ -71,7 +71,10 @@ func (l *link) handshake(ctx context.Context, rawConn *transport.Conn) (conn *se
 	if err := db.View(func(tx *storage.ReadTx) (err error) { local, err = vectorsOf(tx, db.Store()); return err }); err != nil {
 		return nil, response, false, err
 	}
-	open := OpenRequest{Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: l.set.o.Tag, Nonce: l.set.newNonce(), turnRequest: l.turnRequest(0)}
+	open := OpenRequest{
+		Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: l.set.o.Tag, Nonce: l.set.newNonce(),
+		turnRequest: l.turnRequest(0),
+	}
 	// a census cannot vouch for settled writes that have not arrived here yet
 	open.Settled = changevector.Intersect(local.known, local.settled).String()
 	open.Received = local.known.Latest(l.member.Tag, l.member.Replica).Etag
@@ -177,7 +180,8 @@ func (r *receiver) receiveCensus(ctx context.Context, conn *sealedConn, settled 
 			return err
 		}
 		if cmd.Part.Upto == "" {
-			r.set.o.Logger.Info("compared with the documents of another replica after a long absence", "db", r.set.o.DB.Name(), "node", r.source.Tag, "deleted", deleted)
+			r.set.o.Logger.Info("compared with the documents of another replica after a long absence",
+				"db", r.set.o.DB.Name(), "node", r.source.Tag, "deleted", deleted)
 			return nil
 		}
 	}
@@ -196,13 +200,15 @@ func (l *link) checkRetention(ctx context.Context, feed *database.Consumer) {
 	defer l.set.censusLock.lock()() // a source accepted after this sees the settled vector without the overdue replica
 	overdue := (l.isOverdue() || held > l.set.o.HeldTombstonesMax) && !l.set.isReceivingFrom(l.member.Replica) && l.set.reachesMajority()
 	if overdue && !l.isOverdue() {
-		l.set.o.Logger.Warn("replica is offline for too long: no longer retaining tombstones for it", "db", l.set.o.DB.Name(), "node", l.member.Tag, "tombstones", held)
+		l.set.o.Logger.Warn("replica is offline for too long: no longer retaining tombstones for it",
+			"db", l.set.o.DB.Name(), "node", l.member.Tag, "tombstones", held)
 	}
 	feed.SetOverdue(overdue)
 	l.updateState(func(s *LinkState) { s.HeldBack, s.Overdue = held, overdue })
 	if overdue {
 		if err := l.set.refreshSettled(ctx); err != nil && ctx.Err() == nil {
-			l.set.o.Logger.Warn("failed to advance the settled vector: tombstones are retained for now", "db", l.set.o.DB.Name(), "err", err)
+			l.set.o.Logger.Warn("failed to advance the settled vector: tombstones are retained for now",
+				"db", l.set.o.DB.Name(), "err", err)
 		}
 	}
 }

@@ -112,8 +112,10 @@ func (s *Set) Peers(link string) (list []PeerStatus) {
 	for i, p := range o.peersOfLocked(link) {
 		list = append(list, PeerStatus{
 			Peer: p.Peer, Address: p.address, Database: p.Database, DatabaseID: p.DatabaseID, Node: p.node,
-			Connected: p.sessions > 0, Since: p.since, Sends: p.sends, Receives: p.receives, Err: p.err, Sent: p.sent, Received: p.received, LastReceived: p.lastReceived,
-			LastAcknowledged: p.Acknowledged, Acknowledged: max(p.stored, p.position(own)), Overdue: p.isOverdue, MissedDeletes: p.MissedDeletes,
+			Connected: p.sessions > 0, Since: p.since, Sends: p.sends, Receives: p.receives, Err: p.err, Sent: p.sent,
+			Received: p.received, LastReceived: p.lastReceived,
+			LastAcknowledged: p.Acknowledged, Acknowledged: max(p.stored, p.position(own)), Overdue: p.isOverdue,
+			MissedDeletes: p.MissedDeletes,
 		})
 		if !p.isOverdue {
 			list[i].HeldTombstones = p.held

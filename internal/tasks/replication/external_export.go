@@ -59,7 +59,8 @@ func (e *exporter) start() error {
 		at, e.sentUpTo = e.lastAck.Stored, e.lastAck.Stored
 	}
 	e.reader = externalReader{
-		set: e.set, flow: *e.out, delay: e.o.Delay, earlier: earlier, at: min(at, last), from: digest(db.GroupID()), to: digest(e.theirs.GroupID),
+		set: e.set, flow: *e.out, delay: e.o.Delay, earlier: earlier, at: min(at, last), from: digest(db.GroupID()),
+		to:           digest(e.theirs.GroupID),
 		sendsOrigins: e.theirs.Origins, hasLostWrite: e.lostWrites(),
 	}
 	// the receiver may already have much of the backlog, from another sender or a backup

@@ -20,7 +20,8 @@ func TestExchange_KeepsProgressAfterCompaction(t *testing.T) {
 		l.disconnect()
 		x.stop(a)
 		_, err := database.Compact(t.Context(), database.Options{
-			Name: "db", Dir: "db", FS: a.fs, NodeTag: a.tag, DatabaseID: replicaID(x.base), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 1)), Logger: slog.New(slog.DiscardHandler),
+			Name: "db", Dir: "db", FS: a.fs, NodeTag: a.tag, DatabaseID: replicaID(x.base), Now: time.Now,
+			Rand: rand.New(rand.NewPCG(1, 1)), Logger: slog.New(slog.DiscardHandler),
 		}, func(database.CompactionProgress) {})
 		x.start(a)
 		must(t, err)

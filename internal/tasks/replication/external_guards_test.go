@@ -164,7 +164,8 @@ func TestExchange_RejectsInvalidBatchesFromSink(t *testing.T) {
 		claim := document(t, "mine/1", "FRGN:4000000000-"+replicaID(77), `{}`)
 		claim.Attachments = attached[:1]
 		must(t, dial(t, hub, session).send(claim, document(t, "mine/2", mockWrite, `{"@metadata":{"@collection":"@failed-deliveries"}}`)))
-		if d, _ := hub.replicas[0].document(t, "mine/1"); d.ID == "" || d.Extensions.Attachments != nil || d.Etag > 100 || hub.replicas[0].count(t, "mine") != 1 {
+		if d, _ := hub.replicas[0].document(t, "mine/1"); d.ID == "" || d.Extensions.Attachments != nil || d.Etag > 100 ||
+			hub.replicas[0].count(t, "mine") != 1 {
 			t.Errorf("the hub has %+v", d)
 		}
 	})

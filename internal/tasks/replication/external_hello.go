@@ -56,7 +56,8 @@ func (s *Set) helloOf(o *Session) (hello, error) {
 		return err
 	})
 	return hello{
-		Oldest: protocolOldest, Newest: protocolNewest, Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: s.o.Tag, Link: o.Link,
+		Oldest: protocolOldest, Newest: protocolNewest, Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(),
+		Tag: s.o.Tag, Link: o.Link,
 		Send: wireFlowOf(o.Send), Receive: wireFlowOf(o.Receive), Mark: &mark, Writer: writer, Origins: true,
 	}, err
 }
@@ -74,7 +75,8 @@ func negotiate(local *hello, o *Session, text []byte) (t agreement, err error) {
 		return t, refused("the other side does not speak Rookery's replication protocol")
 	}
 	if h.Newest < protocolOldest || h.Oldest > protocolNewest {
-		return t, refused("one side speaks versions %d to %d of the replication protocol, the other %d to %d: update the older cluster", protocolOldest, protocolNewest, h.Oldest, h.Newest)
+		return t, refused("one side speaks versions %d to %d of the replication protocol, the other %d to %d: update the older cluster",
+			protocolOldest, protocolNewest, h.Oldest, h.Newest)
 	}
 	for _, name := range [...]string{h.Database, h.GroupID, h.Replica, h.Tag, h.Link} {
 		if len(name) > nameBytesMax || name != sanitize(name) || h.GroupID == "" || h.Replica == "" {

@@ -183,7 +183,8 @@ func (m *importer) store(ctx context.Context, cmd *database.ReplicationBatch) er
 	for waited := time.Duration(0); ; waited += backoffMin {
 		cmd.External.TrimUnknown = waited >= aheadWaitMax
 		err := retryWhileDiskFull(ctx, func() error { return m.set.o.DB.Do(ctx, cmd) })
-		if _, isAhead := errors.AsType[*bundle.AheadError](err); !isAhead || cmd.External.TrimUnknown || retry.Sleep(ctx, backoffMin) != nil {
+		if _, isAhead := errors.AsType[*bundle.AheadError](err); !isAhead || cmd.External.TrimUnknown ||
+			retry.Sleep(ctx, backoffMin) != nil {
 			// Otherwise the batch contains a write of another replica that has not arrived here
 			// directly yet, so wait for it.
 			return err
@@ -193,7 +194,9 @@ func (m *importer) store(ctx context.Context, cmd *database.ReplicationBatch) er
 
 // fetch requests the contents that this replica lacks. It drops attachments whose contents the
 // sender no longer has: their documents have changed since, and will be sent again.
-func (m *importer) fetch(ctx context.Context, uploads *database.Uploads, list []bundle.ValidatedItem) (map[blob.Hash]*bundle.Content, error) {
+func (m *importer) fetch(
+	ctx context.Context, uploads *database.Uploads, list []bundle.ValidatedItem,
+) (map[blob.Hash]*bundle.Content, error) {
 	wanted, err := m.missingContents(list)
 	if err != nil {
 		return nil, err
@@ -296,7 +299,8 @@ func (m *importer) handleOffer(body []byte, replicated int64) error {
 			if err != nil || !ok || d.Etag > replicated {
 				continue // the document is then sent, and any error surfaces when it is applied
 			}
-			if here, err := changevector.Parse(d.ChangeVector); err == nil && changevector.CompareVersions(version, here) == changevector.Equal {
+			if here, err := changevector.Parse(d.ChangeVector); err == nil &&
+				changevector.CompareVersions(version, here) == changevector.Equal {
 				m.ack.Has[i] = 1
 			}
 		}

@@ -133,7 +133,9 @@ func (h *worldHistory) step() {
 		c, id := g.replicas[h.rng.IntN(len(g.replicas))], h.log.id()
 		h.log.logf(c.tag, "remove the revisions of %s in %d", id, g.base)
 		h.log.group = g
-		h.log.check(c.db.Do(h.t.Context(), &database.RemoveRevisions{IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Now().Add(time.Hour)}, Limit: 1 + h.rng.IntN(3)}))
+		h.log.check(c.db.Do(h.t.Context(), &database.RemoveRevisions{
+			IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Now().Add(time.Hour)}, Limit: 1 + h.rng.IntN(3),
+		}))
 	default:
 		h.log.group = g
 		h.log.step()

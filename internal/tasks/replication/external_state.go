@@ -105,7 +105,9 @@ func (e *externalState) startSession(x *exchange) (*peer, error) {
 		if !e.evictIfFullLocked(x.o.Link) {
 			return nil, refused("%d databases are connected to this task already", peersMax)
 		}
-		p = &peer{destination: destination{Key: key, Link: x.o.Link, Peer: x.o.Peer, Database: x.theirs.Database, DatabaseID: x.theirs.GroupID}}
+		p = &peer{
+			destination: destination{Key: key, Link: x.o.Link, Peer: x.o.Peer, Database: x.theirs.Database, DatabaseID: x.theirs.GroupID},
+		}
 		e.peers[key] = p
 	}
 	e.detectRollbackLocked(x, p)

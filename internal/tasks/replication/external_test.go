@@ -33,7 +33,9 @@ func increment(id string) database.Command {
 }
 
 func appendEntry(id string, at int) database.Command {
-	return &database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: "Pulse", Appends: []timeseries.Entry{{At: timeseries.Instant(at), Values: []float64{60}}}}}
+	return &database.ChangeSeries{
+		In: bundle.SeriesChange{ID: id, Name: "Pulse", Appends: []timeseries.Entry{{At: timeseries.Instant(at), Values: []float64{60}}}},
+	}
 }
 
 // putWithExtensions writes a document with an attachment, a counter and a time series.
@@ -68,7 +70,8 @@ func TestExchange_ReplicatesDocumentsWithExtensions(t *testing.T) {
 		settle()
 		wantLine(t, w.wantSame("docs/", true, x, y), "photo", "counter likes 1", "series pulse", "DeleteRevision")
 		y.wantIDs("docs/1", "docs/2")
-		if s := l.status(0); !s.Connected || s.Behind.Items != 0 || s.LastAcknowledged.IsZero() || s.Sent.Contents != 1 || s.Sent.ContentBytes != 300_000 || s.Node != "B" {
+		if s := l.status(0); !s.Connected || s.Behind.Items != 0 || s.LastAcknowledged.IsZero() || s.Sent.Contents != 1 ||
+			s.Sent.ContentBytes != 300_000 || s.Node != "B" {
 			t.Errorf("the status is %+v", s)
 		}
 		if d, _ := y.replicas[0].document(t, "docs/1"); !strings.Contains(y.replicas[0].dump(t), "docs/1 revision "+d.ChangeVector) {
@@ -341,7 +344,9 @@ func TestExchange_ResolvesConflictsConsistently(t *testing.T) {
 		t.Helper()
 		doc, err := jsondoc.Parse([]byte(text))
 		must(t, err)
-		g.replicas[0].do(t, &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: index, ID: replicaID(g.base + 200), At: time.Now()}, Writes: []database.ClusterTxWrite{{ID: "docs/1", Data: doc}}})
+		g.replicas[0].do(t, &database.ApplyClusterTx{
+			Tx: docstore.ClusterTx{Index: index, ID: replicaID(g.base + 200), At: time.Now()}, Writes: []database.ClusterTxWrite{{ID: "docs/1", Data: doc}},
+		})
 	}
 	t.Run("a cluster-wide transaction wins, whatever the indexes of the other cluster", func(t *testing.T) {
 		withWorld(t, func(w *world) {

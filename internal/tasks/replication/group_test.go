@@ -99,7 +99,8 @@ func (g *group) start(c *testReplica) {
 		encryption = &storage.Encryption{Key: sealed, Memory: secret.NewArena(secret.Options{}), Random: crand.Reader}
 	}
 	db, err := database.Open(database.Options{
-		Name: "db", Dir: "db", FS: c.fs, NodeTag: c.tag, DatabaseID: replicaID(g.base + c.number), GroupID: replicaID(g.base + 100), Now: time.Now, Rand: rand.New(rand.NewPCG(1, uint64(c.number))),
+		Name: "db", Dir: "db", FS: c.fs, NodeTag: c.tag, DatabaseID: replicaID(g.base + c.number),
+		GroupID: replicaID(g.base + 100), Now: time.Now, Rand: rand.New(rand.NewPCG(1, uint64(c.number))),
 		Logger: slog.New(slog.DiscardHandler), Encryption: encryption,
 	})
 	if err != nil {
@@ -120,7 +121,8 @@ func (g *group) start(c *testReplica) {
 	skew := c.clockSkew
 	now := func() time.Time { return time.Now().Add(skew) }
 	set := replication.New(replication.Options{
-		DB: c.db, Tag: c.tag, Now: now, Logger: slog.New(slog.DiscardHandler), OnCaughtUp: func(from replication.Member) { c.caughtUpFrom.CompareAndSwap(nil, &from) },
+		DB: c.db, Tag: c.tag, Now: now, Logger: slog.New(slog.DiscardHandler),
+		OnCaughtUp:        func(from replication.Member) { c.caughtUpFrom.CompareAndSwap(nil, &from) },
 		HeldTombstonesMax: g.heldMax, Keys: c.keys, HandsOver: c.handsOver, Pacer: replication.NewPacer(time.Now, c.requests.Load),
 		Epochs: &replication.EpochOptions{
 			Allowed: func() bool { return true }, IsNew: c.starts == 1, Rand: rand.New(rand.NewPCG(c.starts, uint64(g.base+c.number))),
@@ -239,7 +241,8 @@ func writeDocuments(b *strings.Builder, tx *storage.ReadTx, store *bundle.Store)
 		if err != nil {
 			return err
 		}
-		fmt.Fprintln(b, d.ID, d.ChangeVector, d.Flags, string(d.Data.Text()), string(d.Extensions.Attachments), string(d.Extensions.Counters), string(d.Extensions.TimeSeries))
+		fmt.Fprintln(b, d.ID, d.ChangeVector, d.Flags, string(d.Data.Text()), string(d.Extensions.Attachments),
+			string(d.Extensions.Counters), string(d.Extensions.TimeSeries))
 		for c, err := range store.Counters(tx, d.ID) {
 			if err != nil {
 				return err
@@ -289,7 +292,8 @@ func writeRevisions(b *strings.Builder, tx *storage.ReadTx, store *bundle.Store)
 			if err != nil {
 				return err
 			}
-			lines = append(lines, fmt.Sprintln(id, "revision", r.ChangeVector, r.Flags, string(r.Data.Text()), string(r.Extensions.Attachments), string(r.Extensions.Counters), string(r.Extensions.TimeSeries)))
+			lines = append(lines, fmt.Sprintln(id, "revision", r.ChangeVector, r.Flags, string(r.Data.Text()),
+				string(r.Extensions.Attachments), string(r.Extensions.Counters), string(r.Extensions.TimeSeries)))
 		}
 		writeSorted(b, lines)
 	}

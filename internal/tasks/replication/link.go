@@ -210,8 +210,12 @@ func (l *link) runSession(ctx context.Context, feed *database.Consumer) error {
 	l.markConnected(feed, response.readFrom.Own)
 	l.confirm(theirs)
 	s := &session{
-		link: l, conn: wire, consumer: feed, theirs: theirs, acks: make(chan ack, inFlightMax), failed: make(chan error, 1), ackedConsumerAt: l.set.o.Now(),
-		reader: reader{db: db, external: &l.set.external, now: l.set.o.Now, at: response.readFrom, sent: response.Position, relayUpTo: response.readFrom.Relayed, nextRelayUpTo: response.readFrom.Relayed},
+		link: l, conn: wire, consumer: feed, theirs: theirs, acks: make(chan ack, inFlightMax),
+		failed: make(chan error, 1), ackedConsumerAt: l.set.o.Now(),
+		reader: reader{
+			db: db, external: &l.set.external, now: l.set.o.Now, at: response.readFrom, sent: response.Position,
+			relayUpTo: response.readFrom.Relayed, nextRelayUpTo: response.readFrom.Relayed,
+		},
 	}
 	s.reader.isOldBuild = conn.IsEarlyBuild()
 	s.reader.feeding, s.reader.offers = response.Feed, response.Partial

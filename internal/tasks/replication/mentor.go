@@ -61,7 +61,9 @@ func (s *Set) mentoringOf(tag string) Mentoring {
 // turnRequest returns this node's request, given how long the turn has been vacant.
 func (l *link) turnRequest(vacantFor time.Duration) turnRequest {
 	l.mentoring = l.set.mentoringOf(l.member.Tag)
-	return turnRequest{Filling: l.mentoring.Mentor != "", Take: l.mentoring.Mentor != "" && vacantFor >= l.mentoring.takeoverDelay(l.set.o.Tag)}
+	return turnRequest{
+		Filling: l.mentoring.Mentor != "", Take: l.mentoring.Mentor != "" && vacantFor >= l.mentoring.takeoverDelay(l.set.o.Tag),
+	}
 }
 
 // awaitAccept reads the response to the OpenRequest, staying on standby for as long as another

@@ -19,7 +19,9 @@ type Paths struct {
 // empty list allows nothing. Any error is a *PathError.
 func ParsePaths(list []string) (Paths, error) {
 	if len(list) > PathsMax {
-		return Paths{}, &PathError{Path: list[PathsMax], Reason: fmt.Sprintf("a list may have %d paths: use prefixes such as orders/*", PathsMax)}
+		return Paths{}, &PathError{
+			Path: list[PathsMax], Reason: fmt.Sprintf("a list may have %d paths: use prefixes such as orders/*", PathsMax),
+		}
 	}
 	return parsePaths(list)
 }
@@ -31,7 +33,9 @@ func parsePaths(list []string) (Paths, error) {
 		case path == "":
 			return Paths{}, &PathError{Reason: "it is empty: use an ID, or a prefix such as orders/*"}
 		case len(path) > docstore.IDBytesMax:
-			return Paths{}, &PathError{Path: path[:docstore.IDBytesMax], Reason: fmt.Sprintf("it is longer than %d bytes", docstore.IDBytesMax)}
+			return Paths{}, &PathError{
+				Path: path[:docstore.IDBytesMax], Reason: fmt.Sprintf("it is longer than %d bytes", docstore.IDBytesMax),
+			}
 		case strings.Contains(stem(path), "*"):
 			return Paths{}, &PathError{Path: path, Reason: "* may only be the last character"}
 		}

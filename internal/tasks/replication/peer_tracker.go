@@ -60,7 +60,8 @@ func (t *peerTracker) run(ctx context.Context) {
 func (t *peerTracker) tryStop() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.trackerRunning = len(t.wake) > 0 || len(t.consumers) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(t.links)), func(l Link) bool { return l.Sends })
+	t.trackerRunning = len(t.wake) > 0 || len(t.consumers) > 0 ||
+		slices.ContainsFunc(slices.Collect(maps.Values(t.links)), func(l Link) bool { return l.Sends })
 	return !t.trackerRunning
 }
 
@@ -137,7 +138,8 @@ func (t *peerTracker) measureLocked(tx *storage.ReadTx) (holds map[string]int64,
 			return nil, err
 		}
 		if !p.isOverdue && p.held > limit {
-			t.set.o.Logger.Warn("external destination is too far behind: no longer retaining tombstones for it", "db", t.set.o.DB.Name(), "destination", p.Database, "tombstones", p.held)
+			t.set.o.Logger.Warn("external destination is too far behind: no longer retaining tombstones for it",
+				"db", t.set.o.DB.Name(), "destination", p.Database, "tombstones", p.held)
 		}
 		p.isOverdue, p.safeToPurge, hasPeer[p.Link] = p.held > limit, max(at, purged), true
 		if before, ok := holds[p.Link]; !p.isOverdue && (!ok || at < before) {

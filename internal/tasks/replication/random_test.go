@@ -83,7 +83,8 @@ func (h *history) putOf(id string) (string, database.Command) {
 	if h.schedules {
 		metadata += `,"@refresh":"2050-01-01"`
 	}
-	text := fmt.Sprintf(`{"n":%d,"pad":%q,"@metadata":{"@collection":%q%s}}`, h.rng.IntN(5), strings.Repeat("x", h.rng.IntN(40)), h.pick("Docs", "Docs", "Docs", "Others"), metadata)
+	text := fmt.Sprintf(`{"n":%d,"pad":%q,"@metadata":{"@collection":%q%s}}`, h.rng.IntN(5),
+		strings.Repeat("x", h.rng.IntN(40)), h.pick("Docs", "Docs", "Docs", "Others"), metadata)
 	doc, err := jsondoc.Parse([]byte(text))
 	if err != nil {
 		h.t.Fatal(err)

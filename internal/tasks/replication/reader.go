@@ -123,7 +123,8 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 	// The receiver may be sending to an external destination, and then needs our position; see
 	// externalReader.
 	isAwaited := len(b.Destinations) > 0 || b.To.Relayed != b.From.Relayed && r.external.sendsAny()
-	if ok = err == nil && (isAwaited || b.Items > 0 || b.Known != "" || b.Transactions != "" || b.Settled != "" || b.Complete != r.complete); ok {
+	if ok = err == nil && (isAwaited || b.Items > 0 || b.Known != "" || b.Transactions != "" || b.Settled != "" ||
+		b.Complete != r.complete); ok {
 		r.sent, r.complete = b.To, b.Complete
 	}
 	return b, ok, err
@@ -192,14 +193,17 @@ func isHiLo(c *bundle.Change) bool {
 
 // collect adds to b the changes in (*at, upto] that wanted accepts, and advances *at. It returns
 // false if it stopped because the batch is full.
-func (r *reader) collect(tx *storage.ReadTx, b *batch, at *int64, upto int64, wanted func(*bundle.Change, changevector.Vector) bool) (ended bool, err error) {
+func (r *reader) collect(
+	tx *storage.ReadTx, b *batch, at *int64, upto int64, wanted func(*bundle.Change, changevector.Vector) bool,
+) (ended bool, err error) {
 	store := r.db.Store()
 	return appendChanges(store.Feed(tx, *at, bundle.Replicated), b, at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
 		v, err := changevector.Parse(string(c.VectorText()))
 		if err != nil {
 			return item, false, err
 		}
-		if !wanted(c, v) && (!c.IsLate() || at == &r.at.Own) || r.isPresent(c.Etag) || c.Etag <= r.staleUpTo && (c.IsLate() || isClusterTxOnly(v)) {
+		if !wanted(c, v) && (!c.IsLate() || at == &r.at.Own) || r.isPresent(c.Etag) ||
+			c.Etag <= r.staleUpTo && (c.IsLate() || isClusterTxOnly(v)) {
 			return item, false, nil
 		}
 		if r.isOldBuild && (c.Kind == bundle.Receipts || c.Kind == bundle.RemovedRevisions) {
@@ -211,7 +215,9 @@ func (r *reader) collect(tx *storage.ReadTx, b *batch, at *int64, upto int64, wa
 
 // appendChanges appends to b the items that toItem returns for the changes up to an etag, and
 // advances *at past each change. It returns false if it stopped because the batch is full.
-func appendChanges(changes iter.Seq2[bundle.Change, error], b *batch, at *int64, upto int64, toItem func(*bundle.Change) (bundle.Item, bool, error)) (ended bool, err error) {
+func appendChanges(
+	changes iter.Seq2[bundle.Change, error], b *batch, at *int64, upto int64, toItem func(*bundle.Change) (bundle.Item, bool, error),
+) (ended bool, err error) {
 	var c bundle.Change // declared once, because toItem makes it escape to the heap
 	rows := 0
 	for c, err = range changes {

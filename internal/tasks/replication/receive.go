@@ -42,7 +42,8 @@ func (s *Set) Receive(ctx context.Context, rawConn *transport.Conn, o OpenReques
 	conn := s.wrap(rawConn, serverSide, clientSide, o.Nonce)
 	defer conn.wipe()
 	err := s.receive(ctx, conn, o)
-	if err != nil && s.o.Keys != nil && !errors.Is(err, errKeyMismatch) && !errors.Is(err, errCensusRan) && !errors.Is(err, errNeedsCensus) && !errors.Is(err, io.EOF) && ctx.Err() == nil {
+	if err != nil && s.o.Keys != nil && !errors.Is(err, errKeyMismatch) && !errors.Is(err, errCensusRan) &&
+		!errors.Is(err, errNeedsCensus) && !errors.Is(err, io.EOF) && ctx.Err() == nil {
 		s.o.Logger.Warn("replication from another node interrupted", "db", s.o.DB.Name(), "node", o.Tag, "err", err)
 		return errRedacted
 	}

@@ -99,7 +99,11 @@ type Set struct {
 
 // New returns a Set without members.
 func New(o Options) *Set {
-	s := &Set{o: o, links: map[string]*link{}, stopping: map[string]chan struct{}{}, peerKnown: map[string]changevector.Vector{}, sources: map[string]int{}, knownChanged: make(chan struct{}), censusLock: newRWLock()}
+	s := &Set{
+		o: o, links: map[string]*link{}, stopping: map[string]chan struct{}{},
+		peerKnown: map[string]changevector.Vector{}, sources: map[string]int{}, knownChanged: make(chan struct{}),
+		censusLock: newRWLock(),
+	}
 	s.sentTransactions = map[string]changevector.Vector{}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.external.set, s.external.wake = s, make(chan struct{}, 1)
@@ -185,7 +189,9 @@ func (s *Set) SetMembers(members []Member, leaving ...Member) {
 // exit, because both use the same consumer name. The caller must hold s.mu.
 func (s *Set) startLinkLocked(m Member, isLeaving bool) {
 	ctx, stop := context.WithCancel(s.ctx)
-	l := &link{set: s, member: m, isLeaving: isLeaving, stop: stop, done: make(chan struct{}), state: LinkState{Member: m, Since: s.o.Now()}}
+	l := &link{
+		set: s, member: m, isLeaving: isLeaving, stop: stop, done: make(chan struct{}), state: LinkState{Member: m, Since: s.o.Now()},
+	}
 	s.links[m.Tag] = l
 	before := s.stopping[m.Tag]
 	delete(s.stopping, m.Tag)

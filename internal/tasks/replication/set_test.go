@@ -127,7 +127,8 @@ func TestSet_RetriesUnreadableContent(t *testing.T) {
 	withGroup(t, 2, func(g *group) {
 		t := g.t
 		closed, err := database.Open(database.Options{
-			Name: "db", Dir: "db", FS: memfs.New(), NodeTag: "A", DatabaseID: replicaID(7), GroupID: replicaID(100), Now: time.Now, Rand: rand.New(rand.NewPCG(7, 7)),
+			Name: "db", Dir: "db", FS: memfs.New(), NodeTag: "A", DatabaseID: replicaID(7), GroupID: replicaID(100),
+			Now: time.Now, Rand: rand.New(rand.NewPCG(7, 7)),
 			Logger: slog.New(slog.DiscardHandler),
 		})
 		if err != nil {
@@ -172,7 +173,9 @@ func TestSet_Counters(t *testing.T) {
 		g.network.Cut("B")
 		for i, c := range g.replicas {
 			for range 10 {
-				err := c.db.Do(t.Context(), &database.ChangeCounters{ID: "docs/1", Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: int64(i + 1)}}})
+				err := c.db.Do(t.Context(), &database.ChangeCounters{
+					ID: "docs/1", Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: int64(i + 1)}},
+				})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -204,7 +207,9 @@ func TestSet_TimeSeries(t *testing.T) {
 		write := func(c *testReplica, second int, value float64) {
 			t.Helper()
 			e := timeseries.Entry{At: at + timeseries.Instant(second)*timeseries.Instant(time.Second/time.Millisecond), Values: []float64{value}}
-			if err := c.db.Do(t.Context(), &database.ChangeSeries{In: bundle.SeriesChange{ID: "docs/1", Name: "HeartRate", Appends: []timeseries.Entry{e}}}); err != nil {
+			if err := c.db.Do(t.Context(), &database.ChangeSeries{
+				In: bundle.SeriesChange{ID: "docs/1", Name: "HeartRate", Appends: []timeseries.Entry{e}},
+			}); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -20,7 +20,9 @@ func TestSet_RarelySendsDuplicates(t *testing.T) {
 			id := fmt.Sprint("docs/", i%600)
 			switch {
 			case i%10 == 9:
-				err := c.db.Do(t.Context(), &database.ChangeCounters{ID: fmt.Sprint("docs/", i%3), Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: 1}}})
+				err := c.db.Do(t.Context(), &database.ChangeCounters{
+					ID: fmt.Sprint("docs/", i%3), Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: 1}},
+				})
 				must(t, err)
 			case i%10 == 8 && i > 600:
 				must(t, c.db.Do(t.Context(), &database.Delete{ID: id}))

@@ -82,7 +82,10 @@ func flow(t *testing.T, paths ...string) *replication.Flow {
 
 // replicate creates an external replication task, which is not connected yet.
 func (w *world) replicate(from, to *group) *externalTask {
-	l := &externalTask{from: from, to: to, clientSession: replication.Session{Link: fmt.Sprint(len(w.tasks)), Send: flow(w.t)}, serverSession: replication.Session{Receive: flow(w.t)}}
+	l := &externalTask{
+		from: from, to: to, clientSession: replication.Session{Link: fmt.Sprint(len(w.tasks)), Send: flow(w.t)},
+		serverSession: replication.Session{Receive: flow(w.t)},
+	}
 	from.link(replication.Link{Name: l.clientSession.Link, Sends: true})
 	w.tasks = append(w.tasks, l)
 	return l

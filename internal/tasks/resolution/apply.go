@@ -172,7 +172,9 @@ func withCollection(data jsondoc.Doc, collection string) (jsondoc.Doc, error) {
 
 // write replaces all versions with data. If data is empty, it deletes the document.
 func (r *Resolver) write(ctx context.Context, found *conflict, data jsondoc.Doc) error {
-	var cmd database.Command = &database.Put{In: docstore.Put{ID: found.id, Expected: docstore.At(found.vector), Data: data, Automatic: true}}
+	var cmd database.Command = &database.Put{
+		In: docstore.Put{ID: found.id, Expected: docstore.At(found.vector), Data: data, Automatic: true},
+	}
 	if len(data) == 0 {
 		cmd = &database.Delete{ID: found.id, Expected: docstore.At(found.vector), Automatic: true}
 	}
@@ -198,7 +200,8 @@ func (c *Configuration) scriptFor(found *conflict) string {
 func latest(versions []docstore.Version) *docstore.Version {
 	best := &versions[0]
 	for i := range versions {
-		if v := &versions[i]; v.LastModified.After(best.LastModified) || v.LastModified.Equal(best.LastModified) && v.ChangeVector > best.ChangeVector {
+		if v := &versions[i]; v.LastModified.After(best.LastModified) ||
+			v.LastModified.Equal(best.LastModified) && v.ChangeVector > best.ChangeVector {
 			best = v
 		}
 	}

@@ -19,7 +19,10 @@ import (
 // delete.
 func addConflict(t *testing.T, db *databasetest.DB, id, text string) {
 	t.Helper()
-	v := docstore.Version{Document: docstore.Document{ID: id, ChangeVector: "Z:1-AAAAAAAAAAAAAAAAAAAAAA", LastModified: time.Unix(1, 0), Collection: "Carts"}, Deleted: text == ""}
+	v := docstore.Version{
+		Document: docstore.Document{ID: id, ChangeVector: "Z:1-AAAAAAAAAAAAAAAAAAAAAA", LastModified: time.Unix(1, 0), Collection: "Carts"},
+		Deleted:  text == "",
+	}
 	if text != "" {
 		var err error
 		if v.Data, err = jsondoc.Parse([]byte(text)); err != nil {

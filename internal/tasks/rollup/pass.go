@@ -54,7 +54,9 @@ func Apply(ctx context.Context, db Database, c *timeseries.Configuration, now ti
 
 // dueAfter returns the next batch of series with due work after last, or from the first series if
 // last is nil.
-func dueAfter(db Database, c *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record) (due []seriesstore.Record, err error) {
+func dueAfter(
+	db Database, c *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record,
+) (due []seriesstore.Record, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
 		for r, err := range db.Store().DueSeries(tx, c, now, last) {
 			if err != nil {

@@ -218,7 +218,9 @@ func TestApply_RemovesRollupsOfSeriesDeletedBeforeFirstPass(t *testing.T) {
 		return timeseries.Entry{At: timeseries.InstantOf(baseTime.Add(time.Duration(second) * time.Second)), Values: values}
 	}
 	n.MustDo(&database.RestoreSeries{ID: "users/1", Name: "HR", Entries: []timeseries.Entry{at(70, 1), at(81, 1)}})
-	n.MustDo(&database.RestoreSeries{ID: "users/1", Name: "HR@ByTen", Entries: []timeseries.Entry{at(0, 1, 1, 1, 1, 1, 1), at(70, 1, 1, 1, 1, 1, 1), at(80, 1, 1, 1, 1, 1, 1)}})
+	n.MustDo(&database.RestoreSeries{
+		ID: "users/1", Name: "HR@ByTen", Entries: []timeseries.Entry{at(0, 1, 1, 1, 1, 1, 1), at(70, 1, 1, 1, 1, 1, 1), at(80, 1, 1, 1, 1, 1, 1)},
+	})
 	n.SetNow(baseTime.Add(100 * time.Second))
 	n.change(bundle.SeriesChange{Deletes: []bundle.SeriesRange{{From: timeseries.InstantMin, To: timeseries.InstantMax}}})
 	n.change(bundle.SeriesChange{Appends: []timeseries.Entry{at(85, 2)}})

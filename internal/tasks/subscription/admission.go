@@ -33,11 +33,15 @@ type WorkerOptions struct {
 func (o *WorkerOptions) check(name string) error {
 	switch {
 	case !slices.Contains([]Strategy{"", OpenIfFree, TakeOver, WaitForFree, Concurrent}, o.Strategy):
-		return &InvalidError{Name: name, Reason: fmt.Sprintf("unknown strategy %.40q: use OpenIfFree, TakeOver, WaitForFree or Concurrent", o.Strategy)}
+		return &InvalidError{
+			Name: name, Reason: fmt.Sprintf("unknown strategy %.40q: use OpenIfFree, TakeOver, WaitForFree or Concurrent", o.Strategy),
+		}
 	case o.MaxDocs < 0:
 		return &InvalidError{Name: name, Reason: fmt.Sprintf("the batch size is %d, and must be at least 1", o.MaxDocs)}
 	case len(o.ID) > workerIDBytesMax:
-		return &InvalidError{Name: name, Reason: fmt.Sprintf("the worker ID has %d bytes, and the limit is %d", len(o.ID), workerIDBytesMax)}
+		return &InvalidError{
+			Name: name, Reason: fmt.Sprintf("the worker ID has %d bytes, and the limit is %d", len(o.ID), workerIDBytesMax),
+		}
 	}
 	return nil
 }
@@ -90,9 +94,12 @@ func (r *run) admit(o WorkerOptions, kind workerKind) (*Worker, error) {
 	case r.def.Webhook != nil && kind != kindWebhook:
 		return nil, &InUseError{Name: r.def.Name, Reason: "it is delivered to a webhook"}
 	case v == admitRefuse:
-		return nil, &InUseError{Name: r.def.Name, Reason: fmt.Sprintf("%s is connected with strategy %s", incumbent.describe(), incumbent.o.Strategy)}
+		return nil, &InUseError{
+			Name: r.def.Name, Reason: fmt.Sprintf("%s is connected with strategy %s", incumbent.describe(), incumbent.o.Strategy),
+		}
 	case kind != kindWebhook && v != admitReplace && h.connections >= h.o.ConnectionsMax:
-		reason := fmt.Sprintf("the database has %d workers, which is the limit (Subscriptions.MaxNumberOfConcurrentConnections)", h.connections)
+		reason := fmt.Sprintf("the database has %d workers, which is the limit (Subscriptions.MaxNumberOfConcurrentConnections)",
+			h.connections)
 		return nil, &ClosedError{Name: r.def.Name, Reason: reason, CanReconnect: true}
 	case kind != kindWebhook:
 		h.connections++
@@ -148,7 +155,9 @@ func (r *run) promoteStandbyLocked() {
 	case r.isTakeOverPendingLocked() && (w.delivery == nil || w.delivery.sentAt.IsZero()):
 		w.endLocked(r.takenOverBy(r.standby[0]))
 	case w.overdue && w.o.Strategy != Concurrent: // otherwise a hung worker would keep its standby waiting forever
-		w.endLocked(&ClosedError{Name: r.def.Name, Reason: "the worker missed the visibility timeout, and another one was waiting", CanReconnect: true})
+		w.endLocked(&ClosedError{
+			Name: r.def.Name, Reason: "the worker missed the visibility timeout, and another one was waiting", CanReconnect: true,
+		})
 	}
 }
 

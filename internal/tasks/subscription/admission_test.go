@@ -98,7 +98,8 @@ func TestConnect_StandbysAreFirstComeFirstServed(t *testing.T) {
 		w.Close()
 		wantConnects(t, "accepted", first)
 		wantConnects(t, "waits", second)
-		if dropped := n.hub.Drop("orders", first.worker.want("a").ID()); dropped != 1 || wantError[*subscription.ClosedError](t, first.worker.Err(), "dropped").CanReconnect {
+		if dropped := n.hub.Drop("orders", first.worker.want("a").ID()); dropped != 1 ||
+			wantError[*subscription.ClosedError](t, first.worker.Err(), "dropped").CanReconnect {
 			t.Errorf("%d workers were dropped: %+v", dropped, first.worker.Err())
 		}
 		wantConnects(t, "accepted", second)

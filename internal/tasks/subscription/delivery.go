@@ -141,7 +141,10 @@ func (r *run) failuresOf(b *Batch, failed []Failure) (map[string]Failure, error)
 		case !has[id]:
 			return nil, &InvalidError{Name: r.def.Name, Reason: fmt.Sprintf("the failed document %.600q is not in batch %s", f.ID, b.ID)}
 		case f.RetryAfter < 0 || f.RetryAfter > retryAfterMax:
-			return nil, &InvalidError{Name: r.def.Name, Reason: fmt.Sprintf("RetryAfter of %q is %v, and must be between 0 and %v", f.ID, f.RetryAfter, retryAfterMax)}
+			return nil, &InvalidError{
+				Name: r.def.Name, Reason: fmt.Sprintf("RetryAfter of %q is %v, and must be between 0 and %v", f.ID,
+					f.RetryAfter, retryAfterMax),
+			}
 		}
 		f.Error = truncateMessage(cmp.Or(f.Error, "the worker reported a failure"))
 		byID[id] = f

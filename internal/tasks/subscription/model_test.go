@@ -65,7 +65,10 @@ func TestQueue_MatchesModel(t *testing.T) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		w := &queueModel{
 			t: t, seed: seed, rand: r, keys: r.IntN(3) * 3, now: time.Unix(1e9, 0), seen: seen,
-			rules:   queueOptions{revisions: seed%5 == 0, retries: r.IntN(4), retryAfter: time.Second, retryAfterMax: 4 * time.Second, readAheadMax: 4 << r.IntN(4), pauseThreshold: 3 << r.IntN(4)},
+			rules: queueOptions{
+				revisions: seed%5 == 0, retries: r.IntN(4), retryAfter: time.Second, retryAfterMax: 4 * time.Second,
+				readAheadMax: 4 << r.IntN(4), pauseThreshold: 3 << r.IntN(4),
+			},
 			current: map[string]*version{}, records: map[deadletter.Key]deadletter.Entry{}, saved: map[int64]bool{},
 		}
 		w.failOver()
@@ -232,7 +235,8 @@ func (m *queueModel) checkBatch(batch []*entry, size int) {
 		}
 		for _, older := range m.versions[:e.etag-1] {
 			isBefore := func(b *entry) bool { return b.etag == older.etag }
-			if shareGroup(older.row, v.row) && m.exists(older) && older.matches && !older.handled && !older.wasDead && !slices.ContainsFunc(batch[:i], isBefore) {
+			if shareGroup(older.row, v.row) && m.exists(older) && older.matches && !older.handled && !older.wasDead &&
+				!slices.ContainsFunc(batch[:i], isBefore) {
 				m.failf("%v overtakes %v", v.row, older.row)
 			}
 		}

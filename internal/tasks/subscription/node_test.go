@@ -57,7 +57,10 @@ func newNode(t testing.TB, scripts *script.Engine, o subscription.Options) *node
 	n.apply(state.RaiseVersion{To: state.SubscriptionsVersion})
 	n.apply(state.AddNode{URL: "http://b", Address: "b", Instance: "b", RaftID: 101})
 	n.apply(state.ChangeRole{Tag: "B", Role: state.Member})
-	n.apply(state.CreateDatabase{Name: "db1", Record: json.RawMessage(`{"Topology":{"Members":["A","B"]}}`), DatabaseID: databaseID, TopologyID: databaseID, ClusterTransactionID: databaseID})
+	n.apply(state.CreateDatabase{
+		Name: "db1", Record: json.RawMessage(`{"Topology":{"Members":["A","B"]}}`), DatabaseID: databaseID,
+		TopologyID: databaseID, ClusterTransactionID: databaseID,
+	})
 	o.DB, o.DatabaseID, o.Cluster = n.db.DB, databaseID, n
 	n.hub = subscription.New(o)
 	t.Cleanup(func() {

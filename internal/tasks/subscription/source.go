@@ -76,5 +76,8 @@ func (b *itemBuffer) batch(in query.BatchIncludes) *Batch {
 	for i, end := range b.ends {
 		b.list[i].Data, start = b.buffer[start:end:end], end
 	}
-	return &Batch{Items: b.list, Includes: in.Documents, CounterIncludes: in.Counters, IncludedCounterNames: in.CounterNames, TimeSeriesIncludes: in.TimeSeries}
+	return &Batch{
+		Items: b.list, Includes: in.Documents, CounterIncludes: in.Counters, IncludedCounterNames: in.CounterNames,
+		TimeSeriesIncludes: in.TimeSeries,
+	}
 }

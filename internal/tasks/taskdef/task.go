@@ -39,7 +39,8 @@ func Parse(kind string, text []byte) (Task, error) {
 		return Task{}, err
 	}
 	c := Task{Kind: known.Name, Secrets: map[string]string{}}
-	err = errors.Join(m.Take("TaskId", &c.ID), m.Take("Name", &c.Name), m.Take("ConnectionStringName", &c.ConnectionString), m.Take("Disabled", &c.Disabled),
+	err = errors.Join(m.Take("TaskId", &c.ID), m.Take("Name", &c.Name),
+		m.Take("ConnectionStringName", &c.ConnectionString), m.Take("Disabled", &c.Disabled),
 		m.Take("MentorNode", &c.Mentor), m.Take("PinToMentorNode", &c.Pinned))
 	for _, name := range SecretProperties {
 		var secret string
@@ -51,7 +52,9 @@ func Parse(kind string, text []byte) (Task, error) {
 	if known.IsEtl {
 		var etlType string
 		if err = errors.Join(err, m.Take("EtlType", &etlType)); etlType != "" && !strings.EqualFold(etlType, known.Connection) {
-			err = errors.Join(err, &state.InvalidCommandError{Field: "EtlType", Why: fmt.Sprintf("is %q in a task of the type %s", etlType, known.Name)})
+			err = errors.Join(err, &state.InvalidCommandError{
+				Field: "EtlType", Why: fmt.Sprintf("is %q in a task of the type %s", etlType, known.Name),
+			})
 		}
 		m.Set("EtlType", known.Connection)
 	}

@@ -45,7 +45,9 @@ func TestCleaner_RemovesDeletedRanges(t *testing.T) {
 	}
 	c := tombstone.Cleaner{DB: db.DB}
 	db.MustPut("users/1", `{"@metadata":{"@collection":"Users"}}`)
-	db.MustDo(&database.ChangeSeries{In: bundle.SeriesChange{ID: "users/1", Name: "HR", Appends: []timeseries.Entry{{At: 1, Values: []float64{1}}, {At: 2, Values: []float64{1}}}}})
+	db.MustDo(&database.ChangeSeries{
+		In: bundle.SeriesChange{ID: "users/1", Name: "HR", Appends: []timeseries.Entry{{At: 1, Values: []float64{1}}, {At: 2, Values: []float64{1}}}},
+	})
 	db.MustDo(&database.ChangeSeries{In: bundle.SeriesChange{ID: "users/1", Name: "HR", Deletes: []bundle.SeriesRange{{From: 1, To: 1}}}})
 	for pass, want := range []int64{1, 0} {
 		if _, err := c.Pass(t.Context()); err != nil {

@@ -137,7 +137,8 @@ func (b *backupState) begin(tx storage.Tx, db *database.DB, decisionID string) e
 	}
 	b.position = Position{Replica: db.ID(), Etag: stats.LastEtag, Revisions: stats.Revisions > 0}
 	b.header = Header{
-		Version: headerVersion, Replica: db.ID(), Incremental: !b.after.IsZero(), After: b.after.Etag, Etag: stats.LastEtag, Known: changevector.Merge(known, authored).String(),
+		Version: headerVersion, Replica: db.ID(), Incremental: !b.after.IsZero(), After: b.after.Etag,
+		Etag: stats.LastEtag, Known: changevector.Merge(known, authored).String(),
 		Documents: stats.Documents, Revisions: stats.Revisions, Versions: stats.Versions,
 	}
 	if b.header.Decision, err = store.LastClusterTx(tx, decisionID); b.header.Decision > 0 {

@@ -128,7 +128,9 @@ func (m *importer) fileState() fileState {
 	}
 	if len(f.keys) > 0 && f.keysSeen > 1 {
 		s.SuggestedID, s.SuggestedIDPrefix = f.keys[0].name, m.options.generatedPrefix(cmp.Or(m.options.Collection, s.SuggestedCollection))
-		s.notes = append(s.notes, fmt.Sprintf("%q looks like a key (it is unique in the first %d documents): as the ID field, it lets a later import update these documents", s.SuggestedID, f.keysSeen))
+		s.notes = append(s.notes,
+			fmt.Sprintf("%q looks like a key (it is unique in the first %d documents): as the ID field, it lets a later import update these documents",
+				s.SuggestedID, f.keysSeen))
 	}
 	f.foreign.addNotes(&s)
 	if f.previewBytes > previewBytesMax {

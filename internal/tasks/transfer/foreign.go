@@ -46,12 +46,17 @@ func (k *foreignKeys) addNotes(s *fileState) {
 	switch {
 	case k.example == "":
 	case k.prefix == "":
-		s.warnings = append(s.warnings, fmt.Sprintf("IDs such as %q have no prefix, so another table with the same keys would overwrite these documents; set a collection or an ID prefix", k.example))
+		s.warnings = append(s.warnings,
+			fmt.Sprintf("IDs such as %q have no prefix, so another table with the same keys would overwrite these documents; set a collection or an ID prefix",
+				k.example))
 	default:
-		s.notes = append(s.notes, fmt.Sprintf("keys got a prefix, as other collections may use the same ones: %s became %s", k.example, k.prefix+k.example))
+		s.notes = append(s.notes,
+			fmt.Sprintf("keys got a prefix, as other collections may use the same ones: %s became %s", k.example, k.prefix+k.example))
 	}
 	if k.field != "" {
-		s.notes = append(s.notes, fmt.Sprintf("the documents have a field %q, but got generated IDs; to keep their keys, delete them and import the file again with %[1]q as the ID field", k.field))
+		s.notes = append(s.notes,
+			fmt.Sprintf("the documents have a field %q, but got generated IDs; to keep their keys, delete them and import the file again with %[1]q as the ID field",
+				k.field))
 	}
 }
 
@@ -83,7 +88,9 @@ func (m *importer) attachInline(ctx context.Context, list []dump.Attachment, in 
 			return err
 		}
 		own[content.Hash] = &content
-		in.Attachments = append(in.Attachments, bundle.Attachment{Name: a.Name, ContentType: a.ContentType, Hash: content.Hash, Length: content.Length})
+		in.Attachments = append(in.Attachments, bundle.Attachment{
+			Name: a.Name, ContentType: a.ContentType, Hash: content.Hash, Length: content.Length,
+		})
 		m.contents.inline = append(m.contents.inline, &content)
 		if err := m.addPending(ctx, &content); err != nil {
 			return err

@@ -72,7 +72,8 @@ func TestImport_StoresForeignAttachments(t *testing.T) {
 	}
 	raw := strings.Repeat("\x00\"]", dump.ChunkBytes/2)
 	withRaw := func(hash, flags string) string {
-		return fmt.Sprintf(`{"@metadata":{"@id":"a","@change-vector":"A:1-0123456789012345678901","@flags":%q,"@attachments":[{"Name":"raw","Hash":%q,"ContentType":"","Size":%d}]}}`, flags, hash, len(raw))
+		return fmt.Sprintf(`{"@metadata":{"@id":"a","@change-vector":"A:1-0123456789012345678901","@flags":%q,"@attachments":[{"Name":"raw","Hash":%q,"ContentType":"","Size":%d}]}}`,
+			flags, hash, len(raw))
 	}
 	theirs := hashOf("not the content")
 	raven := fmt.Sprintf(`{"BuildVersion":60,"Docs":[{"@metadata":{"@export-type":"Attachment"},"Hash":%q,"Size":%d}%s,%s],"RevisionDocuments":[%s]}`,
@@ -108,7 +109,9 @@ func TestImport_StoresForeignAttachments(t *testing.T) {
 	if _, err := transfer.Export(t.Context(), db, nil, &file, exportOf(dump.DefaultOptions()), ignore); err != nil {
 		t.Fatal(err)
 	}
-	for text, want := range map[string]int{`"Name":"raw","Hash":"` + hashOf(raw): 2, `","Hash":"` + hashOf("hi"): 2, `"Name":"z"`: 0, `"Name":"last"`: 1, `"Data":"aGk="`: 1, theirs: 0} {
+	for text, want := range map[string]int{
+		`"Name":"raw","Hash":"` + hashOf(raw): 2, `","Hash":"` + hashOf("hi"): 2, `"Name":"z"`: 0, `"Name":"last"`: 1, `"Data":"aGk="`: 1, theirs: 0,
+	} {
 		if got := strings.Count(file.String(), text); got != want {
 			t.Errorf("the export has %s %d times, want %d", text, got, want)
 		}

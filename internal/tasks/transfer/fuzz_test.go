@@ -47,11 +47,14 @@ type target struct {
 func newTarget(t testing.TB, fsys vfs.FS, values *cluster.Cluster) *target {
 	t.Helper()
 	db, err := database.Open(database.Options{
-		Name: "db1", Dir: "db1", FS: fsys, NodeTag: "A", DatabaseID: "0123456789012345678901", Now: func() time.Time { return noon }, Rand: rand.New(rand.NewPCG(1, 2)),
+		Name: "db1", Dir: "db1", FS: fsys, NodeTag: "A", DatabaseID: "0123456789012345678901",
+		Now: func() time.Time { return noon }, Rand: rand.New(rand.NewPCG(1, 2)),
 		Logger: slog.New(slog.DiscardHandler), Storage: database.StorageOptions{JournalBytesMin: 64 << 10, ManualFlush: true},
 	})
 	must(t, err)
-	return &target{DB: db, t: t, cluster: fakeCluster{values: values, exchanges: map[string]string{}, identities: map[string]int64{}, record: map[string]string{}}}
+	return &target{
+		DB: db, t: t, cluster: fakeCluster{values: values, exchanges: map[string]string{}, identities: map[string]int64{}, record: map[string]string{}},
+	}
 }
 
 func must(t testing.TB, err error) {
@@ -110,7 +113,9 @@ func emptyCluster(t testing.TB) *cluster.Cluster {
 	must(t, err)
 	t.Cleanup(func() { _ = c.Close() })
 	id := strings.Repeat("A", 22)
-	_, err = c.Propose(t.Context(), cluster.Proposal{Command: state.CreateDatabase{Name: "db1", DatabaseID: id, TopologyID: id, ClusterTransactionID: id, ReplicationFactor: 1}})
+	_, err = c.Propose(t.Context(), cluster.Proposal{
+		Command: state.CreateDatabase{Name: "db1", DatabaseID: id, TopologyID: id, ClusterTransactionID: id, ReplicationFactor: 1},
+	})
 	must(t, err)
 	return c
 }
@@ -171,7 +176,9 @@ func sampleDump(t testing.TB, values *cluster.Cluster) []byte {
 		must(t, from.Do(t.Context(), &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: "a", Content: content}}))
 		uploads.Close()
 		must(t, from.Do(t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: int64(i)}}}))
-		must(t, from.Do(t.Context(), &database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: "HR", Appends: []timeseries.Entry{{At: 1, Values: []float64{1, float64(i)}, Tag: "t"}}}}))
+		must(t, from.Do(t.Context(), &database.ChangeSeries{
+			In: bundle.SeriesChange{ID: id, Name: "HR", Appends: []timeseries.Entry{{At: 1, Values: []float64{1, float64(i)}, Tag: "t"}}},
+		}))
 	}
 	put(t, from.DB, "x", `{}`)
 	must(t, from.Do(t.Context(), &database.Delete{ID: "users/3"}))

@@ -71,7 +71,9 @@ func (m *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err err
 	var otherCase bool
 	// a real import detects this in the database
 	if e.isDuplicate, otherCase = m.ids.isDuplicate(e.id); otherCase && item.ForeignID && o.DryRun {
-		return nil, &docstore.InvalidIDError{ID: e.id, Why: "IDs are case-insensitive, and an earlier one in the file differs only in case; take the IDs from another field"}
+		return nil, &docstore.InvalidIDError{
+			ID: e.id, Why: "IDs are case-insensitive, and an earlier one in the file differs only in case; take the IDs from another field",
+		}
 	}
 	return doc, nil
 }

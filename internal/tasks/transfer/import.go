@@ -52,7 +52,9 @@ func Import(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o I
 	return importFile(ctx, db, c, file, o, nil, report)
 }
 
-func importFile(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o ImportOptions, r *restoreState, report func(Report)) (Report, error) {
+func importFile(
+	ctx context.Context, db *database.DB, c Cluster, file io.Reader, o ImportOptions, r *restoreState, report func(Report),
+) (Report, error) {
 	if o.batchCount == 0 {
 		o.batchCount = batchItemsMax
 	}

@@ -29,7 +29,8 @@ import (
 // eachSince calls each for the rows written since the previous backup, oldest first. If each
 // returns done == false, the current batch ends, and the next one starts with the same row.
 func eachSince[T any](
-	e *exporter, kind dump.Kind, rows func(storage.Tx, int64) iter.Seq2[T, error], etagOf func(*T) int64, each func(*storage.ReadTx, *T) (done bool, err error),
+	e *exporter, kind dump.Kind, rows func(storage.Tx, int64) iter.Seq2[T, error], etagOf func(*T) int64,
+	each func(*storage.ReadTx, *T) (done bool, err error),
 ) error {
 	after := e.sinceEtag()
 	var row T // declared once, because it escapes to the heap
@@ -237,7 +238,9 @@ func (e *exporter) changedCounters() error {
 
 // eachSpan calls each for the time series ranges that may have changed. The series names have their
 // original casing.
-func (e *exporter) eachSpan(kind dump.Kind, each func(*storage.ReadTx, *docstore.Document, *seriesstore.ChangedSpan) (done bool, err error)) error {
+func (e *exporter) eachSpan(
+	kind dump.Kind, each func(*storage.ReadTx, *docstore.Document, *seriesstore.ChangedSpan) (done bool, err error),
+) error {
 	store := e.db.Store()
 	var owner docstore.Document // cached ID and collection, since a document's segments are usually consecutive
 	etagOf := func(s *seriesstore.ChangedSpan) int64 { return s.Etag }
@@ -299,7 +302,8 @@ func (e *exporter) keptRevisions() error {
 	}
 	store, done := e.db.Store(), recentIDs{}
 	changes := func(tx storage.Tx, after int64) iter.Seq2[bundle.Change, error] {
-		return store.Feed(tx, after, bundle.KindsOf(bundle.Documents, bundle.Tombstones, bundle.Revisions, bundle.Conflicts, bundle.RemovedRevisions))
+		return store.Feed(tx, after,
+			bundle.KindsOf(bundle.Documents, bundle.Tombstones, bundle.Revisions, bundle.Conflicts, bundle.RemovedRevisions))
 	}
 	return eachSince(e, dump.RevisionsKept, changes, func(c *bundle.Change) int64 { return c.Etag }, func(tx *storage.ReadTx, c *bundle.Change) (bool, error) {
 		id := c.DocumentID()

@@ -48,7 +48,9 @@ func appendOngoing(text []byte, d *state.Database, parts []string) []byte {
 
 // importOngoing creates the tasks in list, disabled and without secrets even if the file has some.
 // It skips a task whose name is taken.
-func (m *importer) importOngoing(ctx context.Context, kind state.OngoingKind, list jsondoc.Value, note func(format string, args ...any)) error {
+func (m *importer) importOngoing(
+	ctx context.Context, kind state.OngoingKind, list jsondoc.Value, note func(format string, args ...any),
+) error {
 	if list.Kind() != jsondoc.Array {
 		return &dump.ShapeError{Msg: kind.Member + " of the database record are no array"}
 	}
@@ -84,5 +86,7 @@ func (m *importer) putOngoing(ctx context.Context, kind state.OngoingKind, item 
 	if err != nil {
 		return t, err
 	}
-	return t, m.cluster.Propose(ctx, state.PutOngoingTask{Name: record.Name, DatabaseID: record.ID, Task: t, Paused: new(true), Copied: true})
+	return t, m.cluster.Propose(ctx, state.PutOngoingTask{
+		Name: record.Name, DatabaseID: record.ID, Task: t, Paused: new(true), Copied: true,
+	})
 }

@@ -28,7 +28,9 @@ func (e *exporter) newOutput(w io.Writer) (output, error) {
 			e.emptyColumns = dump.NewEmptyColumns(columns)
 		}
 		if s := e.options.Spreadsheet; s != nil {
-			rows, err := dump.NewSpreadsheetWriter(w, dump.SpreadsheetOptions{Columns: columns, Delimiter: e.options.Delimiter, Decimal: s.Decimal, Compression: compression})
+			rows, err := dump.NewSpreadsheetWriter(w, dump.SpreadsheetOptions{
+				Columns: columns, Delimiter: e.options.Delimiter, Decimal: s.Decimal, Compression: compression,
+			})
 			return rowsOutput{rows, e.emptyColumns}, err
 		}
 		rows, err := dump.NewCSVWriter(w, dump.CSVOptions{Columns: columns, Delimiter: e.options.Delimiter, Compression: compression})

@@ -57,7 +57,9 @@ func (o *ImportOptions) SetParameters(values func(name string) []string) (err er
 
 func (o *ImportOptions) parameters() []parameter {
 	r := &o.Read
-	forms := map[string]dump.Format{"dump": dump.Dump, "lines": dump.Lines, "jsonl": dump.Lines, "array": dump.Array, "document": dump.Single, "csv": dump.CSV}
+	forms := map[string]dump.Format{
+		"dump": dump.Dump, "lines": dump.Lines, "jsonl": dump.Lines, "array": dump.Array, "document": dump.Single, "csv": dump.CSV,
+	}
 	return []parameter{
 		{name: "dryRun", set: oneOf(&o.DryRun, map[string]bool{"true": true, "false": false}, "true or false")},
 		{name: "limit", set: setCount(&o.Limit)},
@@ -101,7 +103,8 @@ func (o *ImportOptions) parameters() []parameter {
 			header, name := cutLast(value)
 			t, err := dump.ParseColumnType(name)
 			r.Columns = append(r.Columns, dump.ColumnOption{Header: header, Type: t})
-			return unless(err == nil && header != "", "HEADER=TYPE, with the type text, number, boolean, date, json, array, mixed, skip or auto")
+			return unless(err == nil && header != "",
+				"HEADER=TYPE, with the type text, number, boolean, date, json, array, mixed, skip or auto")
 		}},
 		{name: "rename", repeatable: true, set: func(value string) string {
 			header, name := cutLast(value)

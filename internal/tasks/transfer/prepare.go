@@ -119,7 +119,8 @@ func (m *importer) prepareDocument(ctx context.Context, item *dump.Item, e *entr
 			ID: e.id, Data: m.stripper.Strip(doc), Separator: docstore.NoSeparator,
 			Restore: docstore.RestoreOptions{
 				At: timeOf(meta, "@last-modified"), SkipRevision: m.options.SkipRevisionCreation,
-				HasRevisions: flags&docstore.HasRevisions != 0 && m.file.Format() == dump.Dump && m.filter.Kinds.Has(dump.RevisionDocuments),
+				HasRevisions: flags&docstore.HasRevisions != 0 && m.file.Format() == dump.Dump &&
+					m.filter.Kinds.Has(dump.RevisionDocuments),
 			},
 		},
 		SkipAttachments: m.file.Format() != dump.Dump || !m.filter.Kinds.Has(dump.Attachments),
@@ -152,7 +153,8 @@ func (m *importer) revisionOf(doc jsondoc.Doc, e *entry) *database.RestoreRevisi
 	meta, _ := doc.Root().Field("@metadata")
 	e.id = stringAt(meta, "@id")
 	in := docstore.RestoredRevision{
-		ID: e.id, ChangeVector: stringAt(meta, "@change-vector"), At: timeOf(meta, "@last-modified"), Flags: docstore.ParseFlags(stringAt(meta, "@flags")), Data: m.stripper.Strip(doc),
+		ID: e.id, ChangeVector: stringAt(meta, "@change-vector"), At: timeOf(meta, "@last-modified"),
+		Flags: docstore.ParseFlags(stringAt(meta, "@flags")), Data: m.stripper.Strip(doc),
 	}
 	if m.filter.Kinds.Has(dump.Attachments) {
 		in.Extensions.Attachments = m.contents.translateHashesInJSON(rawOf(meta, "@attachments", jsondoc.Array))
@@ -179,8 +181,10 @@ func (m *importer) prepareVersion(ctx context.Context, item jsondoc.Value, e *en
 		}
 	}
 	e.command = &database.RestoreVersion{In: docstore.Version{
-		Document: docstore.Document{ID: e.id, Collection: stringAt(item, "Collection"), LastModified: timeOf(item, "LastModified"), Data: doc},
-		Deleted:  doc == nil,
+		Document: docstore.Document{
+			ID: e.id, Collection: stringAt(item, "Collection"), LastModified: timeOf(item, "LastModified"), Data: doc,
+		},
+		Deleted: doc == nil,
 	}}
 	return nil
 }
@@ -239,7 +243,9 @@ func prepareDeletedRange(item jsondoc.Value, e *entry) error {
 	to, _ := item.Field("To")
 	first, ok := from.Int64()
 	last, ok2 := to.Int64()
-	cmd := &database.RestoreDeletedRange{ID: e.id, Name: stringAt(item, "Name"), Range: bundle.SeriesRange{From: timeseries.Instant(first), To: timeseries.Instant(last)}}
+	cmd := &database.RestoreDeletedRange{
+		ID: e.id, Name: stringAt(item, "Name"), Range: bundle.SeriesRange{From: timeseries.Instant(first), To: timeseries.Instant(last)},
+	}
 	if e.id == "" || cmd.Name == "" || !ok || !ok2 {
 		return &dump.ShapeError{Msg: "a deleted range of a time series has Id and Name, strings, and From and To, times in milliseconds"}
 	}

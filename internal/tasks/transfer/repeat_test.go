@@ -148,7 +148,8 @@ func TestImport_DryRunNeedsNoDatabase(t *testing.T) {
 		return r
 	}
 	r := run("", strings.NewReader(file))
-	if !r.DryRun || r.Format != "lines" || r.ProblemCount != 2 || r.Total() != 2 || r.SuggestedID != "Code" || r.SuggestedIDPrefix != "parts/" || !bytes.Contains(r.Preview[0], []byte("-0000001-")) {
+	if !r.DryRun || r.Format != "lines" || r.ProblemCount != 2 || r.Total() != 2 || r.SuggestedID != "Code" ||
+		r.SuggestedIDPrefix != "parts/" || !bytes.Contains(r.Preview[0], []byte("-0000001-")) {
 		t.Errorf("got %+v", r)
 	}
 	if r = run("&limit=30", strings.NewReader(strings.Repeat("{}\n", 40))); r.Total() != 30 || len(r.Preview) != 20 {

@@ -155,7 +155,10 @@ func (t *tally) merge(b *batch) {
 
 // report returns a copy of the current totals.
 func (t *tally) report(message string) Report {
-	r := Report{Message: message, Items: map[string]Counts{}, Problems: slices.Clone(t.problems), ProblemCount: t.count, Notes: slices.Clone(t.notes)}
+	r := Report{
+		Message: message, Items: map[string]Counts{}, Problems: slices.Clone(t.problems), ProblemCount: t.count,
+		Notes: slices.Clone(t.notes),
+	}
 	for kind, c := range t.counts {
 		if c != (Counts{}) {
 			r.Items[dump.Kind(kind).String()] = c

@@ -90,7 +90,10 @@ func (r *restoreState) readHeader(record jsondoc.Value) error {
 	case p != nil && !h.Incremental:
 		return &ChainError{Reason: "it is a full backup, and another backup comes before it"}
 	case p != nil && (h.Replica != p.Replica || h.After != p.Etag):
-		return &ChainError{Reason: fmt.Sprintf("it continues at etag %d of replica %s, but the backup before it ends at etag %d of replica %s", h.After, h.Replica, p.Etag, p.Replica)}
+		return &ChainError{
+			Reason: fmt.Sprintf("it continues at etag %d of replica %s, but the backup before it ends at etag %d of replica %s",
+				h.After, h.Replica, p.Etag, p.Replica),
+		}
 	}
 	r.header = &h
 	return nil
@@ -138,8 +141,13 @@ func (m *importer) prepareBackupItem(item *dump.Item, e *entry) (handled bool, e
 		return true, nil
 	case dump.Tombstones:
 		e.id = stringAt(root, "Id")
-		t := docstore.Tombstone{ID: e.id, Collection: stringAt(root, "Collection"), ChangeVector: stringAt(root, "ChangeVector"), DeletedAt: timeOf(root, "LastModified")}
-		e.command = &verbatimCommand{run: func(tx *storage.WriteTx, store *bundle.Store) error { return store.PutTombstoneVerbatim(tx, &t) }}
+		t := docstore.Tombstone{
+			ID: e.id, Collection: stringAt(root, "Collection"), ChangeVector: stringAt(root, "ChangeVector"),
+			DeletedAt: timeOf(root, "LastModified"),
+		}
+		e.command = &verbatimCommand{
+			run: func(tx *storage.WriteTx, store *bundle.Store) error { return store.PutTombstoneVerbatim(tx, &t) },
+		}
 		return true, nil
 	case dump.RevisionDocuments:
 		m.restoreRevision(item.Doc, e)
@@ -193,11 +201,13 @@ func (m *importer) restoreDocument(doc jsondoc.Doc, e *entry) {
 	meta, _ := doc.Root().Field("@metadata")
 	e.id = stringAt(meta, "@id")
 	d := docstore.Document{
-		ID: e.id, ChangeVector: stringAt(meta, "@change-vector"), LastModified: timeOf(meta, "@last-modified"), Flags: docstore.ParseFlags(stringAt(meta, "@flags")), Data: m.stripper.Strip(doc),
+		ID: e.id, ChangeVector: stringAt(meta, "@change-vector"), LastModified: timeOf(meta, "@last-modified"),
+		Flags: docstore.ParseFlags(stringAt(meta, "@flags")), Data: m.stripper.Strip(doc),
 	}
 	if d.Flags&docstore.HasExtensions != 0 {
 		d.Extensions = docstore.Extensions{
-			Attachments: rawOf(meta, "@attachments", jsondoc.Array), Counters: rawOf(meta, "@counters", jsondoc.Array), TimeSeries: rawOf(meta, "@timeseries", jsondoc.Array),
+			Attachments: rawOf(meta, "@attachments", jsondoc.Array), Counters: rawOf(meta, "@counters", jsondoc.Array),
+			TimeSeries: rawOf(meta, "@timeseries", jsondoc.Array),
 		}
 	}
 	e.command = &putVerbatim{Document: d, contents: &m.contents, isNew: m.restore.Previous == nil}
@@ -237,7 +247,8 @@ func restoreVersion(item jsondoc.Value, e *entry) error {
 		return &docstore.VectorError{ID: e.id, ChangeVector: stringAt(item, "ChangeVector")}
 	}
 	e.command = &database.AddConflict{In: docstore.Version{Deleted: doc == nil, Document: docstore.Document{
-		ID: e.id, Collection: stringAt(item, "Collection"), ChangeVector: stringAt(item, "ChangeVector"), LastModified: timeOf(item, "LastModified"), Data: doc,
+		ID: e.id, Collection: stringAt(item, "Collection"), ChangeVector: stringAt(item, "ChangeVector"),
+		LastModified: timeOf(item, "LastModified"), Data: doc,
 	}}}
 	return nil
 }

@@ -44,7 +44,8 @@ func (m *importer) importSchedules(ctx context.Context, list jsondoc.Value, note
 		name, err := m.putSchedule(ctx, item)
 		switch kind := fault.Of(err); {
 		case err == nil:
-			note("backup task %q was imported disabled: check its targets, enter its credentials and key again if it has any, and enable it", name)
+			note("backup task %q was imported disabled: check its targets, enter its credentials and key again if it has any, and enable it",
+				name)
 		case kind == fault.Invalid || kind == fault.Conflict:
 			note("%v", &skippedError{"backup task", stringAt(item, "Name"), err})
 		default:
@@ -72,6 +73,7 @@ func (m *importer) putSchedule(ctx context.Context, item jsondoc.Value) (name st
 	}
 	masked, _ := task.Split()
 	return name, m.cluster.Propose(ctx, state.PutBackup{
-		Name: record.Name, DatabaseID: record.ID, Backup: state.Backup{Name: name, Definition: state.MustMarshal(masked)}, Paused: new(true),
+		Name: record.Name, DatabaseID: record.ID,
+		Backup: state.Backup{Name: name, Definition: state.MustMarshal(masked)}, Paused: new(true),
 	})
 }

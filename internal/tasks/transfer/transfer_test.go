@@ -119,7 +119,8 @@ func TestExport_GivesWayToWrites(t *testing.T) {
 			t.Errorf("after %d writes the report does not say once that the export has seen several states: %+v", turn, report)
 		}
 		copied := open(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
-		if _, err := transfer.Import(t.Context(), copied, nil, &file, transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, ignore); err != nil {
+		if _, err := transfer.Import(t.Context(), copied, nil, &file,
+			transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, ignore); err != nil {
 			t.Fatal(err)
 		}
 		if got := len(textsOf(t, copied)); got != 300 {
@@ -135,7 +136,8 @@ func TestTransfer_StopsOnCancelOrIOError(t *testing.T) {
 		put(t, db, fmt.Sprintf("docs/%d", i), fmt.Sprintf(`{"pad":%q}`, strings.Repeat("p", 1000)))
 	}
 	full := errors.New("no room")
-	if _, err := transfer.Export(t.Context(), db, nil, writerFunc(func([]byte) (int, error) { return 0, full }), exportOf(dump.DefaultOptions()), ignore); !errors.Is(err, full) {
+	if _, err := transfer.Export(t.Context(), db, nil, writerFunc(func([]byte) (int, error) { return 0, full }),
+		exportOf(dump.DefaultOptions()), ignore); !errors.Is(err, full) {
 		t.Errorf("got %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -174,7 +176,9 @@ func TestTransfer_ReportsCancellation(t *testing.T) {
 	})
 	f(func(ctx context.Context, interrupted func([]byte) (int, error)) error {
 		file := io.MultiReader(strings.NewReader("{}\n"), readerFunc(interrupted))
-		_, err := transfer.Import(ctx, db, nil, file, transfer.ImportOptions{Options: dump.DefaultOptions(), Read: dump.ReadOptions{Format: dump.Lines}, Now: time.Now()}, ignore)
+		_, err := transfer.Import(ctx, db, nil, file,
+			transfer.ImportOptions{Options: dump.DefaultOptions(), Read: dump.ReadOptions{Format: dump.Lines}, Now: time.Now()},
+			ignore)
 		return err
 	})
 }

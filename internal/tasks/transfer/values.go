@@ -81,7 +81,10 @@ func (e *exporter) exportClusterItems(kind dump.Kind, read func(v *values.View, 
 // recordParts lists the fields of the database record that this version transfers, by their names
 // in the clients' OperateOnDatabaseRecordType. The compression settings are applied before the
 // documents, and the revisions configuration after them; see finishRecord.
-var recordParts = []string{"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", string(state.Analyzers), string(state.Sorters), state.RecordBackups}
+var recordParts = []string{
+	"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", string(state.Analyzers),
+	string(state.Sorters), state.RecordBackups,
+}
 
 // record writes the selected parts of the database record.
 func (e *exporter) record() error {

@@ -20,9 +20,13 @@ func Check(w *state.Webhook) error {
 	const value = "is a secret, not the name of one: store the secret first, and give its name here"
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
-		return &state.InvalidCommandError{Field: "Webhook.Url", Why: "is not an http or https URL: give one such as \"https://example.com/hooks/orders\""}
+		return &state.InvalidCommandError{
+			Field: "Webhook.Url", Why: "is not an http or https URL: give one such as \"https://example.com/hooks/orders\"",
+		}
 	case u.User != nil:
-		return &state.InvalidCommandError{Field: "Webhook.Url", Why: "contains a user name or password, which would be stored unencrypted: set SecretName and verify the signature instead"}
+		return &state.InvalidCommandError{
+			Field: "Webhook.Url", Why: "contains a user name or password, which would be stored unencrypted: set SecretName and verify the signature instead",
+		}
 	case strings.HasPrefix(w.SecretName, secretPrefix):
 		return &state.InvalidCommandError{Field: "Webhook.SecretName", Why: value}
 	case strings.HasPrefix(w.PreviousSecretName, secretPrefix):

@@ -81,7 +81,10 @@ func (s *sender) classifyError(ctx context.Context, m *message, err error) outco
 		reason = fmt.Sprintf("timed out after %v (Webhook.Timeout)", s.timeout)
 	}
 	reason, _, _ = strings.Cut(reason, `"`) // net/http quotes URLs, and whatever a peer sent instead of HTTP
-	return outcome{kind: resultUnavailable, err: fmt.Errorf("no response from %s for %s: %s", s.address.Host, m.subject(), strings.TrimRight(reason, ": "))}
+	return outcome{
+		kind: resultUnavailable,
+		err:  fmt.Errorf("no response from %s for %s: %s", s.address.Host, m.subject(), strings.TrimRight(reason, ": ")),
+	}
 }
 
 func (s *sender) classifyResponse(m *message, response *http.Response, body []byte) outcome {
@@ -107,7 +110,8 @@ func (s *sender) classifyResponse(m *message, response *http.Response, body []by
 	if reason != "" {
 		reason = ": " + reason
 	}
-	o.err = fmt.Errorf("%s responded with %s for %s%s", s.address.Host, strings.TrimSpace(strconv.Itoa(status)+" "+http.StatusText(status)), m.subject(), reason)
+	o.err = fmt.Errorf("%s responded with %s for %s%s", s.address.Host,
+		strings.TrimSpace(strconv.Itoa(status)+" "+http.StatusText(status)), m.subject(), reason)
 	return o
 }
 

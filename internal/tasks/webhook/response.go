@@ -43,7 +43,9 @@ func failuresIn(body []byte, sent []subscription.Item) ([]subscription.Failure, 
 		}
 		after, _ := timespan.Parse(textIn(item, "RetryAfter")) // an invalid value selects the default
 		after = min(after, documentRetryAfterMax)
-		failed = append(failed, subscription.Failure{ID: id, Error: cmp.Or(textIn(item, "Error"), "the receiver reported a failure"), RetryAfter: after})
+		failed = append(failed, subscription.Failure{
+			ID: id, Error: cmp.Or(textIn(item, "Error"), "the receiver reported a failure"), RetryAfter: after,
+		})
 	}
 	return failed, nil
 }

@@ -42,7 +42,10 @@ func Run(ctx context.Context, def state.Subscription, w Worker, o Options) error
 		return err
 	}
 	address, _ := url.Parse(def.Webhook.URL) // Check has validated the URL
-	s := sender{Options: o, def: def, worker: w, address: address, transport: o.Policy.Transport(nil), timeout: cmp.Or(def.Webhook.Timeout, timeoutDefault)}
+	s := sender{
+		Options: o, def: def, worker: w, address: address, transport: o.Policy.Transport(nil),
+		timeout: cmp.Or(def.Webhook.Timeout, timeoutDefault),
+	}
 	s.transport.DisableCompression, s.transport.MaxResponseHeaderBytes = true, headerBytesMax
 	defer s.transport.CloseIdleConnections()
 	for {

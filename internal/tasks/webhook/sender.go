@@ -61,7 +61,9 @@ func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items [
 
 // deliverEach posts the items one by one to find the faulty ones, so that the others do not lose a
 // retry.
-func (s *sender) deliverEach(ctx context.Context, batch *subscription.Batch, items []subscription.Item) (failed []subscription.Failure, err error) {
+func (s *sender) deliverEach(
+	ctx context.Context, batch *subscription.Batch, items []subscription.Item,
+) (failed []subscription.Failure, err error) {
 	for one := range slices.Chunk(items, 1) {
 		more, err := s.deliver(ctx, batch, one)
 		if err != nil {
@@ -79,7 +81,8 @@ func (s *sender) deliverEach(ctx context.Context, batch *subscription.Batch, ite
 // everything therefore sees fewer and fewer documents. A document that has failed before is blamed
 // at once, so that it does not hold up the others again.
 func (s *sender) blamesDocuments(items []subscription.Item, serverErrors int) bool {
-	return s.def.Retries > 0 && (serverErrors >= serverErrorsMax || slices.ContainsFunc(items, func(item subscription.Item) bool { return item.Try > 1 }))
+	return s.def.Retries > 0 &&
+		(serverErrors >= serverErrorsMax || slices.ContainsFunc(items, func(item subscription.Item) bool { return item.Try > 1 }))
 }
 
 // rejectsSender reports whether a status rejects the sender, and so would be the same for every

@@ -28,7 +28,8 @@ func keysOf(secrets redact.Source, names ...string) (keys [][]byte, err error) {
 		text, marked := strings.CutPrefix(strings.TrimSpace(secret.Reveal()), secretPrefix)
 		key, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(text, "="))
 		if !marked || err != nil || len(key) < keyBytesMin {
-			return nil, fmt.Errorf("cannot sign the webhook: secret %q is not %s followed by %d or more bytes in base64: create one with echo \"%[2]s$(openssl rand -base64 32)\"", name, secretPrefix, keyBytesMin)
+			return nil, fmt.Errorf("cannot sign the webhook: secret %q is not %s followed by %d or more bytes in base64: create one with echo \"%[2]s$(openssl rand -base64 32)\"",
+				name, secretPrefix, keyBytesMin)
 		}
 		keys = append(keys, key)
 	}

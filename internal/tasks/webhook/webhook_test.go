@@ -61,10 +61,15 @@ func newFixture(batches ...[]string) *fixture {
 	b.def.Webhook = &state.Webhook{URL: "http://receiver.test/hooks/path-token?key=query-token", SecretName: "new"}
 	b.options = webhook.Options{
 		Database: "Shop", DatabaseID: "id", Jitter: func() float64 { return 0 },
-		Secrets: secrets{"new": secret + "\n", "old": "whsec_" + base64.StdEncoding.EncodeToString(make([]byte, 32)), "password": secret[len("whsec_"):], "short": "whsec_c2hvcnQ="},
+		Secrets: secrets{
+			"new": secret + "\n", "old": "whsec_" + base64.StdEncoding.EncodeToString(make([]byte, 32)),
+			"password": secret[len("whsec_"):], "short": "whsec_c2hvcnQ=",
+		},
 		Policy: egress.Policy{
 			Resolve: func(_ context.Context, host string) ([]netip.Addr, error) {
-				return []netip.Addr{netip.MustParseAddr(cmp.Or(map[string]string{"local.test": "127.0.0.1", "link.test": "169.254.7.7"}[host], "192.0.2.1"))}, nil
+				return []netip.Addr{
+					netip.MustParseAddr(cmp.Or(map[string]string{"local.test": "127.0.0.1", "link.test": "169.254.7.7"}[host], "192.0.2.1")),
+				}, nil
 			},
 			Connect: func(context.Context, string, string) (net.Conn, error) {
 				ours, theirs := net.Pipe()
@@ -259,7 +264,8 @@ func TestRun_ActsOnResponses(t *testing.T) {
 	f("ab@0, ab@1, ack", "unexpected EOF", "raw HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n{")
 	// A rejection fails only the documents that are also rejected individually, unless it concerns
 	// the sender.
-	f("ab@0, a@0, b@0, ack -b", `receiver.test responded with 422 Unprocessable Entity for document "b": no ***, no ***`, "413", "200", `422 {"Error":"no /hooks/path-token, no query-token"}`)
+	f("ab@0, a@0, b@0, ack -b", `receiver.test responded with 422 Unprocessable Entity for document "b": no ***, no ***`,
+		"413", "200", `422 {"Error":"no /hooks/path-token, no query-token"}`)
 	f("ab@0, ack -a -b", "401 Unauthorized", "401 private")
 	f(`ab@0, disabled: receiver.test responded with 410 Gone for 2 documents, starting with "a"`, "", "410")
 	// None of these responses uses up a retry.
@@ -337,7 +343,8 @@ func TestCheck_RefusesWithoutQuoting(t *testing.T) {
 func TestRetryAfter_IsSecondsOrADate(t *testing.T) {
 	now := time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
 	for header, want := range map[string]time.Duration{
-		"7": 7 * time.Second, "18446744073709551615": time.Hour, "-1": 0, "soon": 0, "Wed, 02 Jan 2030 12:01:00 GMT": time.Minute, "Wed, 02 Jan 2030 11:00:00 GMT": 0,
+		"7": 7 * time.Second, "18446744073709551615": time.Hour, "-1": 0, "soon": 0,
+		"Wed, 02 Jan 2030 12:01:00 GMT": time.Minute, "Wed, 02 Jan 2030 11:00:00 GMT": 0,
 	} {
 		if got := webhook.RetryAfter(header, now); got != want {
 			t.Errorf("%q is %v, want %v", header, got, want)
@@ -347,7 +354,9 @@ func TestRetryAfter_IsSecondsOrADate(t *testing.T) {
 
 // FuzzResponse checks that any response yields failures that the subscription accepts.
 func FuzzResponse(f *testing.F) {
-	for _, seed := range []string{`{"Failed":[{"Id":"A","Error":"e","RetryAfter":"999.00:00:00"}]}`, `{"Failed":[1,null]}`, `{"Failed":`, `["Error"]`, `"Error"`, `{"Error":"x"}`} {
+	for _, seed := range []string{
+		`{"Failed":[{"Id":"A","Error":"e","RetryAfter":"999.00:00:00"}]}`, `{"Failed":[1,null]}`, `{"Failed":`, `["Error"]`, `"Error"`, `{"Error":"x"}`,
+	} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {

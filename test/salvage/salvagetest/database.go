@@ -81,7 +81,8 @@ type Shape struct {
 func Build(t testing.TB, shape Shape) *Database {
 	t.Helper()
 	d := &Database{
-		Disk: memfs.New(), Versions: map[string]map[string]bool{}, Live: map[string]Live{}, Deleted: map[string]page.No{}, Settled: map[string]bool{}, Changed: map[string]uint64{},
+		Disk: memfs.New(), Versions: map[string]map[string]bool{}, Live: map[string]Live{},
+		Deleted: map[string]page.No{}, Settled: map[string]bool{}, Changed: map[string]uint64{},
 		random: rand.New(rand.NewPCG(shape.Seed, 1)), now: time.Date(2031, 2, 3, 4, 5, 6, 0, time.UTC),
 	}
 	if !shape.Crash {
@@ -173,7 +174,8 @@ func (d *Database) open(t testing.TB, shape Shape) {
 		d.openCompressor(t)
 	}
 	d.store = docstore.New(docstore.Options{
-		NodeTag: "A", DatabaseID: "2ZYfAzcv8Ee+U/12oFmTJQ", Now: func() time.Time { return d.now }, Rand: d.random, Compression: d.compressor,
+		NodeTag: "A", DatabaseID: "2ZYfAzcv8Ee+U/12oFmTJQ", Now: func() time.Time { return d.now }, Rand: d.random,
+		Compression: d.compressor,
 	})
 	d.store.SetCompressionPolicy(&docstore.CompressionPolicy{All: shape.Compress})
 }

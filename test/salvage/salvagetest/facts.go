@@ -100,7 +100,8 @@ func (f Facts) addVersions(versions []docstore.Version) {
 func versionKey(id, at string) string { return "version\x00" + key(id) + "\x00" + at }
 
 func (f Facts) addRevision(r *docstore.Document) {
-	text := fmt.Sprintf("revision of %s in %s at %s (%s): %s %s %s", r.ID, r.Collection, r.LastModified, r.Flags&docstore.DeleteRevision, r.Data.Text(), r.Extensions.Counters, r.Extensions.TimeSeries)
+	text := fmt.Sprintf("revision of %s in %s at %s (%s): %s %s %s", r.ID, r.Collection, r.LastModified,
+		r.Flags&docstore.DeleteRevision, r.Data.Text(), r.Extensions.Counters, r.Extensions.TimeSeries)
 	f[text] = revisionKey(r.ID, r.LastModified.String())
 }
 

@@ -57,7 +57,9 @@ var FixtureKey = [32]byte{1, 2, 3}
 // facts.
 func BuildFixture(t testing.TB, shape FixtureShape) *Fixture {
 	t.Helper()
-	e := &Fixture{Disk: memfs.New(), Known: Facts{}, random: rand.New(rand.NewPCG(shape.Seed, 3)), now: time.Date(2031, 2, 3, 4, 5, 6, 0, time.UTC)}
+	e := &Fixture{
+		Disk: memfs.New(), Known: Facts{}, random: rand.New(rand.NewPCG(shape.Seed, 3)), now: time.Date(2031, 2, 3, 4, 5, 6, 0, time.UTC),
+	}
 	if !shape.Crash {
 		e.Disk = memfs.New(memfs.WithoutCrashes())
 	}

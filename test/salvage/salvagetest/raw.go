@@ -67,7 +67,8 @@ func RawDeleted(t testing.TB, n int, cells ...[]byte) *memfs.FS {
 func Fields(id string, etag int64, body []byte) [][]byte {
 	return [][]byte{
 		docrow.AppendFolded(nil, id), []byte(id), binary.BigEndian.AppendUint64(nil, uint64(etag)), []byte("A:1-2ZYfAzcv8Ee+U/12oFmTJQ"),
-		binary.BigEndian.AppendUint64(nil, uint64(docrow.TicksOf(time.Unix(1e9, 0)))), make([]byte, 4), []byte("@empty\x00"), []byte("@empty"), body,
+		binary.BigEndian.AppendUint64(nil, uint64(docrow.TicksOf(time.Unix(1e9, 0)))), make([]byte, 4),
+		[]byte("@empty\x00"), []byte("@empty"), body,
 	}
 }
 

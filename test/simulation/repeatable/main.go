@@ -90,8 +90,14 @@ func (b *synctestBubble) draw() uint64 {
 	},
 	// Cancel a context's children in the order of their creation, not of their addresses.
 	{"context/context.go", "children map[canceler]struct{} // set to nil by the first cancel call\n", "children map[canceler]struct{}\n\torder []canceler\n"},
-	{"context/context.go", "\t\t\tp.children[child] = struct{}{}\n", "\t\t\tp.children[child] = struct{}{}\n\t\t\tp.order = append(p.order, child)\n"},
-	{"context/context.go", "\tfor child := range c.children {\n", "\tfor _, child := range c.order {\n\t\tif _, ok := c.children[child]; !ok {\n\t\t\tcontinue\n\t\t}\n"},
+	{
+		"context/context.go", "\t\t\tp.children[child] = struct{}{}\n",
+		"\t\t\tp.children[child] = struct{}{}\n\t\t\tp.order = append(p.order, child)\n",
+	},
+	{
+		"context/context.go", "\tfor child := range c.children {\n",
+		"\tfor _, child := range c.order {\n\t\tif _, ok := c.children[child]; !ok {\n\t\t\tcontinue\n\t\t}\n",
+	},
 	// Likewise, make a select start the timers of its channels in the order of the channels'
 	// creation. That order decides which of two timers fires first.
 	{"runtime/chan.go", "\tlock mutex\n}\n", "\tlock mutex\n\tserial uintptr\n}\n\nvar channelsMade atomic.Uintptr\n"},
@@ -147,7 +153,8 @@ func write(dir string, edits []edit) error {
 			replace[name] = filepath.Join(dir, strings.ReplaceAll(e.file, "/", "_")+".txt")
 		}
 		if n := strings.Count(texts[name], e.before); n != 1 {
-			return fmt.Errorf("%s of %s has %q %d times, want once: adapt the edits to this version of Go", e.file, runtime.Version(), e.before, n)
+			return fmt.Errorf("%s of %s has %q %d times, want once: adapt the edits to this version of Go", e.file,
+				runtime.Version(), e.before, n)
 		}
 		texts[name] = strings.Replace(texts[name], e.before, e.after, 1)
 	}

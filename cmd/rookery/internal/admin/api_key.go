@@ -33,10 +33,15 @@ func newAPIKeyCommand() *cobra.Command {
 	cmd.AddCommand(
 		newAPIKeyCreateCommand(),
 		cli.Requires(access.Operate, "GET /admin/api-keys",
-			&cobra.Command{Use: "list URL", Short: "List the API keys, and when each was last used", Args: cobra.ExactArgs(1), RunE: listAPIKeys}),
+			&cobra.Command{
+				Use: "list URL", Short: "List the API keys, and when each was last used", Args: cobra.ExactArgs(1), RunE: listAPIKeys,
+			}),
 		newAPIKeyEditCommand(),
 		cli.Requires(access.Operate, "DELETE /admin/api-keys",
-			&cobra.Command{Use: "revoke URL ID", Short: "Delete an API key, and end its tokens and open streams", Args: cobra.ExactArgs(2), RunE: revokeAPIKey}),
+			&cobra.Command{
+				Use: "revoke URL ID", Short: "Delete an API key, and end its tokens and open streams",
+				Args: cobra.ExactArgs(2), RunE: revokeAPIKey,
+			}),
 		cli.Requires(access.Anyone, "POST /login", &cobra.Command{
 			Use: "token URL", Short: "Print a bearer token that is valid for 30 minutes", Args: cobra.ExactArgs(1), RunE: printToken,
 			Example: `  export ROOKERY_API_KEY=$(cat shop.key) ROOKERY_CA=ca.pem
@@ -58,7 +63,8 @@ type apiKey struct {
 func (k *apiKey) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&k.Name, "name", "", "name that tells the key from others of its account")
 	cmd.Flags().StringVar(&k.SecurityClearance, "clearance", "ValidUser", "ValidUser, Operator or ClusterAdmin")
-	cmd.Flags().StringToStringVar(&k.Permissions, "access", nil, "`DATABASE=LEVEL` of a ValidUser, where LEVEL is Read, ReadWrite or Admin; can be repeated")
+	cmd.Flags().StringToStringVar(&k.Permissions, "access", nil,
+		"`DATABASE=LEVEL` of a ValidUser, where LEVEL is Read, ReadWrite or Admin; can be repeated")
 }
 
 func (k *apiKey) post(cmd *cobra.Command, address string) ([]byte, error) {
@@ -183,7 +189,8 @@ func listAPIKeys(cmd *cobra.Command, args []string) error {
 		for _, database := range slices.Sorted(maps.Keys(k.Permissions)) {
 			levels = append(levels, database+"="+k.Permissions[database])
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", k.ID, k.Account, k.Name, orNever(k.NotAfter), orNever(k.LastUsed), k.SecurityClearance, strings.Join(levels, ","))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", k.ID, k.Account, k.Name, orNever(k.NotAfter),
+			orNever(k.LastUsed), k.SecurityClearance, strings.Join(levels, ","))
 	}
 	return table.Flush()
 }

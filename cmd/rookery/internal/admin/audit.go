@@ -98,7 +98,10 @@ func listAudit(cmd *cobra.Command, source string, before uint64, limit int) erro
 			break
 		}
 		for _, e := range page {
-			rows = append(rows, row{e.Number, e.Time.Format(time.RFC3339), e.Caller, e.Via, e.From, e.Action, e.Target, e.Outcome, e.Status, max(e.Count, 1), e.Credential, e.Reason})
+			rows = append(rows, row{
+				e.Number, e.Time.Format(time.RFC3339), e.Caller, e.Via, e.From, e.Action, e.Target, e.Outcome, e.Status,
+				max(e.Count, 1), e.Credential, e.Reason,
+			})
 			before = e.Number
 		}
 	}

@@ -32,7 +32,8 @@ The old authority is retired when all have done so. Client certificates stay val
 			return showAuthority(cmd, http.MethodPost, certificatesURL(args[0])+"/authority/rotate?now="+strconv.FormatBool(now))
 		},
 	}
-	cmd.Flags().BoolVar(&now, "now", false, "after a theft: revoke all join tokens, and do not wait for nodes that are down; they have to join again")
+	cmd.Flags().BoolVar(&now, "now", false,
+		"after a theft: revoke all join tokens, and do not wait for nodes that are down; they have to join again")
 	return cli.Requires(access.AdminCluster, "POST /admin/certificates/authority/rotate", cmd)
 }
 

@@ -39,7 +39,8 @@ func newCertCommand() *cobra.Command {
   rookery cert rotate-authority https://localhost:8080
   rookery cert replace https://localhost:8080 server.pfx`,
 	}
-	create := newGrantCommand("create URL FILE", "Create a certificate, and write it with its key to a .pfx or .pem file", createCertificate)
+	create := newGrantCommand("create URL FILE",
+		"Create a certificate, and write it with its key to a .pfx or .pem file", createCertificate)
 	create.Flags().Int("days", int(cert.ClientLifetime/(24*time.Hour)), "how long it is valid")
 	cmd.AddCommand(
 		cli.Requires(access.Operate, "POST /admin/certificates", create),
@@ -48,7 +49,8 @@ func newCertCommand() *cobra.Command {
 		cli.Requires(access.Operate, "PUT /admin/certificates",
 			newGrantCommand("add URL FILE", "Register an existing certificate (PEM, DER or PFX); its key is not sent", addCertificate)),
 		cli.Requires(access.Operate, "POST /admin/certificates/edit",
-			newGrantCommand("edit URL THUMBPRINT", "Change the name, the clearance or the database access of a certificate", editCertificate)),
+			newGrantCommand("edit URL THUMBPRINT",
+				"Change the name, the clearance or the database access of a certificate", editCertificate)),
 		cli.Requires(access.Operate, "GET /admin/certificates",
 			&cobra.Command{Use: "list URL", Short: "List the certificates", Args: cobra.ExactArgs(1), RunE: listCertificates}),
 		cli.Requires(access.Operate, "DELETE /admin/certificates", &cobra.Command{
@@ -91,7 +93,8 @@ func newGrantCommand(use, short string, run func(cmd *cobra.Command, address, ar
 	}
 	cmd.Flags().StringVar(&c.Name, "name", "", "name in lists and messages; a new certificate is named after its file")
 	cmd.Flags().StringVar(&c.SecurityClearance, "clearance", "ValidUser", "ValidUser, Operator or ClusterAdmin")
-	cmd.Flags().StringToStringVar(&c.Permissions, "access", nil, "`DATABASE=LEVEL` of a ValidUser, where LEVEL is Read, ReadWrite or Admin; can be repeated")
+	cmd.Flags().StringToStringVar(&c.Permissions, "access", nil,
+		"`DATABASE=LEVEL` of a ValidUser, where LEVEL is Read, ReadWrite or Admin; can be repeated")
 	return cmd
 }
 
@@ -192,7 +195,8 @@ func listCertificates(cmd *cobra.Command, args []string) error {
 		for _, database := range slices.Sorted(maps.Keys(c.Permissions)) {
 			levels = append(levels, database+"="+c.Permissions[database])
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", c.Thumbprint, c.Name, c.NotAfter.Format(time.DateOnly), c.SecurityClearance, strings.Join(levels, ","))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", c.Thumbprint, c.Name, c.NotAfter.Format(time.DateOnly),
+			c.SecurityClearance, strings.Join(levels, ","))
 	}
 	return table.Flush()
 }

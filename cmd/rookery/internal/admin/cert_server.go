@@ -31,9 +31,13 @@ func serverCertCommands() []*cobra.Command {
 	return []*cobra.Command{
 		newACMECommand(),
 		cli.Requires(access.Operate, "GET /admin/certificates/server",
-			&cobra.Command{Use: "server URL", Short: "List the certificates that a node shows to clients", Args: cobra.ExactArgs(1), RunE: listServerCertificates}),
+			&cobra.Command{
+				Use: "server URL", Short: "List the certificates that a node shows to clients", Args: cobra.ExactArgs(1),
+				RunE: listServerCertificates,
+			}),
 		cli.Requires(access.AdminCluster, "POST /admin/certificates/replace-cluster-cert", &cobra.Command{
-			Use: "replace URL FILE", Short: "Replace the certificate that all nodes show to clients", Args: cobra.ExactArgs(2), RunE: replaceServerCertificate,
+			Use: "replace URL FILE", Short: "Replace the certificate that all nodes show to clients",
+			Args: cobra.ExactArgs(2), RunE: replaceServerCertificate,
 			Long: "Replace the certificate that all nodes show to clients. FILE is PFX or PEM, with the key.\nSet ROOKERY_Security_Certificate_Password if it has a password.",
 		}),
 	}
@@ -65,7 +69,8 @@ Without --dns-hook and --http, it prints the persistent DNS record to add, if th
 	f.StringVar(&o.Hook.Path, "dns-hook", "", "`program` that sets and removes TXT records (DNS-01)")
 	f.StringVar(&o.Hook.Arguments, "dns-hook-args", "", "arguments for that program")
 	f.DurationVar(&o.Hook.Timeout, "dns-hook-timeout", 30*time.Second, "timeout for that program")
-	f.StringSliceVar(&o.Resolvers, "resolver", nil, "IP `address` of a DNS server that must have the records; can be repeated (default: the system's)")
+	f.StringSliceVar(&o.Resolvers, "resolver", nil,
+		"IP `address` of a DNS server that must have the records; can be repeated (default: the system's)")
 	f.DurationVar(&o.DNSTimeout, "dns-timeout", 2*time.Minute, "how long to wait for the records")
 	f.StringVar(&o.HTTPAddress, "http", "", "`address` that answers HTTP-01 challenges, such as :80")
 	return cli.UsesFiles(cmd)
@@ -81,7 +86,9 @@ func orderCertificate(cmd *cobra.Command, settings config.ACME, dir string) (err
 	if err != nil {
 		return err
 	}
-	client, err := acme.New(acme.Options{ACME: settings, Transport: transport, Now: time.Now, Logger: slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))})
+	client, err := acme.New(acme.Options{
+		ACME: settings, Transport: transport, Now: time.Now, Logger: slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil)),
+	})
 	if err != nil {
 		return err
 	}
@@ -113,7 +120,8 @@ func orderCertificate(cmd *cobra.Command, settings config.ACME, dir string) (err
 			return err
 		}
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "%s is valid until %s, and due for renewal on %s\n", file, pair.Leaf.NotAfter.Format(time.DateOnly), state.RenewAt.Format(time.DateOnly))
+	fmt.Fprintf(cmd.OutOrStdout(), "%s is valid until %s, and due for renewal on %s\n", file,
+		pair.Leaf.NotAfter.Format(time.DateOnly), state.RenewAt.Format(time.DateOnly))
 	return nil
 }
 
@@ -152,7 +160,8 @@ func listServerCertificates(cmd *cobra.Command, args []string) error {
 		if !c.RenewAt.IsZero() {
 			renewal = c.RenewAt.Format(time.DateOnly)
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", c.Source, c.Thumbprint, c.NotAfter.Format(time.DateOnly), renewal, strings.Join(c.Names, ","))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", c.Source, c.Thumbprint, c.NotAfter.Format(time.DateOnly), renewal,
+			strings.Join(c.Names, ","))
 	}
 	if resp.AcmeError != "" {
 		fmt.Fprintln(table, "\nThe last order failed:", resp.AcmeError)

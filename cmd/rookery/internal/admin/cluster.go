@@ -47,10 +47,15 @@ func newClusterCommand() *cobra.Command {
 	add.Flags().BoolVar(&watcher, "watcher", false, "the node follows the cluster, and does not vote")
 	cmd.AddCommand(
 		cli.Requires(access.Operate, "GET /admin/cluster/status",
-			cli.WithOutput(&cobra.Command{Use: "status URL", Short: "Show the nodes with their load and problems, replication lag and recent events", Args: cobra.ExactArgs(1), RunE: showClusterStatus})),
+			cli.WithOutput(&cobra.Command{
+				Use: "status URL", Short: "Show the nodes with their load and problems, replication lag and recent events",
+				Args: cobra.ExactArgs(1), RunE: showClusterStatus,
+			})),
 		cli.Requires(access.AdminCluster, "PUT /admin/cluster/node", add),
 		cli.Requires(access.AdminCluster, "DELETE /admin/cluster/node",
-			guardLastReplicas(newNodeCommand("remove", "Remove a node, after it has handed over its writes if it is reachable", http.MethodDelete, "/admin/cluster/node", "removed"))),
+			guardLastReplicas(newNodeCommand("remove",
+				"Remove a node, after it has handed over its writes if it is reachable", http.MethodDelete,
+				"/admin/cluster/node", "removed"))),
 		cli.Requires(access.AdminCluster, "POST /admin/cluster/promote",
 			newNodeCommand("promote", "Let a watcher vote", http.MethodPost, "/admin/cluster/promote", "promoted")),
 		cli.Requires(access.AdminCluster, "POST /admin/cluster/demote",
@@ -64,7 +69,9 @@ func newClusterCommand() *cobra.Command {
 		}),
 		cli.Requires(access.AdminCluster, "POST /admin/cluster/reelect",
 			cli.ServerCommand("step-down URL", "Let the leader hand its role to another node", cobra.ExactArgs(1), func(cmd *cobra.Command, server cli.Remote, _ []string) error {
-				return cli.PrintIfOK(cmd, server.Exchange(cmd.Context(), http.MethodPost, "/admin/cluster/reelect", nil, nil, nil), "the leader has stepped down")
+				return cli.PrintIfOK(cmd,
+					server.Exchange(cmd.Context(), http.MethodPost, "/admin/cluster/reelect", nil, nil, nil),
+					"the leader has stepped down")
 			})),
 		newEventsCommand(),
 		newRecoverCommand(),

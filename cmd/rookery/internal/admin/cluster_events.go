@@ -42,7 +42,8 @@ func newEventsCommand() *cobra.Command {
 	filters := map[string]*string{}
 	cmd := cli.WithOutput(&cobra.Command{
 		Use: "events URL", Short: "Show elections, decisions, joins and other events of the cluster", Args: cobra.ExactArgs(1),
-		Long: fmt.Sprintf("Show the event log of the node at URL, oldest first. Each node keeps its last %d events, across restarts.", eventlog.EventsMax),
+		Long: fmt.Sprintf("Show the event log of the node at URL, oldest first. Each node keeps its last %d events, across restarts.",
+			eventlog.EventsMax),
 		Example: `  rookery cluster events http://127.0.0.1:8080 --follow
   rookery cluster events http://127.0.0.1:8080 --kind election,observer --since 2h`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -62,7 +63,10 @@ func newEventsCommand() *cobra.Command {
 			case limit < 0 || since < 0:
 				return cli.Usagef("--limit and --since must not be negative")
 			}
-			r := eventReader{address: strings.TrimRight(args[0], "/") + "/admin/cluster/events", filters: url.Values{}, format: format, out: cmd.OutOrStdout(), notes: cmd.ErrOrStderr()}
+			r := eventReader{
+				address: strings.TrimRight(args[0], "/") + "/admin/cluster/events", filters: url.Values{},
+				format: format, out: cmd.OutOrStdout(), notes: cmd.ErrOrStderr(),
+			}
 			for name, value := range filters {
 				if *value != "" {
 					r.filters.Set(name, *value)
@@ -82,7 +86,8 @@ func newEventsCommand() *cobra.Command {
 	flags.BoolVar(&asJSON, "json", false, "print one JSON object per line, like --output ndjson")
 	flags.IntVar(&limit, "limit", 50, "maximum number of past events")
 	flags.DurationVar(&since, "since", 0, "only events of this last `duration`, such as 30m")
-	filters["kind"] = flags.String("kind", "", "only these `kinds`, separated by commas: node, election, membership, refusal, observer, replica, task, settings, version")
+	filters["kind"] = flags.String("kind", "",
+		"only these `kinds`, separated by commas: node, election, membership, refusal, observer, replica, task, settings, version")
 	filters["severity"] = flags.String("severity", "", "only this `severity`: info, good or warning")
 	filters["node"] = flags.String("node", "", "only events about the node with this `tag`")
 	filters["database"] = flags.String("database", "", "only events about the database with this `name`")

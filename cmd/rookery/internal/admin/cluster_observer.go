@@ -29,7 +29,8 @@ func newObserverCommands() []*cobra.Command {
 		return &cobra.Command{
 			Use: use + " URL", Short: short, Args: cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				if _, err := cli.Call(cmd.Context(), http.MethodPost, args[0]+"/admin/cluster/observer/suspend?value="+strconv.FormatBool(suspended), ""); err != nil {
+				if _, err := cli.Call(cmd.Context(), http.MethodPost,
+					args[0]+"/admin/cluster/observer/suspend?value="+strconv.FormatBool(suspended), ""); err != nil {
 					return err
 				}
 				fmt.Fprintln(cmd.OutOrStdout(), done)

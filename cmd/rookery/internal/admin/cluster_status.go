@@ -74,7 +74,10 @@ func showClusterStatus(cmd *cobra.Command, args []string) error {
 	if format != "table" {
 		return cli.Show(cmd, report.nodeRecords())
 	}
-	for _, rows := range [][]any{report.nodeRows(time.Now()), report.Upgrade.noticeRows(), report.suspensionRows(), report.catchUpRows(), report.singleReplicaRows(), report.lagRows(), report.eventRows()} {
+	for _, rows := range [][]any{
+		report.nodeRows(time.Now()), report.Upgrade.noticeRows(), report.suspensionRows(), report.catchUpRows(),
+		report.singleReplicaRows(), report.lagRows(), report.eventRows(),
+	} {
 		if len(rows) == 0 {
 			continue
 		}
@@ -103,7 +106,8 @@ func (c *clusterReport) nodeRecords() (rows []any) {
 	for _, n := range c.Nodes {
 		row := node{
 			Node: n.Tag, URL: n.URL, Role: n.Role, Leader: n.Role == "Leader", Connected: n.Responds, Problems: []string{},
-			CPU: n.Load.CPU, MemoryBytes: n.Load.Memory, RequestsPerSecond: n.Load.RequestsPerSecond, PendingWrites: n.Load.PendingWrites, Away: n.AwaySince != nil,
+			CPU: n.Load.CPU, MemoryBytes: n.Load.Memory, RequestsPerSecond: n.Load.RequestsPerSecond,
+			PendingWrites: n.Load.PendingWrites, Away: n.AwaySince != nil,
 			OnlyReplicaOf: c.onlyReplicasOn(n.Tag),
 		}
 		if row.Leader {
@@ -181,7 +185,8 @@ func (c *clusterReport) lagRows() (rows []any) {
 				continue
 			}
 			row := line{
-				Database: d.Name, From: l.From, To: l.To, Lag: (time.Duration(l.LagInMs) * time.Millisecond).Round(100 * time.Millisecond).String(),
+				Database: d.Name, From: l.From, To: l.To,
+				Lag:     (time.Duration(l.LagInMs) * time.Millisecond).Round(100 * time.Millisecond).String(),
 				Pending: fmt.Sprintf("%d changes, %s", l.Pending, cli.FormatSize(l.PendingBytes)),
 			}
 			if l.Reason != nil {

@@ -24,7 +24,8 @@ type upgradeStatus struct {
 func newUpgradeCommand() *cobra.Command {
 	var dryRun bool
 	cmd := &cobra.Command{
-		Use: "upgrade URL", Short: "Show the build of each node, and switch on new features once all nodes are upgraded", Args: cobra.ExactArgs(1),
+		Use: "upgrade URL", Short: "Show the build of each node, and switch on new features once all nodes are upgraded",
+		Args: cobra.ExactArgs(1),
 		Long: `Show the build of each node, and finish a rolling upgrade by raising the cluster version.
 
 Until then, the cluster works without the features of the new build, and you can go back to the older build.

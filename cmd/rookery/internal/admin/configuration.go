@@ -27,7 +27,9 @@ func newExpirationCommand(name, short, frequencyProperty string) *cobra.Command 
 	}}.Command("The time is in the metadata of each document.")
 	cmd.Flags().Var(&every, "every", "time between two runs (default 1m)")
 	cmd.Flags().Uint32Var(&documentsMax, "max-documents", 0, "maximum `number` of documents per run; 0 for no limit")
-	cmd.Example = "  rookery database " + name + " http://127.0.0.1:8080/Northwind --enable --every 5m\n  rookery database " + name + " http://127.0.0.1:8080/Northwind"
+	cmd.Example = "  rookery database " + name +
+		" http://127.0.0.1:8080/Northwind --enable --every 5m\n  rookery database " + name +
+		" http://127.0.0.1:8080/Northwind"
 	return cli.WithEnableFlags(cmd, name)
 }
 
@@ -55,14 +57,16 @@ func newConflictSolverCommand() *cobra.Command {
 	var latest bool
 	var scripts, removed []string
 	cmd := cli.Configuration{
-		Verb: "conflict-resolution", Short: "Show or set how conflicts between replicas are resolved", Default: cli.Object{"ResolveToLatest": true},
+		Verb: "conflict-resolution", Short: "Show or set how conflicts between replicas are resolved",
+		Default: cli.Object{"ResolveToLatest": true},
 		Read: func(cmd *cobra.Command, db cli.Remote) (cli.Object, error) {
 			var record struct{ ConflictSolverConfig cli.Object }
 			err := db.Get(cmd.Context(), "/admin/record", nil, &record)
 			return record.ConflictSolverConfig, err
 		},
 		Write: func(cmd *cobra.Command, db cli.Remote, c cli.Object) error {
-			return db.Server().Exchange(cmd.Context(), http.MethodPost, "/admin/replication/conflicts/solver", cli.Params("name", db.Name), c, nil)
+			return db.Server().Exchange(cmd.Context(), http.MethodPost, "/admin/replication/conflicts/solver",
+				cli.Params("name", db.Name), c, nil)
 		},
 		Change: func(cmd *cobra.Command, c cli.Object) error {
 			cli.SetIfChanged(cmd, "latest", c, "ResolveToLatest", latest)
@@ -86,7 +90,8 @@ func newConflictSolverCommand() *cobra.Command {
 		},
 	}.Command(`The script of a collection runs first. Conflicts that nothing resolves stay: see "rookery document conflict".`)
 	cmd.Flags().BoolVar(&latest, "latest", false, "let the latest version win; --latest=false keeps the conflict")
-	cmd.Flags().StringArrayVar(&scripts, "script", nil, "`COLLECTION=SCRIPT` merges the versions in docs; @FILE reads the script from a file; can be repeated")
+	cmd.Flags().StringArrayVar(&scripts, "script", nil,
+		"`COLLECTION=SCRIPT` merges the versions in docs; @FILE reads the script from a file; can be repeated")
 	cmd.Flags().StringArrayVar(&removed, "remove-script", nil, "remove the script of this `collection`; can be repeated")
 	cmd.SuggestFor = []string{"conflicts"}
 	cmd.Example = `  rookery database conflict-resolution http://127.0.0.1:8080/Northwind --latest=false

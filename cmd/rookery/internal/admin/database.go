@@ -47,7 +47,8 @@ func newDatabaseCommand() *cobra.Command {
 			newDatabaseActionCommand("disable", "Unload a database, and refuse requests to it", "disabled", func(ctx context.Context, db cli.Remote) error { return toggleDatabase(ctx, db, "disable") })),
 		newReloadCommand(),
 		cli.Requires(access.Operate, "POST /admin/databases/set-lock",
-			newDatabaseActionCommand("lock", "Protect a database from being deleted", "locked: it cannot be deleted", setDatabaseLock("PreventDeletesError"))),
+			newDatabaseActionCommand("lock", "Protect a database from being deleted", "locked: it cannot be deleted",
+				setDatabaseLock("PreventDeletesError"))),
 		cli.Requires(access.Operate, "POST /admin/databases/set-lock",
 			newDatabaseActionCommand("unlock", "Allow deleting a database again", "unlocked", setDatabaseLock("Unlock"))),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/studio/sample-data",
@@ -137,7 +138,9 @@ func newDatabaseListCommand() *cobra.Command {
 			if err := server.Get(cmd.Context(), "/databases", nil, &all); err != nil {
 				return err
 			}
-			return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, all.Databases, "No databases. Create one with rookery database create."), (*databaseInfo).row, cli.FullTable)
+			return cli.ShowResults(cmd,
+				cli.NoteIfEmpty(cmd, all.Databases, "No databases. Create one with rookery database create."),
+				(*databaseInfo).row, cli.FullTable)
 		})))
 }
 
@@ -161,7 +164,8 @@ func newDatabaseCreateCommand() *cobra.Command {
 			record["Topology"], factor = map[string]any{"Members": nodes}, len(nodes)
 		}
 		var created struct{ Topology struct{ Members []string } }
-		err := db.Server().Exchange(cmd.Context(), http.MethodPut, "/admin/databases", cli.Params("name", db.Name, "replicationFactor", fmt.Sprint(factor)), record, &created)
+		err := db.Server().Exchange(cmd.Context(), http.MethodPut, "/admin/databases",
+			cli.Params("name", db.Name, "replicationFactor", fmt.Sprint(factor)), record, &created)
 		// Another caller created the database first.
 		if remoteErr, ok := errors.AsType[*cli.RemoteError](err); ok && remoteErr.StatusCode == http.StatusConflict && ifMissing {
 			if _, lookupErr := getDatabaseInfo(cmd.Context(), db); lookupErr == nil {
@@ -174,9 +178,11 @@ func newDatabaseCreateCommand() *cobra.Command {
 		return cli.PrintIfOK(cmd, err, "Database %q created on node %s.", db.Name, strings.Join(created.Topology.Members, ", "))
 	})
 	cmd.Flags().Uint16Var(&replicas, "replicas", 1, "`number` of nodes that keep a replica")
-	cmd.Flags().StringSliceVar(&nodes, "nodes", nil, "`tags` of the nodes that keep a replica, comma-separated (default: the cluster chooses)")
+	cmd.Flags().StringSliceVar(&nodes, "nodes", nil,
+		"`tags` of the nodes that keep a replica, comma-separated (default: the cluster chooses)")
 	cmd.Flags().BoolVar(&encrypted, "encrypted", false, "encrypt the files with a new key; you cannot change this later")
-	cmd.Flags().StringVar(&keyFile, "database-key", "", "encrypt the files with the key in this `file`, as 'rookery key generate' prints it")
+	cmd.Flags().StringVar(&keyFile, "database-key", "",
+		"encrypt the files with the key in this `file`, as 'rookery key generate' prints it")
 	cmd.Flags().BoolVar(&ifMissing, "if-not-exists", false, "succeed without a change if the database exists")
 	cmd.MarkFlagsMutuallyExclusive("replicas", "nodes")
 	cmd.Example = `  rookery database create http://127.0.0.1:8080/Shop --if-not-exists
@@ -199,7 +205,8 @@ func storeEncryptionKey(cmd *cobra.Command, d cli.Remote, file string) error {
 	if err != nil {
 		return err
 	}
-	return d.Server().Upload(cmd.Context(), http.MethodPost, "/admin/secrets", cli.Params("name", d.Name), strings.NewReader(key), "text/plain", nil)
+	return d.Server().Upload(cmd.Context(), http.MethodPost, "/admin/secrets", cli.Params("name", d.Name),
+		strings.NewReader(key), "text/plain", nil)
 }
 
 func newDatabaseDeleteCommand() *cobra.Command {
@@ -213,7 +220,8 @@ func newDatabaseDeleteCommand() *cobra.Command {
 		if err := found.checkDeletable(); err != nil {
 			return err
 		}
-		if err := cli.Confirm(cmd, "delete the database %q on node %s (last proven backup: %s)", found.Name, strings.Join(found.nodes(), ", "), backup); err != nil {
+		if err := cli.Confirm(cmd, "delete the database %q on node %s (last proven backup: %s)", found.Name,
+			strings.Join(found.nodes(), ", "), backup); err != nil {
 			return err
 		}
 		return cli.PrintIfOK(cmd, deleteDatabase(cmd, db, nil, keepFiles), "Database %q deleted.", found.Name)
@@ -238,7 +246,8 @@ func deleteDatabase(cmd *cobra.Command, db cli.Remote, nodes []string, keepFiles
 	body := map[string]any{"DatabaseNames": []string{db.Name}, "HardDelete": !keepFiles, "FromNodes": nodes}
 	err := db.Server().Exchange(cmd.Context(), http.MethodDelete, "/admin/databases", nil, body, &deleted)
 	if len(deleted.PendingDeletes) > 0 {
-		cli.Notef(cmd, "warning: node %s has not confirmed yet, and deletes its replica when it can", strings.Join(deleted.PendingDeletes, ", "))
+		cli.Notef(cmd, "warning: node %s has not confirmed yet, and deletes its replica when it can",
+			strings.Join(deleted.PendingDeletes, ", "))
 	}
 	return err
 }
@@ -254,7 +263,8 @@ func toggleDatabase(ctx context.Context, d cli.Remote, verb string) error {
 			Reason  string
 		}
 	}
-	err := d.Server().Exchange(ctx, http.MethodPost, "/admin/databases/"+verb, nil, map[string]any{"DatabaseNames": []string{d.Name}}, &toggled)
+	err := d.Server().Exchange(ctx, http.MethodPost, "/admin/databases/"+verb, nil,
+		map[string]any{"DatabaseNames": []string{d.Name}}, &toggled)
 	if err == nil && len(toggled.Status) == 1 && !toggled.Status[0].Success {
 		return fmt.Errorf("cannot %s database %q: %s", verb, d.Name, toggled.Status[0].Reason)
 	}
@@ -266,7 +276,8 @@ func setDatabaseLock(mode string) func(context.Context, cli.Remote) error {
 		if _, err := getDatabaseInfo(ctx, db); err != nil {
 			return err
 		}
-		return db.Server().Exchange(ctx, http.MethodPost, "/admin/databases/set-lock", nil, map[string]any{"DatabaseNames": []string{db.Name}, "Mode": mode}, nil)
+		return db.Server().Exchange(ctx, http.MethodPost, "/admin/databases/set-lock", nil,
+			map[string]any{"DatabaseNames": []string{db.Name}, "Mode": mode}, nil)
 	}
 }
 
@@ -282,7 +293,8 @@ func newDatabaseCompactCommand() *cobra.Command {
 		var sizes struct{ BytesBefore, BytesAfter int64 }
 		body := map[string]any{"DatabaseName": db.Name, "Documents": true, "Indexes": indexes.Results}
 		err := cli.Operation{Name: "compaction", Remote: db.Server(), Path: "/admin/compact", Body: body}.Run(cmd, &sizes)
-		return cli.PrintIfOK(cmd, err, "Database %q compacted from %s to %s.", db.Name, cli.FormatSize(sizes.BytesBefore), cli.FormatSize(sizes.BytesAfter))
+		return cli.PrintIfOK(cmd, err, "Database %q compacted from %s to %s.", db.Name,
+			cli.FormatSize(sizes.BytesBefore), cli.FormatSize(sizes.BytesAfter))
 	})
 	cmd.Flags().BoolVar(&withIndexes, "indexes", false, "also rebuild all indexes")
 	return cli.Requires(access.Operate, "POST /admin/compact",

@@ -13,7 +13,8 @@ import (
 )
 
 func newAnalyzerCommand() *cobra.Command {
-	cmd := codeKind("Analyzer").command("Manage the analyzers for full-text search", "FILE contains a recipe: a tokenizer and filters, as JSON. See docs/definitions.md.")
+	cmd := codeKind("Analyzer").command("Manage the analyzers for full-text search",
+		"FILE contains a recipe: a tokenizer and filters, as JSON. See docs/definitions.md.")
 	cmd.Example = `  echo '{"Tokenizer": "Standard", "Filters": ["LowerCase", "AsciiFolding"]}' | rookery database analyzer put http://127.0.0.1:8080/Northwind Folded -
   rookery database analyzer list http://127.0.0.1:8080/Northwind
   rookery database analyzer delete http://127.0.0.1:8080/Northwind Folded`
@@ -21,7 +22,8 @@ func newAnalyzerCommand() *cobra.Command {
 }
 
 func newSorterCommand() *cobra.Command {
-	cmd := codeKind("Sorter").command("Manage the sorters for custom sort orders", "FILE contains a JavaScript function that returns a sort key. See docs/definitions.md.")
+	cmd := codeKind("Sorter").command("Manage the sorters for custom sort orders",
+		"FILE contains a JavaScript function that returns a sort key. See docs/definitions.md.")
 	cmd.Example = `  echo "size => ['s', 'm', 'l'].indexOf(size)" | rookery database sorter put http://127.0.0.1:8080/Northwind Sizes -
   rookery database sorter list http://127.0.0.1:8080/Northwind
   rookery database sorter delete http://127.0.0.1:8080/Northwind Sizes`
@@ -37,7 +39,8 @@ type namedCode struct{ Name, Code string }
 func (k codeKind) noun() string { return strings.ToLower(string(k)) }
 
 func (k codeKind) command(short, fileHelp string) *cobra.Command {
-	cmd := cli.WithLongHelp(&cobra.Command{Use: k.noun(), Short: short}, "Without DATABASE, the commands are about those that all databases share.")
+	cmd := cli.WithLongHelp(&cobra.Command{Use: k.noun(), Short: short},
+		"Without DATABASE, the commands are about those that all databases share.")
 	list := cli.ServerCommand("list URL[/DATABASE]", "List the "+k.noun()+"s with their code", cobra.ExactArgs(1), func(cmd *cobra.Command, target cli.Remote, _ []string) error {
 		all, err := k.list(cmd, target)
 		if err != nil {
@@ -69,7 +72,8 @@ func (k codeKind) put(cmd *cobra.Command, target cli.Remote, args []string) erro
 		return err
 	}
 	body := map[string][]namedCode{string(k) + "s": {{args[0], strings.TrimSpace(string(code))}}}
-	return cli.PrintIfOK(cmd, target.Exchange(cmd.Context(), http.MethodPut, "/admin/"+k.noun()+"s", nil, body, nil), "%s %q saved.", k, args[0])
+	return cli.PrintIfOK(cmd, target.Exchange(cmd.Context(), http.MethodPut, "/admin/"+k.noun()+"s", nil, body, nil),
+		"%s %q saved.", k, args[0])
 }
 
 func (k codeKind) delete(cmd *cobra.Command, target cli.Remote, args []string) error {
@@ -85,7 +89,9 @@ func (k codeKind) delete(cmd *cobra.Command, target cli.Remote, args []string) e
 		return err
 	}
 	if all, err = k.list(cmd, target); slices.ContainsFunc(all, hasName) {
-		return cli.PrintIfOK(cmd, nil, "Database %q now uses the %s %q that all databases share. To delete that one, leave DATABASE out of the URL.", target.Name, k.noun(), args[0])
+		return cli.PrintIfOK(cmd, nil,
+			"Database %q now uses the %s %q that all databases share. To delete that one, leave DATABASE out of the URL.",
+			target.Name, k.noun(), args[0])
 	}
 	return cli.PrintIfOK(cmd, err, "%s %q deleted.", k, args[0])
 }

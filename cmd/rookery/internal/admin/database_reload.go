@@ -55,7 +55,8 @@ func reloadDatabase(cmd *cobra.Command, db cli.Remote) error {
 	waitCtx, cancel := context.WithTimeout(ctx, unloadTimeout)
 	defer cancel()
 	for _, tag := range found.nodes() {
-		if tag != cluster.NodeTag && !waitUntilDisabled(waitCtx, cli.Address{Server: cluster.Topology.AllNodes[tag], Database: db.Name}.Remote()) {
+		if tag != cluster.NodeTag &&
+			!waitUntilDisabled(waitCtx, cli.Address{Server: cluster.Topology.AllNodes[tag], Database: db.Name}.Remote()) {
 			cli.Notef(cmd, "warning: node %s has not confirmed the reload: it may keep the old settings until it restarts", tag)
 		}
 	}

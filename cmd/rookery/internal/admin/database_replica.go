@@ -31,16 +31,20 @@ func newReplicaCommand() *cobra.Command {
 	add.Flags().StringVar(&mentor, "mentor", "", "`tag` of the member that fills the replica (default: the cluster chooses)")
 	cmd.AddCommand(
 		cli.Requires(access.AnyUser, "GET /databases",
-			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List the replicas in the order in which clients prefer them", cobra.ExactArgs(1), listReplicas))),
+			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE",
+				"List the replicas in the order in which clients prefer them", cobra.ExactArgs(1), listReplicas))),
 		cli.Requires(access.Operate, "PUT /admin/databases/node", add),
 		newReplicaRemoveCommand(),
 		cli.Requires(access.Operate, "POST /admin/databases/promote",
 			cli.DatabaseCommand("promote URL/DATABASE TAG", "Make a replica a member at once, even if it lacks documents", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, tags []string) error {
-				return cli.PrintIfOK(cmd, changeDatabaseGroup(cmd, db, http.MethodPost, "promote", nil, "node", tags[0]), "Replica on node %s promoted.", tags[0])
+				return cli.PrintIfOK(cmd, changeDatabaseGroup(cmd, db, http.MethodPost, "promote", nil, "node", tags[0]),
+					"Replica on node %s promoted.", tags[0])
 			})),
 		cli.Requires(access.Operate, "POST /admin/databases/reorder",
 			cli.DatabaseCommand("reorder URL/DATABASE TAG…", "Set the order in which clients prefer the members", cli.NonEmptyArgs(2, cli.Unlimited), func(cmd *cobra.Command, db cli.Remote, tags []string) error {
-				return cli.PrintIfOK(cmd, changeDatabaseGroup(cmd, db, http.MethodPost, "reorder", map[string]any{"MembersOrder": tags}), "Members reordered: %s.", strings.Join(tags, ", "))
+				return cli.PrintIfOK(cmd,
+					changeDatabaseGroup(cmd, db, http.MethodPost, "reorder", map[string]any{"MembersOrder": tags}),
+					"Members reordered: %s.", strings.Join(tags, ", "))
 			})),
 		cli.Requires(access.Operate, "POST /admin/databases/dynamic-node-distribution",
 			cli.DatabaseCommand("auto-replace URL/DATABASE on|off", "Set whether the cluster replaces a lost replica by itself", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
@@ -48,7 +52,9 @@ func newReplicaCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return cli.PrintIfOK(cmd, changeDatabaseGroup(cmd, db, http.MethodPost, "dynamic-node-distribution", nil, "enabled", enabled), "Replacement of lost replicas turned %s.", args[0])
+				return cli.PrintIfOK(cmd,
+					changeDatabaseGroup(cmd, db, http.MethodPost, "dynamic-node-distribution", nil, "enabled", enabled),
+					"Replacement of lost replicas turned %s.", args[0])
 			})),
 	)
 	return cmd
@@ -70,7 +76,9 @@ func listReplicas(cmd *cobra.Command, db cli.Remote, _ []string) error {
 	t := found.NodesTopology
 	for i, tags := range [][]string{t.Members, t.Promotables, t.Rehabs} {
 		for _, tag := range tags {
-			rows = append(rows, replica{tag, []string{"Member", "Promotable", "Rehab"}[i], cmp.Or(t.PromotablesStatus[tag], "Ok"), t.DemotionReasons[tag]})
+			rows = append(rows, replica{
+				tag, []string{"Member", "Promotable", "Rehab"}[i], cmp.Or(t.PromotablesStatus[tag], "Ok"), t.DemotionReasons[tag],
+			})
 		}
 	}
 	return cli.ShowAll(cmd, rows)
@@ -89,12 +97,14 @@ func newReplicaRemoveCommand() *cobra.Command {
 		case !slices.Contains(found.nodes(), tag):
 			return fmt.Errorf("node %s has no replica of %q: the replicas are on %s", tag, found.Name, cli.JoinOrNone(found.nodes()))
 		case len(others) == 0:
-			return fmt.Errorf("node %s has the last complete replica of %q: add another one first, or use 'rookery database delete'", tag, found.Name)
+			return fmt.Errorf("node %s has the last complete replica of %q: add another one first, or use 'rookery database delete'",
+				tag, found.Name)
 		}
 		if err := found.checkDeletable(); err != nil {
 			return err
 		}
-		if err := cli.Confirm(cmd, "delete the replica of %q on node %s (members left: %s)", found.Name, tag, strings.Join(others, ", ")); err != nil {
+		if err := cli.Confirm(cmd, "delete the replica of %q on node %s (members left: %s)", found.Name, tag,
+			strings.Join(others, ", ")); err != nil {
 			return err
 		}
 		return cli.PrintIfOK(cmd, deleteDatabase(cmd, db, []string{tag}, keepFiles), "Replica on node %s removed.", tag)

@@ -89,7 +89,8 @@ func newCollectionsCommand() *cobra.Command {
 			for _, name := range slices.Sorted(maps.Keys(got.Collections)) {
 				c := got.Collections[name]
 				rows = append(rows, struct{ Name, Documents, Size, RevisionsSize, TombstonesSize any }{
-					name, c.CountOfDocuments, sizeCell(cmd, c.DocumentsSize.SizeInBytes), sizeCell(cmd, c.RevisionsSize.SizeInBytes), sizeCell(cmd, c.TombstonesSize.SizeInBytes),
+					name, c.CountOfDocuments, sizeCell(cmd, c.DocumentsSize.SizeInBytes),
+					sizeCell(cmd, c.RevisionsSize.SizeInBytes), sizeCell(cmd, c.TombstonesSize.SizeInBytes),
 				})
 			}
 			return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, rows, "No collections. Storing a document creates its collection."))
@@ -112,13 +113,15 @@ func newStorageCommand() *cobra.Command {
 		return cli.ShowResults(cmd, got.Results, func(e *environment) any {
 			file := e.Report.DataFile
 			return struct{ Name, Type, Total, Used, Free, Journals any }{
-				e.Name, e.Type, sizeCell(cmd, e.Report.TotalBytes), sizeCell(cmd, file.UsedSpaceInBytes), sizeCell(cmd, file.FreeSpaceInBytes),
+				e.Name, e.Type, sizeCell(cmd, e.Report.TotalBytes), sizeCell(cmd, file.UsedSpaceInBytes),
+				sizeCell(cmd, file.FreeSpaceInBytes),
 				sizeCell(cmd, e.Report.TotalBytes-file.AllocatedSpaceInBytes),
 			}
 		}, cli.FullTable)
 	})
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/debug/storage/report",
-		cli.WithLongHelp(cli.WithOutput(cmd), `Free space is reused for new data; "rookery database compact" returns it to the disk. The formats json and ndjson list
+		cli.WithLongHelp(cli.WithOutput(cmd),
+			`Free space is reused for new data; "rookery database compact" returns it to the disk. The formats json and ndjson list
 every table and tree.`))
 }
 

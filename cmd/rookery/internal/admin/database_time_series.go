@@ -31,14 +31,18 @@ func newPolicyCommand() *cobra.Command {
 	}
 	cmd.AddCommand(
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/timeseries/config",
-			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List the policies of all collections", cobra.ExactArgs(1), listPolicies))),
+			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List the policies of all collections",
+				cobra.ExactArgs(1), listPolicies))),
 		newPolicySetCommand(),
 		cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/timeseries/policy",
-			cli.DatabaseCommand("delete URL/DATABASE COLLECTION POLICY", "Delete a rollup policy; existing rollups stay", cli.NonEmptyArgs(3, 3), deletePolicy)),
+			cli.DatabaseCommand("delete URL/DATABASE COLLECTION POLICY", "Delete a rollup policy; existing rollups stay",
+				cli.NonEmptyArgs(3, 3), deletePolicy)),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/timeseries/names/config",
 			cli.DatabaseCommand("name-values URL/DATABASE COLLECTION SERIES NAME…", "Name the values of a time series", cli.NonEmptyArgs(4, cli.Unlimited), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 				body := map[string]any{"Collection": args[0], "TimeSeries": args[1], "ValueNames": args[2:], "Update": true}
-				return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPost, "/timeseries/names/config", nil, body, nil), "Value names of %q saved.", args[1])
+				return cli.PrintIfOK(cmd,
+					db.Exchange(cmd.Context(), http.MethodPost, "/timeseries/names/config", nil, body, nil),
+					"Value names of %q saved.", args[1])
 			})),
 	)
 	return cmd
@@ -136,7 +140,8 @@ func listPolicies(cmd *cobra.Command, db cli.Remote, _ []string) error {
 			rows = append(rows, line{collection, p.Name, p.AggregationTime.String(), p.RetentionTime.String()})
 		}
 	}
-	return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, rows, "No policies: all entries are kept. Create one with rookery database time-series set."))
+	return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, rows,
+		"No policies: all entries are kept. Create one with rookery database time-series set."))
 }
 
 func newPolicySetCommand() *cobra.Command {
@@ -152,7 +157,9 @@ func newPolicySetCommand() *cobra.Command {
 		if strings.EqualFold(name, rawPolicy) != (p.AggregationTime == period{}) {
 			return cli.Usagef("a rollup needs both a POLICY name and --aggregate")
 		}
-		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, "/admin/timeseries/policy", cli.Params("collection", args[0]), p, nil), "Policy %q of %q saved.", p.Name, args[0])
+		return cli.PrintIfOK(cmd,
+			db.Exchange(cmd.Context(), http.MethodPut, "/admin/timeseries/policy", cli.Params("collection", args[0]), p, nil),
+			"Policy %q of %q saved.", p.Name, args[0])
 	})
 	cmd.Flags().Var(&aggregate, "aggregate", "interval of the rollup, such as 1h, 1d or 1mo")
 	cmd.Flags().Var(&keep, "keep", "delete entries that are older than this, such as 30d or 24mo, or forever")
@@ -169,5 +176,8 @@ func deletePolicy(cmd *cobra.Command, db cli.Remote, args []string) error {
 	if p == nil {
 		return fmt.Errorf("collection %q has no policy %q: 'rookery database time-series list' shows them", args[0], args[1])
 	}
-	return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/admin/timeseries/policy", cli.Params("collection", args[0], "name", p.Name), nil, nil), "Policy %q deleted.", p.Name)
+	return cli.PrintIfOK(cmd,
+		db.Exchange(cmd.Context(), http.MethodDelete, "/admin/timeseries/policy",
+			cli.Params("collection", args[0], "name", p.Name), nil, nil),
+		"Policy %q deleted.", p.Name)
 }

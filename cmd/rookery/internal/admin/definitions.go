@@ -15,17 +15,22 @@ import (
 )
 
 func newDefinitionsCommand() *cobra.Command {
-	cmd := cli.WithLongHelp(&cobra.Command{Use: "definitions", Short: "Keep indexes, tasks and policies in files, and apply them to other environments"},
+	cmd := cli.WithLongHelp(&cobra.Command{
+		Use: "definitions", Short: "Keep indexes, tasks and policies in files, and apply them to other environments",
+	},
 		`FOLDER has one JSON file for each index, analyzer, sorter, subscription, backup task, ETL task, queue sink, replication task and policy, for version control.
 Files hold no secrets: tasks name their connection strings, which each environment has for itself. See docs/guides/environments.md.`)
 	cmd.Example = `  rookery definitions export http://127.0.0.1:8080/Northwind definitions
   rookery definitions diff http://127.0.0.1:8080/Northwind definitions
   rookery definitions apply http://127.0.0.1:8080/Northwind definitions --yes`
-	export := cli.ServerCommand("export URL/DATABASE FOLDER", "Write the definitions of a database to FOLDER", cobra.ExactArgs(2), exportDefinitions)
+	export := cli.ServerCommand("export URL/DATABASE FOLDER", "Write the definitions of a database to FOLDER",
+		cobra.ExactArgs(2), exportDefinitions)
 	export.Flags().Bool("prune", false, "delete the files of definitions that the database does not have")
-	diff := cli.WithLongHelp(cli.ServerCommand("diff URL/DATABASE FOLDER", "Show how the files in FOLDER differ from the database", cobra.ExactArgs(2), diffDefinitions),
+	diff := cli.WithLongHelp(cli.ServerCommand("diff URL/DATABASE FOLDER",
+		"Show how the files in FOLDER differ from the database", cobra.ExactArgs(2), diffDefinitions),
 		"The exit code is 0 without differences, 1 with differences, and 2 if they could not be compared or a file is refused.")
-	apply := cli.WithLongHelp(cli.WithConfirmation(cli.ServerCommand("apply URL/DATABASE FOLDER", "Show the differences, then make the database match FOLDER", cobra.ExactArgs(2), applyDefinitions)),
+	apply := cli.WithLongHelp(cli.WithConfirmation(cli.ServerCommand("apply URL/DATABASE FOLDER",
+		"Show the differences, then make the database match FOLDER", cobra.ExactArgs(2), applyDefinitions)),
 		`All files are checked first: if one is refused, nothing changes. Changed indexes are built side by side, and locked ones stay.
 Positions, secrets, preferred nodes and whether a task is paused are kept. New backup tasks and webhooks start disabled.`)
 	apply.Flags().Bool("prune", false, "delete the definitions that have no file")
@@ -68,7 +73,10 @@ func (p *definitionPlan) writeTo(out io.Writer) {
 
 func (p *definitionPlan) summary() string {
 	var parts []string
-	for _, action := range [][2]string{{"Create", "to create"}, {"Update", "to update"}, {"Delete", "to delete"}, {"Keep", "only in the database"}, {"Locked", "locked"}, {"Refused", "refused"}} {
+	for _, action := range [][2]string{
+		{"Create", "to create"}, {"Update", "to update"}, {"Delete", "to delete"}, {"Keep", "only in the database"},
+		{"Locked", "locked"}, {"Refused", "refused"},
+	} {
 		if n := p.count(action[0]); n > 0 {
 			parts = append(parts, fmt.Sprint(n, " ", action[1]))
 		}
@@ -95,7 +103,8 @@ func compareDefinitions(cmd *cobra.Command, db cli.Remote, folder string, prune 
 	if prune && len(files) == 0 {
 		return nil, plan, fmt.Errorf("%s has no JSON files, so --prune would delete all definitions", folder)
 	}
-	err = db.Exchange(cmd.Context(), http.MethodPost, "/admin/definitions", cli.Params("dryRun", "true", "prune", strconv.FormatBool(prune)), definitionList{files}, &plan)
+	err = db.Exchange(cmd.Context(), http.MethodPost, "/admin/definitions",
+		cli.Params("dryRun", "true", "prune", strconv.FormatBool(prune)), definitionList{files}, &plan)
 	plan.writeTo(cli.TerminalSafe(cmd.OutOrStdout()))
 	return files, plan, err
 }
@@ -129,6 +138,8 @@ func applyDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 	if err := cli.Confirm(cmd, "change the definitions of database %q (%s)", db.Name, plan.summary()); err != nil {
 		return err
 	}
-	err = db.Exchange(cmd.Context(), http.MethodPost, "/admin/definitions", cli.Params("plan", plan.Plan, "prune", strconv.FormatBool(prune)), definitionList{files}, nil)
-	return cli.PrintIfOK(cmd, err, "Applied: %s.", strings.NewReplacer("to create", "created", "to update", "updated", "to delete", "deleted").Replace(plan.summary()))
+	err = db.Exchange(cmd.Context(), http.MethodPost, "/admin/definitions",
+		cli.Params("plan", plan.Plan, "prune", strconv.FormatBool(prune)), definitionList{files}, nil)
+	return cli.PrintIfOK(cmd, err, "Applied: %s.",
+		strings.NewReplacer("to create", "created", "to update", "updated", "to delete", "deleted").Replace(plan.summary()))
 }

@@ -124,7 +124,8 @@ func exportDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 // limited to these subfolders, so that an export into the wrong folder does not delete unrelated
 // JSON files.
 func isDefinitionsFolder(name string) bool {
-	return strings.Contains(" settings analyzers sorters indexes subscriptions backups etl queue-sinks replications hubs sinks ", " "+name+" ")
+	return strings.Contains(" settings analyzers sorters indexes subscriptions backups etl queue-sinks replications hubs sinks ",
+		" "+name+" ")
 }
 
 func writeDefinition(root *os.Root, name string, text json.RawMessage) error {

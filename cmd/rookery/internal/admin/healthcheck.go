@@ -67,7 +67,8 @@ func newHealthcheckCommand() *cobra.Command {
 	cmd.Flags().StringVar(&server, "url", cli.ExampleURL, "server URL, if there is no argument")
 	cmd.Flags().StringVar(&database, "database", "", "also check this database, if there is no argument")
 	cmd.Flags().DurationVar(&timeout, "timeout", 5*time.Second, "maximum time to wait")
-	cmd.Flags().BoolVar(&local, "local", false, "find the server by the ROOKERY_… settings in the environment, and trust its certificate authority")
+	cmd.Flags().BoolVar(&local, "local", false,
+		"find the server by the ROOKERY_… settings in the environment, and trust its certificate authority")
 	cmd.MarkFlagsMutuallyExclusive("local", "url")
 	cmd.MarkFlagsMutuallyExclusive("local", "database") // Checking a database needs credentials.
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/healthcheck", cmd)

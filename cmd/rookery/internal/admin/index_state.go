@@ -16,15 +16,18 @@ import (
 func indexStateCommands() []*cobra.Command {
 	return []*cobra.Command{
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/indexes/stop",
-			newIndexChangeCommand("pause", "Pause indexes on one node until the database reloads", http.MethodPost, "/admin/indexes/stop", "paused")),
+			newIndexChangeCommand("pause", "Pause indexes on one node until the database reloads", http.MethodPost,
+				"/admin/indexes/stop", "paused")),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/indexes/start",
 			newIndexChangeCommand("resume", "Resume paused indexes", http.MethodPost, "/admin/indexes/start", "resumed")),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/indexes/disable",
-			newIndexChangeCommand("disable", "Disable indexes on all nodes, also after a restart", http.MethodPost, "/admin/indexes/disable", "disabled")),
+			newIndexChangeCommand("disable", "Disable indexes on all nodes, also after a restart", http.MethodPost,
+				"/admin/indexes/disable", "disabled")),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/indexes/enable",
 			newIndexChangeCommand("enable", "Enable disabled indexes", http.MethodPost, "/admin/indexes/enable", "enabled")),
 		cli.Requires(access.WriteDatabase, "DELETE /databases/{db}/indexes/errors",
-			newIndexChangeCommand("clear-errors", "Clear the indexing errors of indexes", http.MethodDelete, "/indexes/errors", "cleared of errors")),
+			newIndexChangeCommand("clear-errors", "Clear the indexing errors of indexes", http.MethodDelete,
+				"/indexes/errors", "cleared of errors")),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/indexes/set-lock",
 			newIndexModeCommand("lock", "unlocked|ignore|error", "Set whether changes of a definition are ignored or refused", "Mode",
 				[2]string{"unlocked", "Unlock"}, [2]string{"ignore", "LockedIgnore"}, [2]string{"error", "LockedError"})),
@@ -32,9 +35,11 @@ func indexStateCommands() []*cobra.Command {
 			newIndexModeCommand("priority", "low|normal|high", "Set the priority of an index", "Priority",
 				[2]string{"low", "Low"}, [2]string{"normal", "Normal"}, [2]string{"high", "High"})),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/indexes/terms",
-			cli.WithLimit(cli.DatabaseCommand("terms URL/DATABASE NAME FIELD", "List the terms of an index field", cli.NonEmptyArgs(3, 3), listTerms))),
+			cli.WithLimit(cli.DatabaseCommand("terms URL/DATABASE NAME FIELD", "List the terms of an index field",
+				cli.NonEmptyArgs(3, 3), listTerms))),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/indexes/performance",
-			cli.WithOutput(cli.DatabaseCommand("performance URL/DATABASE NAME", "List the recent batches of an index with their durations", cli.NonEmptyArgs(2, 2), listBatches))),
+			cli.WithOutput(cli.DatabaseCommand("performance URL/DATABASE NAME",
+				"List the recent batches of an index with their durations", cli.NonEmptyArgs(2, 2), listBatches))),
 		newMapReduceCommand(),
 		newIndexTestCommand(),
 	}
@@ -48,7 +53,8 @@ func newIndexModeCommand(verb, words, short, property string, choices ...[2]stri
 		if err != nil {
 			return err
 		}
-		err = db.Exchange(cmd.Context(), http.MethodPost, "/indexes/set-"+verb, nil, cli.Object{"IndexNames": args[:1], property: value}, nil)
+		err = db.Exchange(cmd.Context(), http.MethodPost, "/indexes/set-"+verb, nil,
+			cli.Object{"IndexNames": args[:1], property: value}, nil)
 		if err == nil {
 			cli.Notef(cmd, "index %s: %s set to %s", args[0], verb, args[1])
 		}
@@ -58,7 +64,8 @@ func newIndexModeCommand(verb, words, short, property string, choices ...[2]stri
 
 func listTerms(cmd *cobra.Command, db cli.Remote, args []string) error {
 	var got struct{ Terms []string }
-	if err := db.Get(cmd.Context(), "/indexes/terms", cli.Params("name", args[0], "field", args[1], "pageSize", cli.PageSize(cmd)), &got); err != nil {
+	if err := db.Get(cmd.Context(), "/indexes/terms",
+		cli.Params("name", args[0], "field", args[1], "pageSize", cli.PageSize(cmd)), &got); err != nil {
 		return cli.ReplaceNotFound(err, "index %s not found", args[0])
 	}
 	rows := make([]struct{ Term string }, len(got.Terms))
@@ -81,7 +88,9 @@ func listBatches(cmd *cobra.Command, db cli.Remote, args []string) error {
 	if err := db.Get(cmd.Context(), "/indexes/performance", url.Values{"name": args}, &got); err != nil || len(got.Results) == 0 {
 		return cli.ReplaceNotFound(err, "index %s not found", args[0])
 	}
-	return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, got.Results[0].Performance, "No batches since the index was loaded."), func(b *batch) any { return b }, cli.FullTable)
+	return cli.ShowResults(cmd,
+		cli.NoteIfEmpty(cmd, got.Results[0].Performance, "No batches since the index was loaded."),
+		func(b *batch) any { return b }, cli.FullTable)
 }
 
 func newMapReduceCommand() *cobra.Command {
@@ -105,7 +114,8 @@ func newIndexTestCommand() *cobra.Command {
 		definitions, err := parseIndexDefinitions(text, "Test")
 		for i := 0; err == nil && i < len(definitions); i++ {
 			var result json.RawMessage
-			if err = db.Exchange(cmd.Context(), http.MethodPost, "/indexes/test", nil, cli.Object{"Definition": definitions[i], "Documents": count}, &result); err == nil {
+			if err = db.Exchange(cmd.Context(), http.MethodPost, "/indexes/test", nil,
+				cli.Object{"Definition": definitions[i], "Documents": count}, &result); err == nil {
 				err = cli.PrintJSON(cmd, result)
 			}
 		}

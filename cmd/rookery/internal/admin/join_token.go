@@ -36,7 +36,9 @@ func newTokenCommand() *cobra.Command {
 	cmd.AddCommand(
 		newCreateTokenCommand(),
 		cli.Requires(access.AdminCluster, "GET /admin/join-tokens",
-			&cobra.Command{Use: "list URL", Short: "List the join tokens that have not expired", Args: cobra.ExactArgs(1), RunE: listTokens}),
+			&cobra.Command{
+				Use: "list URL", Short: "List the join tokens that have not expired", Args: cobra.ExactArgs(1), RunE: listTokens,
+			}),
 		cli.Requires(access.AdminCluster, "DELETE /admin/join-tokens", &cobra.Command{
 			Use: "revoke URL ID", Short: "Revoke a join token; nodes that have used it stay", Args: cobra.ExactArgs(2),
 			RunE: func(cmd *cobra.Command, args []string) error {
@@ -68,7 +70,8 @@ func newCreateTokenCommand() *cobra.Command {
 			if err := cli.CallJSON(cmd.Context(), http.MethodPost, tokensURL(args[0]), string(body), &created); err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.ErrOrStderr(), "Run this on the new node's machine before %s:\n", created.NotAfter.Local().Format(time.DateTime))
+			fmt.Fprintf(cmd.ErrOrStderr(), "Run this on the new node's machine before %s:\n",
+				created.NotAfter.Local().Format(time.DateTime))
 			fmt.Fprintln(cmd.OutOrStdout(), created.Command)
 			return nil
 		},

@@ -62,7 +62,8 @@ func (r *replicaPlacement) describeRemoval(tag string, proven map[string]time.Ti
 		if at := proven[d.Name]; !at.IsZero() {
 			backup = cli.FormatTime(at)
 		}
-		lines = append(lines, fmt.Sprintf("  %s: other healthy replicas: %s; last proven backup: %s", d.Name, cli.JoinOrNone(healthy), backup))
+		lines = append(lines, fmt.Sprintf("  %s: other healthy replicas: %s; last proven backup: %s", d.Name,
+			cli.JoinOrNone(healthy), backup))
 	}
 	return lines, lastReplicaOf
 }
@@ -71,7 +72,8 @@ func (r *replicaPlacement) describeRemoval(tag string, proven map[string]time.Ti
 // URL and a tag. The check prints what will be removed. It fails if the node has the last complete
 // replica of a database, unless the user has named that database with --lose.
 func guardLastReplicas(cmd *cobra.Command) *cobra.Command {
-	allowedLosses := cmd.Flags().StringArray("lose", nil, "go on even though the node has the last complete replica of this `database`; can be repeated")
+	allowedLosses := cmd.Flags().StringArray("lose", nil,
+		"go on even though the node has the last complete replica of this `database`; can be repeated")
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		server := strings.TrimRight(args[0], "/")
 		var placement replicaPlacement

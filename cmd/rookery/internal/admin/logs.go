@@ -45,7 +45,8 @@ func newLogsCommand() *cobra.Command {
 		newFollowLogsCommand(),
 		newRequestsCommand(),
 		cli.Requires(access.Operate, "POST /admin/logs/configuration",
-			cli.WithLongHelp(cli.ServerCommand("level URL [error|warn|info]", "Show or set what a server writes to its standard error", cobra.RangeArgs(1, 2), logLevel),
+			cli.WithLongHelp(cli.ServerCommand("level URL [error|warn|info]",
+				"Show or set what a server writes to its standard error", cobra.RangeArgs(1, 2), logLevel),
 				"The level holds until the server restarts. To keep it, use the setting Logs.Mode.")),
 	)
 	return cmd
@@ -62,7 +63,9 @@ func logLevel(cmd *cobra.Command, server cli.Remote, args []string) error {
 		if err != nil {
 			return err
 		}
-		return cli.PrintIfOK(cmd, server.Exchange(cmd.Context(), http.MethodPost, path, nil, cli.Object{"Mode": mode}, nil), "Log level set to %s until the server restarts.", args[0])
+		return cli.PrintIfOK(cmd,
+			server.Exchange(cmd.Context(), http.MethodPost, path, nil, cli.Object{"Mode": mode}, nil),
+			"Log level set to %s until the server restarts.", args[0])
 	}
 	var got struct{ CurrentMode string }
 	err := server.Get(cmd.Context(), path, nil, &got)
@@ -183,7 +186,9 @@ func newRequestsCommand() *cobra.Command {
 				case asJSON:
 					err = cli.PrintIfOK(cmd, err, "%s", text)
 				default:
-					err = cli.PrintIfOK(cmd, err, "%s %s %d %7.1f ms %s", cli.FormatTime(r.TimeStamp), r.ClientIP, r.ResponseStatusCode, r.ElapsedMilliseconds, cli.OneLine(r.HTTPMethod+" "+r.RequestURI+" "+r.CustomInfo))
+					err = cli.PrintIfOK(cmd, err, "%s %s %d %7.1f ms %s", cli.FormatTime(r.TimeStamp), r.ClientIP,
+						r.ResponseStatusCode, r.ElapsedMilliseconds,
+						cli.OneLine(r.HTTPMethod+" "+r.RequestURI+" "+r.CustomInfo))
 				}
 			}
 			return err

@@ -51,7 +51,8 @@ func newManageNodeCommand() *cobra.Command {
 			"gets its tag and role, and its databases are filled from the other replicas.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			address := nodeRoute(args[0], "replace", args[1]) + "&url=" + url.QueryEscape(newURL) + forceParam(cmd)
-			return changeMembership(cmd, http.MethodPost, address, "removed; an empty node that joins from "+cmp.Or(newURL, "its URL")+" takes its place")
+			return changeMembership(cmd, http.MethodPost, address,
+				"removed; an empty node that joins from "+cmp.Or(newURL, "its URL")+" takes its place")
 		},
 	}
 	replace.Flags().StringVar(&newURL, "new-url", "", "URL of the new node, if it differs from that of the old one")

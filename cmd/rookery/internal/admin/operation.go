@@ -34,7 +34,8 @@ server: leave DATABASE out of the URL. An operation is known only to the node th
 	wait.Flags().DurationVar(&timeout, "timeout", 0, "fail if it has not ended by then (default: wait forever)")
 	cmd.AddCommand(
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/operations",
-			cli.WithOutput(cli.ServerCommand("list URL[/DATABASE]", "List running and recent operations", cobra.ExactArgs(1), listOperations))),
+			cli.WithOutput(cli.ServerCommand("list URL[/DATABASE]", "List running and recent operations",
+				cobra.ExactArgs(1), listOperations))),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/operations/state",
 			cli.WithOutput(newOperationIDCommand("show", "Show the status, progress and result of an operation", func(cmd *cobra.Command, o cli.Operation, id string) error {
 				var state json.RawMessage
@@ -46,12 +47,16 @@ server: leave DATABASE out of the URL. An operation is known only to the node th
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/operations/state",
 			cli.WithLongHelp(wait, "Exits with 1 unless the operation completes. If you interrupt the command, the operation continues.")),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/operations/kill",
-			cli.WithLongHelp(newOperationIDCommand("cancel", "Cancel an operation, and wait until it has ended", cancelOperation), "What the operation has already written stays.")),
+			cli.WithLongHelp(newOperationIDCommand("cancel", "Cancel an operation, and wait until it has ended", cancelOperation),
+				"What the operation has already written stays.")),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/debug/queries/running",
-			cli.WithOutput(cli.ServerCommand("queries URL[/DATABASE]", "List the running queries, oldest first", cobra.ExactArgs(1), listRunningQueries))),
+			cli.WithOutput(cli.ServerCommand("queries URL[/DATABASE]", "List the running queries, oldest first",
+				cobra.ExactArgs(1), listRunningQueries))),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/debug/queries/kill",
 			cli.DatabaseCommand("kill-query URL/DATABASE ID", "Kill a running query", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-				return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPost, "/debug/queries/kill", cli.Params("id", args[0]), nil, nil), "Query %s killed.", args[0])
+				return cli.PrintIfOK(cmd,
+					db.Exchange(cmd.Context(), http.MethodPost, "/debug/queries/kill", cli.Params("id", args[0]), nil, nil),
+					"Query %s killed.", args[0])
 			})),
 	)
 	return cmd
@@ -65,7 +70,8 @@ func newOperationIDCommand(verb, short string, do func(cmd *cobra.Command, o cli
 			return cli.Usagef("%q is not an operation ID: 'rookery operation list' shows them", args[0])
 		}
 		if err := target.Exchange(cmd.Context(), http.MethodGet, "/operations/state", cli.Params("id", args[0]), nil, nil); err != nil {
-			return cli.ReplaceNotFound(err, "operation %s does not exist here: use the URL with which 'rookery operation list' shows it", args[0])
+			return cli.ReplaceNotFound(err,
+				"operation %s does not exist here: use the URL with which 'rookery operation list' shows it", args[0])
 		}
 		return do(cmd, cli.Operation{Name: "operation", Remote: target}, args[0])
 	})
@@ -83,7 +89,9 @@ func (o *operationInfo) row() any {
 	if done, total := o.State.Progress.Counts(); o.State.Status == cli.StatusInProgress && total > 0 {
 		progress = fmt.Sprintf("%d%%", 100*done/total)
 	}
-	return struct{ ID, Kind, Status, Progress, Started, Ended, Description any }{o.ID, o.Kind, o.State.Status, progress, cli.FormatTime(o.StartTime), cli.FormatTime(o.EndTime), o.Description}
+	return struct{ ID, Kind, Status, Progress, Started, Ended, Description any }{
+		o.ID, o.Kind, o.State.Status, progress, cli.FormatTime(o.StartTime), cli.FormatTime(o.EndTime), o.Description,
+	}
 }
 
 func listOperations(cmd *cobra.Command, target cli.Remote, _ []string) error {

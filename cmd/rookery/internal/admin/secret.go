@@ -52,7 +52,9 @@ func newSecretCommand() *cobra.Command {
 	cmd.AddCommand(
 		cli.Requires(access.AdminCluster, "PUT /admin/secret-store", set),
 		cli.Requires(access.AdminCluster, "GET /admin/secret-store",
-			cli.WithOutput(&cobra.Command{Use: "list URL", Short: "List the secrets without their values", Args: cobra.ExactArgs(1), RunE: listSecrets})),
+			cli.WithOutput(&cobra.Command{
+				Use: "list URL", Short: "List the secrets without their values", Args: cobra.ExactArgs(1), RunE: listSecrets,
+			})),
 		cli.Requires(access.AdminCluster, "DELETE /admin/secret-store", &cobra.Command{
 			Use: "delete URL NAME", Short: "Delete a secret", Args: cobra.ExactArgs(2),
 			RunE: func(cmd *cobra.Command, args []string) error {

@@ -16,7 +16,8 @@ import (
 
 func newSettingsCommand() *cobra.Command {
 	cmd := cli.WithLongHelp(&cobra.Command{
-		Use: "settings", Short: "Show the settings of a server, and change those of a database", SuggestFor: []string{"config", "configuration"},
+		Use: "settings", Short: "Show the settings of a server, and change those of a database",
+		SuggestFor: []string{"config", "configuration"},
 		Example: `  rookery settings list http://127.0.0.1:8080 --changed
   rookery settings list http://127.0.0.1:8080/Northwind
   rookery settings set http://127.0.0.1:8080/Northwind Patching.MaxStepsForScript 50000 --reload
@@ -24,7 +25,8 @@ func newSettingsCommand() *cobra.Command {
   rookery settings unset http://127.0.0.1:8080/Northwind Patching.MaxStepsForScript`,
 	}, `A server reads its settings when it starts: see "rookery serve --help". A database can override some of them.`)
 	set := cli.ServerCommand("set URL[/DATABASE] KEY VALUE", "Override a setting for a database", cli.NonEmptyArgs(3, 3), changeSetting)
-	unset := cli.ServerCommand("unset URL[/DATABASE] KEY", "Let a database use the server's setting again", cli.NonEmptyArgs(2, 2), changeSetting)
+	unset := cli.ServerCommand("unset URL[/DATABASE] KEY", "Let a database use the server's setting again",
+		cli.NonEmptyArgs(2, 2), changeSetting)
 	for _, c := range []*cobra.Command{set, unset} {
 		c.Flags().Bool("reload", false, "reload the database, so that the change takes effect now; requests fail meanwhile")
 		cli.WithLongHelp(c, "The change takes effect when the database reloads. Without DATABASE, the command says how to change the server's setting.")
@@ -69,7 +71,8 @@ func getSetting(cmd *cobra.Command, d cli.Remote, key string) (remoteSetting, er
 			return s, nil
 		}
 	}
-	return remoteSetting{}, cli.Usagef("unknown setting %q%s", key, cmp.Or(cli.DidYouMean(key, keys), ": 'rookery settings list' shows all"))
+	return remoteSetting{}, cli.Usagef("unknown setting %q%s", key,
+		cmp.Or(cli.DidYouMean(key, keys), ": 'rookery settings list' shows all"))
 }
 
 func newSettingsListCommand() *cobra.Command {
@@ -92,7 +95,8 @@ func newSettingsListCommand() *cobra.Command {
 	})
 	cmd.Flags().BoolVar(&changed, "changed", false, "only settings that were set")
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/configuration/settings",
-		cli.WithLongHelp(cli.WithOutput(cmd), `For a database, the list has the settings that it can override. With TEXT, it has only keys that contain the text. The formats
+		cli.WithLongHelp(cli.WithOutput(cmd),
+			`For a database, the list has the settings that it can override. With TEXT, it has only keys that contain the text. The formats
 json and ndjson also describe each setting.`))
 }
 
@@ -104,7 +108,8 @@ func changeSetting(cmd *cobra.Command, target cli.Remote, args []string) error {
 		return err
 	}
 	if target.Name == "" || !s.OfDatabases {
-		advice := fmt.Sprintf("a server reads %s when it starts: change --%[1]s, ROOKERY_%s or its settings file, and restart it", s.Key, strings.ReplaceAll(s.Key, ".", "_"))
+		advice := fmt.Sprintf("a server reads %s when it starts: change --%[1]s, ROOKERY_%s or its settings file, and restart it",
+			s.Key, strings.ReplaceAll(s.Key, ".", "_"))
 		if s.OfDatabases {
 			advice += ". To change it for one database, add the database to the URL"
 		}

@@ -82,7 +82,8 @@ func ParseServerOrDatabase(text string) (Remote, error) {
 func ParseDatabaseURL(text string) (Remote, error) {
 	db, err := ParseServerOrDatabase(text)
 	if err == nil && db.Name == "" {
-		err = Usagef("%q has no database name: expected a URL such as %s/shop. 'rookery database list %[2]s' shows the names", text, db.BaseURL)
+		err = Usagef("%q has no database name: expected a URL such as %s/shop. 'rookery database list %[2]s' shows the names",
+			text, db.BaseURL)
 	}
 	return db, err
 }
@@ -164,7 +165,9 @@ func IsServedAt(cmd *cobra.Command, base string) bool {
 
 // DatabaseCommand returns a command whose first argument is URL/DATABASE. The function do receives
 // the remaining arguments.
-func DatabaseCommand(use, short string, args cobra.PositionalArgs, do func(cmd *cobra.Command, db Remote, args []string) error) *cobra.Command {
+func DatabaseCommand(
+	use, short string, args cobra.PositionalArgs, do func(cmd *cobra.Command, db Remote, args []string) error,
+) *cobra.Command {
 	return &cobra.Command{Use: use, Short: short, Args: args, RunE: func(cmd *cobra.Command, args []string) error {
 		db, err := ParseDatabaseURL(args[0])
 		if err != nil {
@@ -176,7 +179,9 @@ func DatabaseCommand(use, short string, args cobra.PositionalArgs, do func(cmd *
 
 // ServerCommand is like [DatabaseCommand] for a first argument of URL or URL[/DATABASE]. If the
 // user names no database, objstore.Name is empty.
-func ServerCommand(use, short string, args cobra.PositionalArgs, do func(cmd *cobra.Command, target Remote, args []string) error) *cobra.Command {
+func ServerCommand(
+	use, short string, args cobra.PositionalArgs, do func(cmd *cobra.Command, target Remote, args []string) error,
+) *cobra.Command {
 	return &cobra.Command{Use: use, Short: short, Args: args, RunE: func(cmd *cobra.Command, args []string) (err error) {
 		target := Remote{BaseURL: args[0]}
 		if URLArgument(cmd) != "URL" {

@@ -37,8 +37,10 @@ type httpClientKey struct{}
 // WithCredentials adds the flags for secured servers to cmd and its subcommands.
 func WithCredentials(cmd *cobra.Command) *cobra.Command {
 	var c Credentials
-	cmd.PersistentFlags().StringVar(&c.CertFile, "cert", "", "client certificate `file`, PFX or PEM (default $ROOKERY_CERT; password in $ROOKERY_CERT_PASSWORD)")
-	cmd.PersistentFlags().StringVar(&c.CAFile, "ca", "", "PEM `file` with the server's certificate authority, if the certificate lacks it (default $ROOKERY_CA)")
+	cmd.PersistentFlags().StringVar(&c.CertFile, "cert", "",
+		"client certificate `file`, PFX or PEM (default $ROOKERY_CERT; password in $ROOKERY_CERT_PASSWORD)")
+	cmd.PersistentFlags().StringVar(&c.CAFile, "ca", "",
+		"PEM `file` with the server's certificate authority, if the certificate lacks it (default $ROOKERY_CA)")
 	cmd.PersistentFlags().StringVar(&c.keyFile, "key-file", "", "`file` with an API key (default: the key in $ROOKERY_API_KEY)")
 	cmd.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		if c.CertFile == "" { // The flag --cert takes precedence over an API key in the environment.

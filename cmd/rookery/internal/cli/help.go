@@ -68,5 +68,6 @@ func addBuiltinCommands(root *cobra.Command) {
 // hideGroupUsage removes usage lines such as "rookery index [flags]" from the help of groups. A
 // group is runnable only so that it can reject unknown commands.
 func hideGroupUsage(root *cobra.Command) {
-	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), "{{if .Runnable}}", `{{if not (index .Annotations "`+groupAnnotation+`")}}`, 1))
+	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), "{{if .Runnable}}",
+		`{{if not (index .Annotations "`+groupAnnotation+`")}}`, 1))
 }

@@ -53,7 +53,8 @@ func flattenProperties(path string, object json.RawMessage) ([]property, error) 
 	for _, name := range r.Names {
 		value := r.Cells[name]
 		var objects []json.RawMessage
-		isList := bytes.HasPrefix(value, []byte("[{")) && json.Unmarshal(value, &objects) == nil && !slices.ContainsFunc(objects, func(o json.RawMessage) bool { return o[0] != '{' })
+		isList := bytes.HasPrefix(value, []byte("[{")) && json.Unmarshal(value, &objects) == nil &&
+			!slices.ContainsFunc(objects, func(o json.RawMessage) bool { return o[0] != '{' })
 		if !isList && value[0] != '{' {
 			all = append(all, property{path + name, FormatCell(value)})
 			continue

@@ -20,7 +20,9 @@ type Remote struct {
 
 // Send sends a request and returns the response if it is a success. The caller must close the
 // response body.
-func (d Remote) Send(ctx context.Context, method, path string, params url.Values, body io.Reader, contentType string) (*http.Response, error) {
+func (d Remote) Send(
+	ctx context.Context, method, path string, params url.Values, body io.Reader, contentType string,
+) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, method, d.BaseURL+path+"?"+params.Encode(), body)
 	if err != nil {
 		return nil, err
@@ -71,7 +73,9 @@ func (d Remote) Exchange(ctx context.Context, method, path string, params url.Va
 }
 
 // Upload sends content unchanged and decodes the response into result, which may be nil.
-func (d Remote) Upload(ctx context.Context, method, path string, params url.Values, content io.Reader, contentType string, result any) error {
+func (d Remote) Upload(
+	ctx context.Context, method, path string, params url.Values, content io.Reader, contentType string, result any,
+) error {
 	resp, err := d.Send(ctx, method, path, params, content, contentType)
 	if err != nil {
 		return err

@@ -45,7 +45,8 @@ func (e *RemoteError) IsException(exception string) bool {
 // ReplaceNotFound replaces a 404 response of a Rookery server, which often has no message, with the
 // formatted error. It returns other errors unchanged.
 func ReplaceNotFound(err error, format string, args ...any) error {
-	if remoteErr, ok := errors.AsType[*RemoteError](err); ok && remoteErr.StatusCode == http.StatusNotFound && remoteErr.Type != foreignResponseType {
+	if remoteErr, ok := errors.AsType[*RemoteError](err); ok && remoteErr.StatusCode == http.StatusNotFound &&
+		remoteErr.Type != foreignResponseType {
 		return fmt.Errorf(format, args...)
 	}
 	return err
@@ -81,7 +82,8 @@ func Do(req *http.Request) (*http.Response, error) {
 	case line == "" || strings.Contains(contentType, "json"):
 		remoteErr.Message = fmt.Sprintf("%s returned %s for %s", server, resp.Status, req.URL.Path)
 	case isHTMLPage || strings.ContainsAny(line, "<{\n"):
-		remoteErr.Type, remoteErr.Message = foreignResponseType, fmt.Sprintf("%s returned a web page (%s): check that this is the address of a Rookery server", server, resp.Status)
+		remoteErr.Type, remoteErr.Message = foreignResponseType, fmt.Sprintf("%s returned a web page (%s): check that this is the address of a Rookery server",
+			server, resp.Status)
 	default:
 		remoteErr.Type, remoteErr.Message = foreignResponseType, fmt.Sprintf("%s returned %s: %.200s", server, resp.Status, line)
 	}

@@ -180,7 +180,8 @@ func explainFlagError(cmd *cobra.Command, err error) error {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, "--"+f.Name) })
 	switch {
 	case slices.Contains(addressFlags, name) && URLArgument(cmd) != "":
-		return UsageErrorWithHelp(cmd, fmt.Sprintf("%v: the first argument says where the server is, as in %s or %[2]s/shop", err, ExampleURL))
+		return UsageErrorWithHelp(cmd,
+			fmt.Sprintf("%v: the first argument says where the server is, as in %s or %[2]s/shop", err, ExampleURL))
 	case slices.Contains(addressFlags, name) && cmd.Flag("url") != nil:
 		return UsageErrorWithHelp(cmd, fmt.Sprintf("%v: use --url, as in --url http://127.0.0.1:9090", err))
 	case unknown.GetSpecifiedShortnames() != "" && name >= "0" && name <= "9":

@@ -37,7 +37,10 @@ func TempFile(t *testing.T, text string) string {
 // API keys, and a function that kills the server before the test ends.
 func StartSecured(t *testing.T, dir string) (secure, plain string, stop func()) {
 	t.Helper()
-	cfg, _, err := config.Parse([]string{"--DataDir=" + dir, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0", "--Security.ApiKeys.AllowHttp=true"}, nil, nil)
+	cfg, _, err := config.Parse([]string{
+		"--DataDir=" + dir, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0", "--Security.ApiKeys.AllowHttp=true",
+	},
+		nil, nil)
 	Must(t, err)
 	n, err := launch.Start(launch.Options{
 		Config:    cfg,
@@ -55,7 +58,8 @@ func StartSecured(t *testing.T, dir string) (secure, plain string, stop func()) 
 // the URL of that database.
 func StartSample(t *testing.T) string {
 	t.Helper()
-	cfg, _, err := config.Parse([]string{"--ServerUrl=http://127.0.0.1:0", "--DataDir=" + t.TempDir(), "--RunInMemory=true"}, nil, os.ReadFile)
+	cfg, _, err := config.Parse([]string{"--ServerUrl=http://127.0.0.1:0", "--DataDir=" + t.TempDir(), "--RunInMemory=true"},
+		nil, os.ReadFile)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,10 +28,13 @@ func newCompareExchangeCommand() *cobra.Command {
 		if err := db.Get(cmd.Context(), "/cmpxchg", cli.Params("startsWith", prefix, "pageSize", cli.PageSize(cmd)), &got); err != nil {
 			return err
 		}
-		return cli.ShowResults(cmd, cli.ApplyLimit(cmd, got.Results, "No values. Create one with rookery compare-exchange put."), (*exchangeValue).row, cli.FullTable)
+		return cli.ShowResults(cmd,
+			cli.ApplyLimit(cmd, got.Results, "No values. Create one with rookery compare-exchange put."),
+			(*exchangeValue).row, cli.FullTable)
 	})
 	list.Flags().StringVar(&prefix, "prefix", "", "only keys with this prefix")
-	put := cli.DatabaseCommand("put URL/DATABASE KEY VALUE", "Create a value, or replace one if its index still matches", cli.NonEmptyArgs(3, 3), putExchangeValue)
+	put := cli.DatabaseCommand("put URL/DATABASE KEY VALUE", "Create a value, or replace one if its index still matches",
+		cli.NonEmptyArgs(3, 3), putExchangeValue)
 	put.Flags().Uint64("index", 0, "replace the value that has this `index` (default: the key must be new)")
 	remove := cli.DatabaseCommand("delete URL/DATABASE KEY", "Delete a value", cli.NonEmptyArgs(2, 2), deleteExchangeValue)
 	remove.Flags().Uint64("index", 0, "fail unless the value has this `index` (default: its current one)")
@@ -89,7 +92,8 @@ func putExchangeValue(cmd *cobra.Command, db cli.Remote, args []string) (err err
 		v.Value.Object, _ = json.Marshal(args[1]) // Marshaling a string cannot fail.
 	}
 	var got exchangeValue
-	if err := db.Exchange(cmd.Context(), http.MethodPut, "/cmpxchg", cli.Params("key", args[0], "index", fmt.Sprint(index)), v.Value, &got); err != nil {
+	if err := db.Exchange(cmd.Context(), http.MethodPut, "/cmpxchg",
+		cli.Params("key", args[0], "index", fmt.Sprint(index)), v.Value, &got); err != nil {
 		return err
 	}
 	if !got.Successful {
@@ -107,7 +111,8 @@ func deleteExchangeValue(cmd *cobra.Command, db cli.Remote, args []string) error
 		v.Index, _ = cmd.Flags().GetUint64("index")
 	}
 	var got exchangeValue
-	if err := db.Exchange(cmd.Context(), http.MethodDelete, "/cmpxchg", cli.Params("key", args[0], "index", fmt.Sprint(v.Index)), nil, &got); err != nil {
+	if err := db.Exchange(cmd.Context(), http.MethodDelete, "/cmpxchg",
+		cli.Params("key", args[0], "index", fmt.Sprint(v.Index)), nil, &got); err != nil {
 		return err
 	}
 	if !got.Successful {
@@ -128,7 +133,8 @@ func newIdentityCommand() *cobra.Command {
 	cmd.AddCommand(
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/identity/seed", set),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/debug/identities",
-			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List the identities with their latest values", cobra.ExactArgs(1), listIdentities))),
+			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List the identities with their latest values",
+				cobra.ExactArgs(1), listIdentities))),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/identity/next",
 			cli.DatabaseCommand("next URL/DATABASE NAME", "Take the next value of an identity, and print it", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 				var got struct{ NewIdentityValue int64 }

@@ -25,12 +25,15 @@ type completer struct {
 // keywords and functions are the RQL words that are offered as completions.
 var (
 	keywords = []string{
-		"all in", "and", "asc", "as alphaNumeric", "as double", "as long", "as string", "between", "declare function", "desc", "distinct", "false", "filter", "from",
-		"from index", "group by", "in (", "include", "limit", "load", "not", "null", "nulls first", "nulls last", "offset", "or", "order by", "select",
+		"all in", "and", "asc", "as alphaNumeric", "as double", "as long", "as string", "between", "declare function",
+		"desc", "distinct", "false", "filter", "from",
+		"from index", "group by", "in (", "include", "limit", "load", "not", "null", "nulls first", "nulls last",
+		"offset", "or", "order by", "select",
 		"true", "where",
 	}
 	functions = []string{
-		"boost(", "count()", "exact(", "exists(", "facet(", "fuzzy(", "id()", "intersect(", "key()", "moreLikeThis(", "now()", "regex(", "score()", "search(",
+		"boost(", "count()", "exact(", "exists(", "facet(", "fuzzy(", "id()", "intersect(", "key()", "moreLikeThis(",
+		"now()", "regex(", "score()", "search(",
 		"spatial.circle(", "spatial.distance(", "spatial.within(", "startsWith(", "endsWith(", "suggest(", "sum(", "today()",
 	}
 )

@@ -36,7 +36,8 @@ func newDocumentCommand() *cobra.Command {
 		cli.Requires(access.ReadDatabase, "POST /databases/{db}/docs",
 			cli.DatabaseCommand("get URL/DATABASE ID…", "Print documents as JSON", cli.NonEmptyArgs(2, cli.Unlimited), getDocuments)),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/bulk_docs",
-			cli.DatabaseCommand("delete URL/DATABASE ID…", "Delete documents, all or none", cli.NonEmptyArgs(2, cli.Unlimited), deleteDocuments)),
+			cli.DatabaseCommand("delete URL/DATABASE ID…", "Delete documents, all or none",
+				cli.NonEmptyArgs(2, cli.Unlimited), deleteDocuments)),
 		newAttachmentCommand(),
 		newCounterCommand(),
 		newTimeSeriesCommand(),
@@ -125,7 +126,8 @@ func newDocumentListCommand() *cobra.Command {
 		}
 		path, params := "/docs", cli.Params("startsWith", prefix, "metadataOnly", "true", "pageSize", cli.PageSize(cmd))
 		if collection != "" {
-			path, params = "/studio/collections/preview", cli.Params("collection", collection, "column", "@id", "pageSize", cli.PageSize(cmd))
+			path, params = "/studio/collections/preview", cli.Params("collection", collection, "column", "@id",
+				"pageSize", cli.PageSize(cmd))
 		}
 		if err := db.Get(cmd.Context(), path, params, &got); err != nil {
 			return err
@@ -175,7 +177,8 @@ ID that ends with / or |. For many documents, use "rookery import".`))
 func storeDocument(cmd *cobra.Command, d cli.Remote, id string, doc json.RawMessage, expected *string) (string, error) {
 	var got struct{ Results []metadata }
 	put := cli.Object{"Type": "PUT", "Id": id, "ChangeVector": expected, "Document": doc}
-	if err := d.Exchange(cmd.Context(), http.MethodPost, "/bulk_docs", nil, cli.Object{"Commands": []cli.Object{put}}, &got); err != nil || len(got.Results) == 0 {
+	if err := d.Exchange(cmd.Context(), http.MethodPost, "/bulk_docs", nil, cli.Object{"Commands": []cli.Object{put}},
+		&got); err != nil || len(got.Results) == 0 {
 		return id, err
 	}
 	return got.Results[0].ID, nil

@@ -30,17 +30,21 @@ func newAttachmentCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, meta.Attachments, "No attachments. Add one with rookery document attachment put."))
+				return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, meta.Attachments,
+					"No attachments. Add one with rookery document attachment put."))
 			}))),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/attachments",
-			cli.DatabaseCommand("get URL/DATABASE ID NAME [FILE]", "Write an attachment to a file or to standard output", cli.NonEmptyArgs(3, 4), getAttachment)),
+			cli.DatabaseCommand("get URL/DATABASE ID NAME [FILE]", "Write an attachment to a file or to standard output",
+				cli.NonEmptyArgs(3, 4), getAttachment)),
 		newAttachmentPutCommand(),
 		cli.Requires(access.WriteDatabase, "DELETE /databases/{db}/attachments",
 			cli.DatabaseCommand("delete URL/DATABASE ID NAME", "Delete an attachment", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 				if err := requireAttachment(cmd, db, args[0], args[1]); err != nil {
 					return err
 				}
-				return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/attachments", cli.Params("id", args[0], "name", args[1]), nil, nil), "Attachment %q deleted.", args[1])
+				return cli.PrintIfOK(cmd,
+					db.Exchange(cmd.Context(), http.MethodDelete, "/attachments", cli.Params("id", args[0], "name", args[1]), nil, nil),
+					"Attachment %q deleted.", args[1])
 			})),
 	)
 	return cmd

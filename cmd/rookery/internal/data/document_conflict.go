@@ -22,7 +22,8 @@ func newConflictCommand() *cobra.Command {
 	}, `To resolve them automatically, see "rookery database conflict-resolution".`)
 	cmd.AddCommand(
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/replication/conflicts",
-			cli.WithLimit(cli.DatabaseCommand("list URL/DATABASE", "List the conflicting versions of all documents", cobra.ExactArgs(1), listConflicts))),
+			cli.WithLimit(cli.DatabaseCommand("list URL/DATABASE", "List the conflicting versions of all documents",
+				cobra.ExactArgs(1), listConflicts))),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/replication/conflicts",
 			cli.DatabaseCommand("show URL/DATABASE ID", "Print the conflicting versions of a document as JSON", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 				versions, err := getConflictVersions(cmd, db, args[0])
@@ -56,7 +57,9 @@ func listConflicts(cmd *cobra.Command, db cli.Remote, _ []string) error {
 		return err
 	}
 	return cli.ShowResults(cmd, cli.ApplyLimit(cmd, got.Results, "No conflicts."), func(v *conflictingVersion) any {
-		return struct{ ID, Collection, LastModified, Deleted, ChangeVector any }{v.ID, v.Collection, cli.FormatTime(v.LastModified), v.Doc == nil, v.ChangeVector}
+		return struct{ ID, Collection, LastModified, Deleted, ChangeVector any }{
+			v.ID, v.Collection, cli.FormatTime(v.LastModified), v.Doc == nil, v.ChangeVector,
+		}
 	}, cli.FullTable)
 }
 
@@ -92,7 +95,9 @@ func newResolveCommand() *cobra.Command {
 			}
 		}
 		if doc == nil {
-			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/docs", cli.Params("id", args[0]), nil, nil), "Conflict in %q resolved: the document was deleted.", args[0])
+			return cli.PrintIfOK(cmd,
+				db.Exchange(cmd.Context(), http.MethodDelete, "/docs", cli.Params("id", args[0]), nil, nil),
+				"Conflict in %q resolved: the document was deleted.", args[0])
 		}
 		_, err = storeDocument(cmd, db, args[0], *doc, nil)
 		return cli.PrintIfOK(cmd, err, "Conflict in %q resolved.", args[0])

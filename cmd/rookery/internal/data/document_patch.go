@@ -56,7 +56,8 @@ func newDocumentPatchCommand() *cobra.Command {
 		}
 		var got patchResult
 		params := cli.Params("id", args[0], "debug", "true", "test", strconv.FormatBool(dryRun))
-		err = db.Exchange(cmd.Context(), http.MethodPatch, "/docs", params, cli.Object{"Patch": cli.Object{"Script": script, "Values": values}}, &got)
+		err = db.Exchange(cmd.Context(), http.MethodPatch, "/docs", params,
+			cli.Object{"Patch": cli.Object{"Script": script, "Values": values}}, &got)
 		switch got.printOutput(cmd); {
 		case err != nil:
 			return err
@@ -71,7 +72,8 @@ func newDocumentPatchCommand() *cobra.Command {
 	})
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "print the changed document without saving it")
 	return cli.Requires(access.WriteDatabase, "PATCH /databases/{db}/docs",
-		cli.WithLongHelp(withParameters(cmd), `SCRIPT is JavaScript: this is the document, and args has the parameters. Use @FILE for a file, or "-" for standard input.
+		cli.WithLongHelp(withParameters(cmd),
+			`SCRIPT is JavaScript: this is the document, and args has the parameters. Use @FILE for a file, or "-" for standard input.
 See docs/patching.md.`))
 }
 
@@ -81,7 +83,9 @@ type byQueryFlags struct {
 	rate                       uint32
 }
 
-func (b *byQueryFlags) command(use, short, dryRunHelp string, do func(cmd *cobra.Command, db cli.Remote, query cli.Object) error) *cobra.Command {
+func (b *byQueryFlags) command(
+	use, short, dryRunHelp string, do func(cmd *cobra.Command, db cli.Remote, query cli.Object) error,
+) *cobra.Command {
 	cmd := cli.DatabaseCommand(use+" URL/DATABASE QUERY", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 		values, err := parseParameters(cmd)
 		if err != nil {
@@ -97,7 +101,8 @@ func (b *byQueryFlags) command(use, short, dryRunHelp string, do func(cmd *cobra
 	cmd.Flags().BoolVar(&b.noWait, "no-wait", false, "print the ID of the operation, and let it run on the server")
 	cmd.Flags().BoolVar(&b.allowStale, "allow-stale", false, "do not wait for the index to include all current writes")
 	cmd.Flags().Uint32Var(&b.rate, "rate", 0, "maximum `number` of documents per second (default: no limit)")
-	return cli.WithLongHelp(cli.WithConfirmation(withParameters(cmd)), `The documents are changed in many transactions: if you interrupt the command, those that were changed stay changed. Use @FILE to
+	return cli.WithLongHelp(cli.WithConfirmation(withParameters(cmd)),
+		`The documents are changed in many transactions: if you interrupt the command, those that were changed stay changed. Use @FILE to
 read QUERY from a file, or "-" for standard input.`)
 }
 
@@ -139,7 +144,8 @@ func newPatchByQueryCommand() *cobra.Command {
 				return preview.TotalResults, err
 			}
 			if !b.dryRun {
-				return b.run(cmd, cli.Operation{Name: "patch", Remote: db, Method: http.MethodPatch, Body: cli.Object{"Query": query}}, runPreview, "patched")
+				return b.run(cmd, cli.Operation{Name: "patch", Remote: db, Method: http.MethodPatch, Body: cli.Object{"Query": query}},
+					runPreview, "patched")
 			}
 			if _, err := runPreview(); err != nil {
 				return err
@@ -158,7 +164,10 @@ func newDeleteByQueryCommand() *cobra.Command {
 		b.command("delete-by-query", "Delete all documents that match a query", "count the matches without deleting them", func(cmd *cobra.Command, db cli.Remote, query cli.Object) error {
 			count := func() (int64, error) {
 				var got struct{ TotalResults int64 }
-				countQuery := cli.Object{"Query": query["Query"], "QueryParameters": query["QueryParameters"], "PageSize": 0, "WaitForNonStaleResults": !b.allowStale}
+				countQuery := cli.Object{
+					"Query": query["Query"], "QueryParameters": query["QueryParameters"], "PageSize": 0,
+					"WaitForNonStaleResults": !b.allowStale,
+				}
 				err := db.Exchange(cmd.Context(), http.MethodPost, "/queries", cli.Params("metadataOnly", "true"), countQuery, &got)
 				return got.TotalResults, err
 			}

@@ -24,7 +24,8 @@ func newTimeSeriesCommand() *cobra.Command {
 	}, `For retention and rollups, see "rookery database time-series".`)
 	cmd.AddCommand(
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/timeseries/stats",
-			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE ID", "List the time series of a document", cli.NonEmptyArgs(2, 2), listTimeSeries))),
+			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE ID", "List the time series of a document",
+				cli.NonEmptyArgs(2, 2), listTimeSeries))),
 		newEntriesCommand(),
 		newAppendCommand(),
 		newEntriesDeleteCommand(),
@@ -54,12 +55,15 @@ func listTimeSeries(cmd *cobra.Command, db cli.Remote, args []string) error {
 
 // getTimeSeriesEntries returns the first page of the entries in r, and the total number of entries
 // in r.
-func getTimeSeriesEntries(cmd *cobra.Command, d cli.Remote, id, name string, r *timeRange, pageSize string) ([]json.RawMessage, int64, error) {
+func getTimeSeriesEntries(
+	cmd *cobra.Command, d cli.Remote, id, name string, r *timeRange, pageSize string,
+) ([]json.RawMessage, int64, error) {
 	var got struct {
 		Entries      []json.RawMessage
 		TotalResults int64
 	}
-	err := d.Get(cmd.Context(), "/timeseries", cli.Params("docId", id, "name", name, "from", r.From.String(), "to", r.To.String(), "pageSize", pageSize), &got)
+	err := d.Get(cmd.Context(), "/timeseries",
+		cli.Params("docId", id, "name", name, "from", r.From.String(), "to", r.To.String(), "pageSize", pageSize), &got)
 	return got.Entries, got.TotalResults, cli.ReplaceNotFound(err, "time series %q of document %q does not exist", name, id)
 }
 
@@ -97,7 +101,10 @@ func newAppendCommand() *cobra.Command {
 		if strings.HasPrefix(strings.ToUpper(args[1]), "INC:") {
 			verb = "Increments"
 		}
-		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPost, "/timeseries", cli.Params("docId", args[0]), cli.Object{"Name": args[1], verb: []cli.Object{entry}}, nil), "Entry saved.")
+		return cli.PrintIfOK(cmd,
+			db.Exchange(cmd.Context(), http.MethodPost, "/timeseries", cli.Params("docId", args[0]),
+				cli.Object{"Name": args[1], verb: []cli.Object{entry}}, nil),
+			"Entry saved.")
 	})
 	cmd.Flags().Var(&at, "time", "time of the entry, "+cli.TimeFlagHelp+" (default: now)")
 	cmd.Flags().StringVar(&tag, "tag", "", "tag of the entry")
@@ -117,6 +124,8 @@ func newEntriesDeleteCommand() *cobra.Command {
 				return err
 			}
 			body := cli.Object{"Name": args[1], "Deletes": []*timeRange{&r}}
-			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPost, "/timeseries", cli.Params("docId", args[0]), body, nil), "Entries deleted: %d.", count)
+			return cli.PrintIfOK(cmd,
+				db.Exchange(cmd.Context(), http.MethodPost, "/timeseries", cli.Params("docId", args[0]), body, nil),
+				"Entries deleted: %d.", count)
 		}))))
 }

@@ -57,7 +57,8 @@ or Google Sheets: codes keep their leading zeros, and no text runs as a formula.
 	cmd.Flags().StringVar(&flags.compression, "compression", "", "none, gzip or zstd")
 	cmd.Flags().StringVar(&flags.columns, "columns", "", "CSV columns, comma-separated, e.g. @id,Name,Address.City (default: all)")
 	cmd.Flags().BoolVar(&flags.spreadsheet, "spreadsheet", false, "write CSV for Excel and other spreadsheets")
-	cmd.Flags().StringVar(&flags.delimiter, "delimiter", "", `CSV delimiter: one character, or "tab" (default: ",", or ";" with --decimal ",")`)
+	cmd.Flags().StringVar(&flags.delimiter, "delimiter", "",
+		`CSV delimiter: one character, or "tab" (default: ",", or ";" with --decimal ",")`)
 	cmd.Flags().StringVar(&flags.decimal, "decimal", "", `decimal separator for --spreadsheet, "." or ","`)
 	return cli.Requires(access.ReadDatabase, "POST /databases/{db}/smuggler/export", cmd)
 }

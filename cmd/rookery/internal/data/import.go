@@ -38,7 +38,9 @@ var importParameters = []struct {
 	{name: "collection", usage: "collection for documents without one"},
 	{name: "id", usage: "field to use as the document ID when a document has none"},
 	{name: "idPrefix", usage: "prefix for IDs that are generated, or taken from --id or from another database"},
-	{name: "from", usage: "database that wrote the file: mongodb, couchdb, dynamodb, elasticsearch, postgresql, postgresql-copy, ravendb, or json to convert nothing (default: detected)"},
+	{
+		name: "from", usage: "database that wrote the file: mongodb, couchdb, dynamodb, elasticsearch, postgresql, postgresql-copy, ravendb, or json to convert nothing (default: detected)",
+	},
 	{name: "path", usage: "property that holds the array of documents, e.g. data or hits.hits"},
 	{name: "key", usage: "property that is part of the ID, e.g. DynamoDB's partition key; can be repeated", repeated: true},
 	{name: "encoding", usage: "text encoding, e.g. utf-8, utf-16 or windows-1252 (default: detected)"},
@@ -47,7 +49,10 @@ var importParameters = []struct {
 	{name: "decimal", usage: `decimal separator of formatted numbers in CSV, "." or ",", e.g. "," for 1.234,50`},
 	{name: "dateOrder", usage: "order of day and month in CSV dates such as 01/02/2024: dmy or mdy"},
 	{name: "null", usage: "CSV cell that stands for null, e.g. NULL"},
-	{name: "column", usage: "type of a CSV column, as `HEADER=TYPE`: text, number, boolean, date, json, array, mixed or skip; can be repeated", repeated: true},
+	{
+		name: "column", usage: "type of a CSV column, as `HEADER=TYPE`: text, number, boolean, date, json, array, mixed or skip; can be repeated",
+		repeated: true,
+	},
 	{name: "rename", usage: "field name for a CSV column, as `HEADER=NAME`; can be repeated", repeated: true},
 }
 
@@ -93,7 +98,8 @@ with --source for the same effect.`,
 	set.StringVar(&flags.resume, "resume", "", "resume a stopped import of the first FILE from this marker")
 	set.StringVar(&flags.source, "source", "", "name from which the IDs of rows without one are derived (default: the name of FILE)")
 	set.BoolVar(&flags.newIDs, "new-ids", false, "generate new IDs for rows without one, so that each run adds them again")
-	set.BoolVar(&flags.singlePass, "single-pass", false, "detect the types of CSV columns from the first rows, without reading the whole file first")
+	set.BoolVar(&flags.singlePass, "single-pass", false,
+		"detect the types of CSV columns from the first rows, without reading the whole file first")
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/smuggler/import", cmd)
 }
 

@@ -73,7 +73,10 @@ func printCounts(w io.Writer, r *importReport, writtenLabel string) {
 		}
 		for i, count := range []int64{c.WrittenCount - notNew, r.UnchangedCount, r.ReplacedCount, r.DuplicateCount} {
 			if count > 0 || i == 0 {
-				fmt.Fprintf(w, "%31d %s\n", count, [...]string{"new", "already there, unchanged", "in place of an existing document", "with an ID that is earlier in the file"}[i])
+				fmt.Fprintf(w, "%31d %s\n", count,
+					[...]string{
+						"new", "already there, unchanged", "in place of an existing document", "with an ID that is earlier in the file",
+					}[i])
 			}
 		}
 	}
@@ -112,7 +115,9 @@ func appendFlagHints(message string) string {
 	return cli.OneLine(message)
 }
 
-var formatTitles = map[string]string{"dump": "dump", "lines": "JSON Lines", "array": "JSON array", "document": "one JSON document", "csv": "CSV"}
+var formatTitles = map[string]string{
+	"dump": "dump", "lines": "JSON Lines", "array": "JSON array", "document": "one JSON document", "csv": "CSV",
+}
 
 // printDryRun prints how a file would be imported, and the flag that changes each setting.
 func printDryRun(w io.Writer, file importFile, r *importReport) {
@@ -142,7 +147,8 @@ func printDryRun(w io.Writer, file importFile, r *importReport) {
 			if i := slices.IndexFunc(file.retyped, func(other dump.Column) bool { return other.Header == c.Header }); i >= 0 {
 				c.Reason = retypedReason(file.retyped[i])
 			}
-			fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%s\n", cli.OneLine(c.Header), cli.OneLine(c.Name), c.Type, c.Empty, cli.Truncate(cli.OneLine(strings.Join(c.Samples, " | "))), cli.OneLine(c.Reason))
+			fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%s\n", cli.OneLine(c.Header), cli.OneLine(c.Name), c.Type, c.Empty,
+				cli.Truncate(cli.OneLine(strings.Join(c.Samples, " | "))), cli.OneLine(c.Reason))
 		}
 		fmt.Fprintln(table, "Change a column with --column HEADER=TYPE (text, number, boolean, date, json, array, mixed, skip) or --rename HEADER=NAME.")
 	}

@@ -132,7 +132,8 @@ func (r *importRun) write(ctx context.Context, file importFile, remaining []impo
 		return nil
 	case responded && remoteErr.Import != nil:
 		printImportReport(w, file, remoteErr.Import)
-		if remoteErr.StatusCode < http.StatusInternalServerError && remoteErr.Import.Mark == (dump.Mark{}).String() && remoteErr.Import.ProblemCount == 0 {
+		if remoteErr.StatusCode < http.StatusInternalServerError && remoteErr.Import.Mark == (dump.Mark{}).String() &&
+			remoteErr.Import.ProblemCount == 0 {
 			// Print no resume hint, because the same command would fail again.
 			fmt.Fprintf(w, "%s: nothing was written\n", file.name)
 		} else {
@@ -200,7 +201,8 @@ func (r *importRun) dryRun(ctx context.Context, file importFile, content io.Read
 		printDryRun(r.cmd.OutOrStdout(), file, report)
 	}
 	if err == nil && report.ProblemCount > int64(r.flags.errorsMax) {
-		err = fmt.Errorf("the import would stop at an invalid item: correct the file, or skip them all with --errors %d", report.ProblemCount)
+		err = fmt.Errorf("the import would stop at an invalid item: correct the file, or skip them all with --errors %d",
+			report.ProblemCount)
 	}
 	return simplifyConnectionError(err)
 }

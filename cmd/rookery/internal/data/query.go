@@ -202,7 +202,8 @@ func (qr *queryRunner) printSummary(got *queryResponse) {
 	if got.IsStale {
 		stale = " (stale: recent writes are not indexed yet)"
 	}
-	fmt.Fprintf(qr.notes, "%d of %d results in %d ms from %s%s\n", len(got.Results), got.TotalResults, got.DurationInMs, got.IndexName, stale)
+	fmt.Fprintf(qr.notes, "%d of %d results in %d ms from %s%s\n", len(got.Results), got.TotalResults, got.DurationInMs,
+		got.IndexName, stale)
 	if len(got.Includes) > 0 {
 		fmt.Fprintf(qr.notes, "%d documents included\n", len(got.Includes))
 	}

@@ -24,7 +24,8 @@ func TestQuery_PrintsResultsInEachFormat(t *testing.T) {
 	}
 	heavy := "from Herons where Weight > $least order by Name"
 	f("id(),Name,Weight,Seen\nherons/1,Ash,1.5,\"[\"\"Bern\"\"]\"\nherons/2,\"Birch, the younger\",2,\n", heavy, "-p", "least=1", "-o", "csv")
-	f("id()      Name                Weight  Seen\nherons/1  Ash                 1.5     [\"Bern\"]\nherons/2  Birch, the younger  2       \n", heavy, "-p", "least=1", "-o", "table")
+	f("id()      Name                Weight  Seen\nherons/1  Ash                 1.5     [\"Bern\"]\nherons/2  Birch, the younger  2       \n",
+		heavy, "-p", "least=1", "-o", "table")
 	f("", heavy, "-p", "least=5", "-o", "table")
 	f("", heavy, "-p", "least=5", "-o", "csv")
 	f("\ufeff'@id,'@collection,Name\r\nherons/3,Herons,Cedar\r\n", "from Herons where Name = 'Cedar' select Name", "-o", "spreadsheet")
@@ -120,7 +121,8 @@ func TestComplete(t *testing.T) {
 	f("from Orders where ship", "ShipTo", "ShipTo.City")
 	f("from Orders where ShipTo.c", "ShipTo.City")
 	f("from 'Orders' order by fr", "Freight", "from", "from index")
-	f("from Orders where s", "ShipTo", "ShipTo.City", "select", "score()", "search(", "spatial.circle(", "spatial.distance(", "spatial.within(", "startsWith(", "suggest(", "sum(")
+	f("from Orders where s", "ShipTo", "ShipTo.City", "select", "score()", "search(", "spatial.circle(",
+		"spatial.distance(", "spatial.within(", "startsWith(", "suggest(", "sum(")
 	f("from Orders as o where o.fr", "o.Freight")
 	f(".schema ot", "Others")
 }

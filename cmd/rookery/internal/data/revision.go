@@ -30,7 +30,8 @@ func newRevisionCommand() *cobra.Command {
 	}
 	cmd.AddCommand(
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/revisions",
-			cli.WithLimit(cli.DatabaseCommand("list URL/DATABASE ID", "List the revisions of a document, newest first", cli.NonEmptyArgs(2, 2), listRevisions))),
+			cli.WithLimit(cli.DatabaseCommand("list URL/DATABASE ID", "List the revisions of a document, newest first",
+				cli.NonEmptyArgs(2, 2), listRevisions))),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/revisions",
 			cli.WithLongHelp(cli.DatabaseCommand("get URL/DATABASE ID REVISION", "Print a revision as JSON", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 				text, _, err := getRevision(cmd, db, args[0], args[1])
@@ -40,10 +41,12 @@ func newRevisionCommand() *cobra.Command {
 				return cli.PrintJSON(cmd, text)
 			}), revisionHelp)),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/revisions/revert/docs",
-			cli.WithLongHelp(cli.DatabaseCommand("restore URL/DATABASE ID REVISION", "Make a revision the current version of its document", cli.NonEmptyArgs(3, 3), restoreRevision),
+			cli.WithLongHelp(cli.DatabaseCommand("restore URL/DATABASE ID REVISION",
+				"Make a revision the current version of its document", cli.NonEmptyArgs(3, 3), restoreRevision),
 				revisionHelp+"\nThis also brings back a deleted document, with its attachments and counters. The replaced version stays as a revision.")),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/revisions/bin",
-			cli.WithLimit(cli.DatabaseCommand("bin URL/DATABASE", "List deleted documents that still have revisions", cobra.ExactArgs(1), listRevisionsBin))),
+			cli.WithLimit(cli.DatabaseCommand("bin URL/DATABASE", "List deleted documents that still have revisions",
+				cobra.ExactArgs(1), listRevisionsBin))),
 		newRevisionConfigureCommand(),
 		newRevertCommand(),
 		newEnforceCommand(),
@@ -58,14 +61,16 @@ func (m *metadata) isDelete() bool { return strings.Contains(m.Flags, "DeleteRev
 
 func listRevisions(cmd *cobra.Command, db cli.Remote, args []string) error {
 	var got struct{ Results []metadataEnvelope }
-	if err := db.Get(cmd.Context(), "/revisions", cli.Params("id", args[0], "metadataOnly", "true", "pageSize", cli.PageSize(cmd)), &got); err != nil {
+	if err := db.Get(cmd.Context(), "/revisions",
+		cli.Params("id", args[0], "metadataOnly", "true", "pageSize", cli.PageSize(cmd)), &got); err != nil {
 		return err
 	}
 	rows := make([]struct{ Number, LastModified, Deleted, ChangeVector any }, len(got.Results))
 	for i, r := range got.Results {
 		rows[i].Number, rows[i].LastModified, rows[i].Deleted, rows[i].ChangeVector = i+1, r.Metadata.LastModified, r.Metadata.isDelete(), r.Metadata.ChangeVector
 	}
-	return cli.ShowAll(cmd, cli.ApplyLimit(cmd, rows, "No revisions. Check the ID, or turn revisions on with rookery revision configure --enable."))
+	return cli.ShowAll(cmd, cli.ApplyLimit(cmd, rows,
+		"No revisions. Check the ID, or turn revisions on with rookery revision configure --enable."))
 }
 
 func listRevisionsBin(cmd *cobra.Command, db cli.Remote, _ []string) error {
@@ -92,7 +97,8 @@ func getRevision(cmd *cobra.Command, d cli.Remote, id, revision string) (json.Ra
 	var got struct{ Results []json.RawMessage }
 	var envelope metadataEnvelope
 	err := d.Get(cmd.Context(), "/revisions", params, &got)
-	if err == nil && len(got.Results) > 0 && json.Unmarshal(got.Results[0], &envelope) == nil && strings.EqualFold(envelope.Metadata.ID, id) {
+	if err == nil && len(got.Results) > 0 && json.Unmarshal(got.Results[0], &envelope) == nil &&
+		strings.EqualFold(envelope.Metadata.ID, id) {
 		return got.Results[0], envelope.Metadata, nil
 	}
 	missing := fmt.Errorf("document %q has no revision %s: 'rookery revision list' shows them", id, revision)
@@ -107,7 +113,8 @@ func restoreRevision(cmd *cobra.Command, db cli.Remote, args []string) error {
 	if meta.isDelete() {
 		return fmt.Errorf("revision %s is the deletion of %q: restore the next one in 'rookery revision list'", args[1], meta.ID)
 	}
-	err = db.Exchange(cmd.Context(), http.MethodPost, "/revisions/revert/docs", nil, cli.Object{"IdToChangeVector": cli.Object{meta.ID: meta.ChangeVector}}, nil)
+	err = db.Exchange(cmd.Context(), http.MethodPost, "/revisions/revert/docs", nil,
+		cli.Object{"IdToChangeVector": cli.Object{meta.ID: meta.ChangeVector}}, nil)
 	return cli.PrintIfOK(cmd, err, "Document %q restored to its version of %s.", meta.ID, meta.LastModified)
 }
 
@@ -164,11 +171,14 @@ func newRevertCommand() *cobra.Command {
 	var at cli.TimeFlag
 	var collections []string
 	cmd := cli.DatabaseCommand("revert URL/DATABASE", "Revert all documents that have revisions to a point in time", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-		if err := cli.Confirm(cmd, "revert %s of %q to %s, and delete documents that were created later", cmp.Or(strings.Join(collections, ", "), "all collections"), db.Name, cli.FormatTime(at.Time)); err != nil {
+		if err := cli.Confirm(cmd, "revert %s of %q to %s, and delete documents that were created later",
+			cmp.Or(strings.Join(collections, ", "), "all collections"), db.Name, cli.FormatTime(at.Time)); err != nil {
 			return err
 		}
 		var result struct{ RevertedDocuments int64 }
-		err := cli.Operation{Name: "revert", Remote: db, Path: "/revisions/revert", Body: cli.Object{"Time": &at, "Collections": collections}}.Run(cmd, &result)
+		err := cli.Operation{
+			Name: "revert", Remote: db, Path: "/revisions/revert", Body: cli.Object{"Time": &at, "Collections": collections},
+		}.Run(cmd, &result)
 		return cli.PrintIfOK(cmd, err, "Documents reverted: %d.", result.RevertedDocuments)
 	})
 	cmd.Flags().Var(&at, "time", "the point in time, "+cli.TimeFlagHelp)
@@ -180,11 +190,15 @@ func newRevertCommand() *cobra.Command {
 func newEnforceCommand() *cobra.Command {
 	var collections []string
 	cmd := cli.DatabaseCommand("enforce URL/DATABASE", "Delete all revisions beyond the configured limits now", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-		if err := cli.Confirm(cmd, "delete the revisions in %s of %q that exceed the limits, and all in collections without a configuration", cmp.Or(strings.Join(collections, ", "), "all collections"), db.Name); err != nil {
+		if err := cli.Confirm(cmd,
+			"delete the revisions in %s of %q that exceed the limits, and all in collections without a configuration",
+			cmp.Or(strings.Join(collections, ", "), "all collections"), db.Name); err != nil {
 			return err
 		}
 		var result struct{ RemovedRevisions int64 }
-		err := cli.Operation{Name: "cleanup", Remote: db, Path: "/admin/revisions/config/enforce", Body: cli.Object{"Collections": collections}}.Run(cmd, &result)
+		err := cli.Operation{
+			Name: "cleanup", Remote: db, Path: "/admin/revisions/config/enforce", Body: cli.Object{"Collections": collections},
+		}.Run(cmd, &result)
 		return cli.PrintIfOK(cmd, err, "Revisions deleted: %d.", result.RemovedRevisions)
 	})
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/revisions/config/enforce",
@@ -199,7 +213,8 @@ func newRevisionDeleteCommand() *cobra.Command {
 				return err
 			}
 			var result struct{ TotalDeletes int64 }
-			err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/revisions", nil, cli.Object{"DocumentIds": ids, "From": &r.From, "To": &r.To}, &result)
+			err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/revisions", nil,
+				cli.Object{"DocumentIds": ids, "From": &r.From, "To": &r.To}, &result)
 			return cli.PrintIfOK(cmd, err, "Revisions deleted: %d.", result.TotalDeletes)
 		}))))
 }

@@ -149,7 +149,8 @@ func (s *collectionSchema) print(out io.Writer) error {
 		for _, text := range f.Samples {
 			examples = append(examples, string(text))
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", cli.OneLine(f.Path), strings.Join(types, ", "), formatPercent(f.Count, s.Sampled), cli.Truncate(cli.OneLine(strings.Join(examples, ", "))))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", cli.OneLine(f.Path), strings.Join(types, ", "),
+			formatPercent(f.Count, s.Sampled), cli.Truncate(cli.OneLine(strings.Join(examples, ", "))))
 	}
 	err := table.Flush()
 	if s.Truncated {

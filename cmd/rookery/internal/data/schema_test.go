@@ -13,7 +13,8 @@ func TestSchema_ShowsFieldsAndQueriesShowHints(t *testing.T) {
 	f := func(wantOut, wantNotes, wantErr, in string, args ...string) {
 		t.Helper()
 		out, notes, err := program.Run(t, in, args...)
-		if !strings.Contains(out, wantOut) || !strings.Contains(notes, wantNotes) || (err == nil) != (wantErr == "") || err != nil && !strings.Contains(err.Error(), wantErr) {
+		if !strings.Contains(out, wantOut) || !strings.Contains(notes, wantNotes) || (err == nil) != (wantErr == "") ||
+			err != nil && !strings.Contains(err.Error(), wantErr) {
 			t.Errorf("%q: %v\n%s\n%s", args, err, out, notes)
 		}
 		if strings.Contains(out, "hint") {

@@ -42,7 +42,9 @@ type clientStats struct {
 }
 
 func (s clientStats) String() string {
-	return fmt.Sprintf("the client has written %d documents with %s, and waited %d ms at most", s.written, cmp.Or(map[int]string{0: "no errors", 1: "1 error"}[s.errors], fmt.Sprint(s.errors, " errors")), s.longestWait.Milliseconds())
+	return fmt.Sprintf("the client has written %d documents with %s, and waited %d ms at most", s.written,
+		cmp.Or(map[int]string{0: "no errors", 1: "1 error"}[s.errors], fmt.Sprint(s.errors, " errors")),
+		s.longestWait.Milliseconds())
 }
 
 func (c *demoClient) snapshot() clientStats {

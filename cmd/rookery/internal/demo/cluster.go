@@ -35,7 +35,8 @@ const (
 // shortTimeouts are settings that make the observer act within seconds, where a real cluster waits
 // for minutes.
 var shortTimeouts = []string{
-	"--Cluster.ReceiveFromWorkerTimeoutInMs=3000", "--Cluster.StatsStabilizationTimeInSec=1", "--Cluster.TimeBeforeRotatingPreferredNodeInSec=3",
+	"--Cluster.ReceiveFromWorkerTimeoutInMs=3000", "--Cluster.StatsStabilizationTimeInSec=1",
+	"--Cluster.TimeBeforeRotatingPreferredNodeInSec=3",
 	"--Cluster.TimeBeforeMovingToRehabInSec=8", "--Cluster.TimeBeforeAddingReplicaInSec=15",
 }
 
@@ -98,7 +99,11 @@ func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) err
 	}
 	for i := range n {
 		tag := string(rune('A' + i))
-		cfg, _, err := config.Parse(slices.Concat([]string{launch.ServerURLSetting(freeAddress(nextAddress(base, i))), "--DataDir=" + filepath.Join(dir, tag)}, shortTimeouts, joinSettings), nil, os.ReadFile)
+		cfg, _, err := config.Parse(slices.Concat([]string{
+			launch.ServerURLSetting(freeAddress(nextAddress(base, i))), "--DataDir=" + filepath.Join(dir, tag),
+		},
+			shortTimeouts, joinSettings),
+			nil, os.ReadFile)
 		if err != nil {
 			return err
 		}
@@ -162,7 +167,8 @@ func (d *clusterDemo) adminCertFile() string {
 func (d *clusterDemo) createDatabases(ctx context.Context, startTime time.Time) error {
 	first, n := d.nodes[0].url, len(d.nodes)
 	record := fmt.Sprintf(`{"DatabaseName":%q}`, demoDatabase)
-	if _, err := cli.Call(ctx, http.MethodPut, fmt.Sprintf("%s/admin/databases?name=%s&replicationFactor=%d", first, demoDatabase, n), record); err != nil {
+	if _, err := cli.Call(ctx, http.MethodPut,
+		fmt.Sprintf("%s/admin/databases?name=%s&replicationFactor=%d", first, demoDatabase, n), record); err != nil {
 		return err
 	}
 	if _, err := cli.Call(ctx, http.MethodPost, first+"/databases/"+demoDatabase+"/studio/sample-data", ""); err != nil {
@@ -178,12 +184,14 @@ func (d *clusterDemo) createDatabases(ctx context.Context, startTime time.Time) 
 		fmt.Fprintf(d.out, "  %s  %s/studio/#/db/%s/documents\n", node.tag, node.url, demoDatabase)
 	}
 	if n > sessionsReplicas {
-		fmt.Fprintf(d.out, "\nThe database %s is on nodes A and B only, and the cluster replaces a replica that it loses. One of its documents expires each second.\n", sessionsDatabase)
+		fmt.Fprintf(d.out, "\nThe database %s is on nodes A and B only, and the cluster replaces a replica that it loses. One of its documents expires each second.\n",
+			sessionsDatabase)
 	}
 	fmt.Fprintf(d.out, "\nNodes and replication: %s/studio/#/cluster\n", first)
 	if pfx := d.adminCertFile(); pfx != "" {
 		ca := filepath.Join(filepath.Dir(pfx), security.AuthoritiesFile)
-		fmt.Fprintf(d.out, "\nFor the Studio, import %s into your browser, and trust %s. For commands:\n\n  export ROOKERY_CERT=%[1]s\n  %[3]s cluster status %s\n", pfx, ca, os.Args[0], first)
+		fmt.Fprintf(d.out, "\nFor the Studio, import %s into your browser, and trust %s. For commands:\n\n  export ROOKERY_CERT=%[1]s\n  %[3]s cluster status %s\n",
+			pfx, ca, os.Args[0], first)
 	}
 	return nil
 }

@@ -51,7 +51,8 @@ func (d *clusterDemo) runConsole(ctx context.Context, in io.Reader) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(d.out, "\nA Go client writes a document every %d ms. It reports each error, and when it has to wait or to use another node.\n\n%s\n\n", writeInterval.Milliseconds(), consoleHelp)
+	fmt.Fprintf(d.out, "\nA Go client writes a document every %d ms. It reports each error, and when it has to wait or to use another node.\n\n%s\n\n",
+		writeInterval.Milliseconds(), consoleHelp)
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() { d.writeLoop(ctx, store) })
@@ -263,7 +264,8 @@ func changeBallast(ctx context.Context, node *demoNode, command string, from, to
 	for i := from; i < to; i++ {
 		commands = append(commands, fmt.Sprintf(`{"Id":"ballast/%s/%d",%s}`, node.tag, i, command))
 	}
-	_, err := cli.Call(ctx, http.MethodPost, node.url+"/databases/"+demoDatabase+"/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+`]}`)
+	_, err := cli.Call(ctx, http.MethodPost, node.url+"/databases/"+demoDatabase+"/bulk_docs",
+		`{"Commands":[`+strings.Join(commands, ",")+`]}`)
 	return err
 }
 

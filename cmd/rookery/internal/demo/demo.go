@@ -46,7 +46,8 @@ func NewCommand() *cobra.Command {
 	cmd.Flags().StringVar(&address, "url", "http://127.0.0.1:8080", "address to listen on; falls back to a free port if it is in use")
 	cmd.Flags().BoolVar(&once, "once", false, "exit after the example queries")
 	cmd.Flags().BoolVar(&secure, "secure", false, "use TLS and authentication; the nodes join with a token")
-	cmd.Flags().IntVar(&nodes, "nodes", 1, "number of nodes; with 2 to 7 they form a cluster, and commands on standard input kill, pause and cut them off, or break their disks")
+	cmd.Flags().IntVar(&nodes, "nodes", 1,
+		"number of nodes; with 2 to 7 they form a cluster, and commands on standard input kill, pause and cut them off, or break their disks")
 	return cli.UsesFiles(cmd)
 }
 

@@ -35,11 +35,15 @@ func createSessions(ctx context.Context, base string) error {
 	puts := make([]string, sessionsDocuments)
 	for i := range puts {
 		expires := time.Now().Add(time.Duration(i+1) * time.Second).UTC().Format(time.RFC3339)
-		puts[i] = fmt.Sprintf(`{"Type":"PUT","Id":"sessions/%d","Document":{"@metadata":{"@collection":"Sessions","@expires":%q}}}`, i+1, expires)
+		puts[i] = fmt.Sprintf(`{"Type":"PUT","Id":"sessions/%d","Document":{"@metadata":{"@collection":"Sessions","@expires":%q}}}`,
+			i+1, expires)
 	}
 	dbPath := "/databases/" + sessionsDatabase
 	for _, r := range [][3]string{
-		{http.MethodPut, "/admin/databases?name=" + sessionsDatabase, fmt.Sprintf(`{"DatabaseName":%q,"Topology":{"Members":["A","B"]}}`, sessionsDatabase)},
+		{
+			http.MethodPut, "/admin/databases?name=" + sessionsDatabase,
+			fmt.Sprintf(`{"DatabaseName":%q,"Topology":{"Members":["A","B"]}}`, sessionsDatabase),
+		},
 		{http.MethodPost, "/admin/databases/dynamic-node-distribution?enabled=true&name=" + sessionsDatabase},
 		{http.MethodPost, dbPath + "/bulk_docs", `{"Commands":[` + strings.Join(puts, ",") + `]}`},
 		{http.MethodPost, dbPath + "/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":1}`},

@@ -28,7 +28,10 @@ type Stopper struct {
 
 // NewStopper starts to watch for signals and to read stdin. The caller must call Close.
 func NewStopper(cfg config.Config, stdin io.Reader) *Stopper {
-	s := &Stopper{signals: make(chan os.Signal, 1), stdinShutdown: watchStdin(stdin), stopRequests: make(chan struct{}, 1), parentPID: cfg.ParentProcessID}
+	s := &Stopper{
+		signals: make(chan os.Signal, 1), stdinShutdown: watchStdin(stdin), stopRequests: make(chan struct{}, 1),
+		parentPID: cfg.ParentProcessID,
+	}
 	signal.Notify(s.signals, os.Interrupt, syscall.SIGTERM)
 	return s
 }

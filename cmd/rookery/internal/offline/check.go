@@ -96,7 +96,9 @@ func checkEnvironment(out io.Writer, fsys vfs.FS, env *storage.Env, dir string) 
 		for problem := range storage.Check(tx) {
 			report(problem)
 		}
-		store := bundle.New(bundle.Options{NodeTag: "A", DatabaseID: placeholderDatabaseID, Now: time.Now, Rand: node.NewRand(), Compression: compressor})
+		store := bundle.New(bundle.Options{
+			NodeTag: "A", DatabaseID: placeholderDatabaseID, Now: time.Now, Rand: node.NewRand(), Compression: compressor,
+		})
 		for _, problems := range []iter.Seq[error]{store.Check(tx), index.CheckContents(tx), cluster.Check(env)} {
 			reportAll(problems, report)
 		}
@@ -167,7 +169,8 @@ func visitEnvironments(fsys vfs.FS, dirs []string, fn func(env *storage.Env, nam
 		env, err := openReadOnly(fsys, d)
 		if err != nil {
 			if storage.IsInvalidJournal(err) {
-				err = fmt.Errorf("%w; set Storage.Dangerous.IgnoreInvalidJournalErrors=true to open it without the data after the damage", err)
+				err = fmt.Errorf("%w; set Storage.Dangerous.IgnoreInvalidJournalErrors=true to open it without the data after the damage",
+					err)
 			}
 			failures = append(failures, fmt.Errorf("open %s: %w", d, err))
 			continue

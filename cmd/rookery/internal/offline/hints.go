@@ -50,7 +50,8 @@ func AddHints(cmd *cobra.Command) {
 		if !isInUse(err) || len(args) == 0 || cli.ExitCode(err) != cli.ExitFailure {
 			return err
 		}
-		return errors.Join(withoutInUseErrors(err), fmt.Errorf("a running server, or another command, uses %s: stop it, and run this command again.\n%s", args[0], hint))
+		return errors.Join(withoutInUseErrors(err),
+			fmt.Errorf("a running server, or another command, uses %s: stop it, and run this command again.\n%s", args[0], hint))
 	}
 }
 

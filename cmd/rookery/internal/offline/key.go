@@ -151,7 +151,8 @@ func rotateMasterKey(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation
 	}
 	n, err := k.AddMasterKey(cmd.Context(), &next)
 	if err == nil {
-		fmt.Fprintf(out, "%d keys are protected by both master keys; update the master key in your settings, then run rookery key rotate --finish\n", n)
+		fmt.Fprintf(out, "%d keys are protected by both master keys; update the master key in your settings, then run rookery key rotate --finish\n",
+			n)
 	}
 	return err
 }

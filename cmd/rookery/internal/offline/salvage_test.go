@@ -25,7 +25,8 @@ func TestSalvage_ContinuesAfterDatabaseWithAnotherKey(t *testing.T) {
 	fill := func(name string, key *[salvage.KeyBytes]byte) {
 		t.Helper()
 		o := database.Options{
-			Name: name, Dir: "data/Databases/" + name, FS: disk, NodeTag: "A", DatabaseID: placeholderDatabaseID, Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
+			Name: name, Dir: "data/Databases/" + name, FS: disk, NodeTag: "A", DatabaseID: placeholderDatabaseID,
+			Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
 		}
 		if key != nil {
 			sealed, err := secret.Seal(key, crand.Reader, secret.Options{})

@@ -53,7 +53,8 @@ func newBackupCommand() *cobra.Command {
 			newBackupToggleCommand("disable", "Disable a schedule", true)),
 		cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks",
 			newScheduleActionCommand("delete", "Delete a schedule, and keep its files", func(cmd *cobra.Command, db cli.Remote, id string) error {
-				if err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", url.Values{"id": {id}, "type": {"Backup"}}, nil, nil); err != nil {
+				if err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks",
+					url.Values{"id": {id}, "type": {"Backup"}}, nil, nil); err != nil {
 					return err
 				}
 				_, err := fmt.Fprintln(cmd.OutOrStdout(), "Schedule deleted. Its files stay in the targets.")
@@ -102,7 +103,8 @@ func runBackup(cmd *cobra.Command, o cli.Operation) error {
 		return err
 	}
 	out := cmd.OutOrStdout()
-	fmt.Fprintf(out, "%s backup of %s written and verified in %v:\n", result.Kind, o.Remote.Name, time.Duration(result.DurationInMs)*time.Millisecond)
+	fmt.Fprintf(out, "%s backup of %s written and verified in %v:\n", result.Kind, o.Remote.Name,
+		time.Duration(result.DurationInMs)*time.Millisecond)
 	for _, t := range result.Targets {
 		fmt.Fprintf(out, "  %s/%s\n", cli.OneLine(t.Location), cli.OneLine(t.Folder))
 	}
@@ -128,7 +130,9 @@ func (d *drillResult) report(out io.Writer) error {
 
 func runDrill(cmd *cobra.Command, db cli.Remote, id string) error {
 	var drill drillResult
-	if err := (cli.Operation{Name: "restore drill", Remote: db, Path: "/admin/backups/drill", Params: url.Values{"taskId": {id}}}).Run(cmd, &drill); err != nil {
+	if err := (cli.Operation{
+		Name: "restore drill", Remote: db, Path: "/admin/backups/drill", Params: url.Values{"taskId": {id}},
+	}).Run(cmd, &drill); err != nil {
 		return err
 	}
 	return drill.report(cmd.OutOrStdout())
@@ -136,7 +140,9 @@ func runDrill(cmd *cobra.Command, db cli.Remote, id string) error {
 
 func runVerify(cmd *cobra.Command, db cli.Remote, id string) error {
 	var verified struct{ Files, Bytes int64 } // A damaged file makes the operation fail.
-	if err := (cli.Operation{Name: "verification", Remote: db, Path: "/admin/backups/verify", Params: url.Values{"taskId": {id}}}).Run(cmd, &verified); err != nil {
+	if err := (cli.Operation{
+		Name: "verification", Remote: db, Path: "/admin/backups/verify", Params: url.Values{"taskId": {id}},
+	}).Run(cmd, &verified); err != nil {
 		return err
 	}
 	_, err := fmt.Fprintf(cmd.OutOrStdout(), "All %d files are intact (%s).\n", verified.Files, cli.FormatSize(verified.Bytes))

@@ -58,7 +58,8 @@ type scheduleFlags struct {
 
 func newBackupScheduleCommand() *cobra.Command {
 	var f scheduleFlags
-	cmd := cli.DatabaseCommand("schedule URL/DATABASE NAME TARGET...", "Create or replace a backup schedule", cobra.MinimumNArgs(3), f.runSchedule)
+	cmd := cli.DatabaseCommand("schedule URL/DATABASE NAME TARGET...", "Create or replace a backup schedule",
+		cobra.MinimumNArgs(3), f.runSchedule)
 	cmd.Long = "Create or replace a backup schedule. By default it takes a snapshot now and every night, ships the log continuously,\nand removes nothing."
 	f.register(cmd)
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/periodic-backup", cmd)

@@ -39,7 +39,9 @@ func newServerWideCommand() *cobra.Command {
 			return errScheduleExists(args[0])
 		}
 		body["ExcludedDatabases"] = excluded
-		return cli.PrintIfOK(cmd, server.Exchange(cmd.Context(), http.MethodPut, serverWidePath+"/backup", nil, body, nil), "Schedule %q saved.", args[0])
+		return cli.PrintIfOK(cmd,
+			server.Exchange(cmd.Context(), http.MethodPut, serverWidePath+"/backup", nil, body, nil),
+			"Schedule %q saved.", args[0])
 	})
 	f.register(schedule)
 	schedule.Flags().StringArrayVar(&excluded, "exclude", nil, "do not back up this `database`; can be repeated")
@@ -93,6 +95,7 @@ func newServerWideActionCommand(verb, short, method, route string) *cobra.Comman
 		if method == http.MethodPost {
 			params.Set("disable", strconv.FormatBool(verb == "disable"))
 		}
-		return cli.PrintIfOK(cmd, server.Exchange(cmd.Context(), method, serverWidePath+route, params, nil, nil), "Schedule %q %sd.", args[0], verb)
+		return cli.PrintIfOK(cmd, server.Exchange(cmd.Context(), method, serverWidePath+route, params, nil, nil),
+			"Schedule %q %sd.", args[0], verb)
 	})
 }

@@ -68,7 +68,10 @@ func (b *backupStatus) rows() (rows []any) {
 		NextFull                      string `json:"Next full"`
 	}
 	for _, task := range b.Tasks {
-		l := line{Schedule: task.Name, State: task.State, Node: task.Owner, Drill: cli.FormatTime(task.LastProven), NextFull: cli.FormatTime(task.NextFull)}
+		l := line{
+			Schedule: task.Name, State: task.State, Node: task.Owner, Drill: cli.FormatTime(task.LastProven),
+			NextFull: cli.FormatTime(task.NextFull),
+		}
 		if task.Running != nil {
 			l.State = "Running: " + strings.ToLower(task.Running.Kind)
 		}
@@ -149,7 +152,10 @@ func (p *restorePoints) rows() (rows []any) {
 			rows = append(rows, l)
 		}
 		for i, s := range append(d.Spans, d.Gaps...) {
-			l := line{d.Name, "Every transaction", cli.FormatExactTime(s.From.Time), cli.FormatExactTime(s.To.Time), s.Timeline, fmt.Sprintf("%d to %d", s.From.Transaction, s.To.Transaction), ""}
+			l := line{
+				d.Name, "Every transaction", cli.FormatExactTime(s.From.Time), cli.FormatExactTime(s.To.Time),
+				s.Timeline, fmt.Sprintf("%d to %d", s.From.Transaction, s.To.Transaction), "",
+			}
 			if i >= len(d.Spans) {
 				l.Kind = "Gap"
 			}

@@ -25,7 +25,8 @@ type targetFlags struct{ backupKey, sshKey, hostKey string }
 
 func (f *targetFlags) register(cmd *cobra.Command) {
 	cmd.Long = cmp.Or(cmd.Long, cmd.Short+".") + "\n" + targetHelp
-	cmd.Flags().StringVar(&f.backupKey, "backup-key", "", "`file` with the key of encrypted backups, as 'rookery key generate' prints it; - reads standard input")
+	cmd.Flags().StringVar(&f.backupKey, "backup-key", "",
+		"`file` with the key of encrypted backups, as 'rookery key generate' prints it; - reads standard input")
 	cmd.Flags().StringVar(&f.sshKey, "ssh-key", "", "`file` with the private key for SFTP")
 	cmd.Flags().StringVar(&f.hostKey, "host-key", "", "`fingerprint` of the SFTP server's key: SHA256:...")
 }

@@ -32,20 +32,25 @@ func newConnectionStringCommand() *cobra.Command {
 	test.Flags().Bool("allow-non-encrypted", false, "connect without TLS although the database is encrypted")
 	cmd.AddCommand(
 		cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/connection-strings",
-			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List the connection strings with the tasks that use them", cobra.ExactArgs(1), listConnectionStrings))),
+			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE",
+				"List the connection strings with the tasks that use them", cobra.ExactArgs(1), listConnectionStrings))),
 		cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/connection-strings",
 			newConnectionStringActionCommand("show", "Print a connection string as JSON, with *** for its secrets", showConnectionString)),
 		newConnectionStringPutCommand(),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/connection-strings/test", test),
 		cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/connection-strings",
 			newConnectionStringActionCommand("delete", "Delete a connection string that no task uses", func(cmd *cobra.Command, db cli.Remote, name, kind string) error {
-				return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, connectionStringsPath, cli.Params("name", name, "type", kind), nil, nil), "Connection string %q deleted.", name)
+				return cli.PrintIfOK(cmd,
+					db.Exchange(cmd.Context(), http.MethodDelete, connectionStringsPath, cli.Params("name", name, "type", kind), nil, nil),
+					"Connection string %q deleted.", name)
 			})),
 	)
 	return cmd
 }
 
-func newConnectionStringActionCommand(verb, short string, do func(cmd *cobra.Command, db cli.Remote, name, kind string) error) *cobra.Command {
+func newConnectionStringActionCommand(
+	verb, short string, do func(cmd *cobra.Command, db cli.Remote, name, kind string) error,
+) *cobra.Command {
 	var kind string
 	cmd := cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error { return do(cmd, db, args[0], kind) })
 	cmd.Flags().StringVar(&kind, "type", "", "Raven, Sql, Olap, ElasticSearch or Queue, if two have the name")
@@ -68,7 +73,9 @@ func listConnectionStrings(cmd *cobra.Command, db cli.Remote, _ []string) error 
 		fmt.Fprintln(cmd.ErrOrStderr(), "No connection strings. Create one with 'rookery connection-string put'.")
 	}
 	return cli.ShowResults(cmd, got.Results, func(c *connectionInfo) any {
-		return struct{ Name, Type, Driver, Location, UsedBy string }{c.Name, c.Type, cmp.Or(c.Target.Driver, "none"), c.Target.Location, strings.Join(c.UsedBy, ", ")}
+		return struct{ Name, Type, Driver, Location, UsedBy string }{
+			c.Name, c.Type, cmp.Or(c.Target.Driver, "none"), c.Target.Location, strings.Join(c.UsedBy, ", "),
+		}
 	}, cli.FullTable)
 }
 
@@ -105,7 +112,8 @@ func testConnectionString(cmd *cobra.Command, db cli.Remote, name, kind string) 
 		Server, Error, Note string
 		Missing             []string
 	}
-	params := cli.Params("name", name, "type", kind, "taskType", cmd.Flag("for").Value.String(), "allowNonEncrypted", cmd.Flag("allow-non-encrypted").Value.String())
+	params := cli.Params("name", name, "type", kind, "taskType", cmd.Flag("for").Value.String(), "allowNonEncrypted",
+		cmd.Flag("allow-non-encrypted").Value.String())
 	if err := db.Exchange(cmd.Context(), http.MethodPost, connectionStringsPath+"/test", params, nil, &report); err != nil {
 		return err
 	}

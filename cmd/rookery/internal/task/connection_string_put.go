@@ -52,10 +52,16 @@ func connectionSystems() []connectionSystem {
 		sql("postgres", "PostgreSQL", "Npgsql", "Username"),
 		sql("mysql", "MySQL or MariaDB", "MySqlConnector.MySqlConnectorFactory", "User ID"),
 		sql("sqlserver", "SQL Server", "Microsoft.Data.SqlClient", "User ID"),
-		{"rookery", "a Rookery or RavenDB database: `URL/DATABASE`, or one for each node with commas between", []string{"target-key-file", "target-cert", "target-ca"}, (*connectionFlags).rookery},
+		{
+			"rookery", "a Rookery or RavenDB database: `URL/DATABASE`, or one for each node with commas between",
+			[]string{"target-key-file", "target-cert", "target-ca"}, (*connectionFlags).rookery,
+		},
 		{"kafka", "a Kafka cluster: `HOST:PORT`, or several with commas between", append(login, "option"), (*connectionFlags).kafka},
 		{"rabbitmq", "a RabbitMQ server: `URL` such as amqps://HOST/VHOST", login, (*connectionFlags).rabbitMQ},
-		{"elasticsearch", "an Elasticsearch or OpenSearch node: `URL`, or several with commas between", append(login, "target-key-file"), (*connectionFlags).elasticsearch},
+		{
+			"elasticsearch", "an Elasticsearch or OpenSearch node: `URL`, or several with commas between",
+			append(login, "target-key-file"), (*connectionFlags).elasticsearch,
+		},
 		{"parquet", "the `target` for Parquet files", []string{"ssh-key", "host-key"}, (*connectionFlags).parquet},
 		{"file", "a JSON `file` with a whole connection string, as 'show' prints it; - reads standard input", nil, (*connectionFlags).file},
 	}
@@ -72,10 +78,12 @@ func newConnectionStringPutCommand() *cobra.Command {
 		if err := c.Validate(); err != nil {
 			return cli.Usagef("%v", err)
 		}
-		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, connectionStringsPath, nil, c.JSON(), nil), "Connection string %q saved: %s", c.Name, c.Location())
+		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, connectionStringsPath, nil, c.JSON(), nil),
+			"Connection string %q saved: %s", c.Name, c.Location())
 	})
 	cmd.Long = "Create or replace a connection string, without connecting. Tasks that use it start again with it.\n\n" +
-		"Other users can read the arguments of a process, so give secrets in a file, on standard input, or in " + connectionPasswordVariable + " or " + connectionKeyVariable + ".\n" +
+		"Other users can read the arguments of a process, so give secrets in a file, on standard input, or in " +
+		connectionPasswordVariable + " or " + connectionKeyVariable + ".\n" +
 		"*** in place of a secret keeps the stored one, unless the server or the account has changed.\n" + targetHelp
 	flags := cmd.Flags()
 	for _, system := range connectionSystems() {
@@ -212,7 +220,9 @@ func (f *connectionFlags) rookery(_ *cobra.Command, _ cli.Remote, list string) (
 func (f *connectionFlags) kafka(_ *cobra.Command, _ cli.Remote, servers string) (connection.String, error) {
 	options := map[string]string{}
 	if f.user != "" || f.password != "" {
-		options = map[string]string{"security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN", "sasl.username": f.user, "sasl.password": f.password}
+		options = map[string]string{
+			"security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN", "sasl.username": f.user, "sasl.password": f.password,
+		}
 	}
 	pairs, err := f.optionPairs()
 	for _, p := range pairs {
@@ -220,7 +230,9 @@ func (f *connectionFlags) kafka(_ *cobra.Command, _ cli.Remote, servers string) 
 		options[strings.Replace(p[0], "sasl.mechanisms", "sasl.mechanism", 1)] = p[1]
 	}
 	kafka := &connection.KafkaSettings{BootstrapServers: servers, ConnectionOptions: options}
-	return connection.String{Type: connection.Queue, QueueSettings: connection.QueueSettings{BrokerType: connection.Kafka, Kafka: kafka}}, err
+	return connection.String{
+		Type: connection.Queue, QueueSettings: connection.QueueSettings{BrokerType: connection.Kafka, Kafka: kafka},
+	}, err
 }
 
 func (f *connectionFlags) rabbitMQ(_ *cobra.Command, _ cli.Remote, address string) (connection.String, error) {
@@ -233,11 +245,16 @@ func (f *connectionFlags) rabbitMQ(_ *cobra.Command, _ cli.Remote, address strin
 		address = strings.Replace(u.String(), ":%2A%2A%2A@", ":***@", 1)
 	}
 	rabbit := &connection.RabbitMQSettings{ConnectionString: address}
-	return connection.String{Type: connection.Queue, QueueSettings: connection.QueueSettings{BrokerType: connection.RabbitMQ, RabbitMQ: rabbit}}, nil
+	return connection.String{
+		Type: connection.Queue, QueueSettings: connection.QueueSettings{BrokerType: connection.RabbitMQ, RabbitMQ: rabbit},
+	}, nil
 }
 
 func (f *connectionFlags) elasticsearch(_ *cobra.Command, _ cli.Remote, nodes string) (connection.String, error) {
-	c := connection.String{Type: connection.ElasticSearch, ElasticSettings: connection.ElasticSettings{Nodes: strings.Split(strings.ReplaceAll(nodes, " ", ""), ",")}}
+	c := connection.String{
+		Type:            connection.ElasticSearch,
+		ElasticSettings: connection.ElasticSettings{Nodes: strings.Split(strings.ReplaceAll(nodes, " ", ""), ",")},
+	}
 	switch id, key, hasID := strings.Cut(f.key, ":"); {
 	case f.user != "":
 		c.Authentication = &connection.ElasticAuthentication{Basic: &connection.ElasticBasic{Username: f.user, Password: f.password}}
@@ -253,7 +270,9 @@ func (f *connectionFlags) elasticsearch(_ *cobra.Command, _ cli.Remote, nodes st
 
 func (f *connectionFlags) parquet(_ *cobra.Command, db cli.Remote, location string) (connection.String, error) {
 	dest, err := f.targets.destination(db.BaseURL, location)
-	return connection.String{Type: connection.Olap, Settings: objstore.Settings{Local: dest.Local, S3: dest.S3, Azure: dest.Azure, SFTP: dest.SFTP}}, err
+	return connection.String{
+		Type: connection.Olap, Settings: objstore.Settings{Local: dest.Local, S3: dest.S3, Azure: dest.Azure, SFTP: dest.SFTP},
+	}, err
 }
 
 func (f *connectionFlags) file(cmd *cobra.Command, _ cli.Remote, name string) (connection.String, error) {

@@ -26,7 +26,8 @@ func TestConnectionString_PutsAndTests(t *testing.T) {
 		return out
 	}
 	f("", "No connection strings", "list")
-	f("hunter;2\n", "saved: db.example.com:5433/dw", "put", "dw", "--postgres", "postgres://etl@db.example.com:5433/dw", "--password-file", "-", "--option", "SSL Mode=Require")
+	f("hunter;2\n", "saved: db.example.com:5433/dw", "put", "dw", "--postgres", "postgres://etl@db.example.com:5433/dw",
+		"--password-file", "-", "--option", "SSL Mode=Require")
 	shown := f("", `"Server=db.example.com;Port=5433;Database=dw;Username=etl;Password=***;SSL Mode=Require"`, "show", "DW")
 	f(shown, "saved", "put", "dw", "--file", "-")
 	f(shown, "send the secret itself", "put", "copy", "--file", "-")
@@ -38,7 +39,8 @@ func TestConnectionString_PutsAndTests(t *testing.T) {
 
 	f("", "saved", "put", "self", "--rookery", address)
 	f("", "Rookery", "test", "self") // A connection to the server itself does not need Outgoing.AllowLoopback.
-	f(`{"Name":"copy","EtlType":"Raven","ConnectionStringName":"self","Disabled":true,"Transforms":[{"Name":"t","ApplyToAllDocuments":true}]}`, "copy", "etl put", "copy", "--file", "-")
+	f(`{"Name":"copy","EtlType":"Raven","ConnectionStringName":"self","Disabled":true,"Transforms":[{"Name":"t","ApplyToAllDocuments":true}]}`,
+		"copy", "etl put", "copy", "--file", "-")
 	f("", "/databases/shop,copy", "list", "-o", "csv")
 	f("", ",RavenEtl,http://", "task list", "-o", "csv")
 	f("", `"ConnectionStringName": "self"`, "task history", "copy")

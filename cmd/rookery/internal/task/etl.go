@@ -104,7 +104,10 @@ func (s *etlStatus) row() any {
 		Lag                           string
 		DeadLetters                   int64
 		Reason                        string
-	}{s.TaskName, strings.TrimSuffix(s.TaskType, "Etl"), s.ConnectionStringName, s.Status, s.Owner, sum.Processed, sum.Lag.String(), sum.DeadLetters, s.Reason}
+	}{
+		s.TaskName, strings.TrimSuffix(s.TaskType, "Etl"), s.ConnectionStringName, s.Status, s.Owner, sum.Processed,
+		sum.Lag.String(), sum.DeadLetters, s.Reason,
+	}
 }
 
 func (t *transformStatus) row() any {
@@ -154,7 +157,9 @@ func newETLListCommand() *cobra.Command {
 			if err := db.Get(cmd.Context(), "/etl/stats", nil, &got); err != nil {
 				return err
 			}
-			return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, got.Results, "No ETL tasks. Create one with rookery etl put."), (*etlStatus).row, cli.FullTable)
+			return cli.ShowResults(cmd,
+				cli.NoteIfEmpty(cmd, got.Results, "No ETL tasks. Create one with rookery etl put."), (*etlStatus).row,
+				cli.FullTable)
 		})))
 }
 
@@ -198,7 +203,8 @@ func newETLResetCommand() *cobra.Command {
 		if transform != "" {
 			subject = fmt.Sprintf("Transform %q of %s", transform, subject)
 		}
-		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), "RESET", "/admin/etl", params, nil, nil), "%s starts again from %s.", subject, cmp.Or(from, "the beginning"))
+		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), "RESET", "/admin/etl", params, nil, nil),
+			"%s starts again from %s.", subject, cmp.Or(from, "the beginning"))
 	})
 	cmd.Flags().StringVar(&transform, "transform", "", "reset only the transform with this `name`")
 	cmd.Flags().StringVar(&from, "from", "", "beginning (the default), now, a time or a change vector")
@@ -209,6 +215,7 @@ func newETLDeleteCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks",
 		newETLActionCommand("delete", "Delete an ETL task with its dead letters; what it has sent stays", func(cmd *cobra.Command, db cli.Remote, t etlStatus) error {
 			params := url.Values{"id": {strconv.FormatUint(t.TaskID, 10)}, "type": {t.TaskType}}
-			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", params, nil, nil), "ETL task %q deleted.", t.TaskName)
+			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", params, nil, nil),
+				"ETL task %q deleted.", t.TaskName)
 		}))
 }

@@ -58,7 +58,9 @@ func newETLTestCommand() *cobra.Command {
 			}
 		}
 		var text json.RawMessage
-		request := etlObject{"Configuration": def, "Transform": flags.transform, "DocumentIds": args[1:], "Documents": documents, "Deleted": deleted}
+		request := etlObject{
+			"Configuration": def, "Transform": flags.transform, "DocumentIds": args[1:], "Documents": documents, "Deleted": deleted,
+		}
 		if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/etl/test", nil, request, &text); err != nil {
 			return err
 		}
@@ -82,7 +84,8 @@ func newETLTestCommand() *cobra.Command {
 		return err
 	})
 	flags.register(cmd).Long += "\nWithout IDs it takes the first three documents. It ends with 1 if one of them fails."
-	cmd.Flags().StringArrayVar(&files, "document", nil, "try the document in this JSON `file`, with @id and @collection in its @metadata; repeat for more")
+	cmd.Flags().StringArrayVar(&files, "document", nil,
+		"try the document in this JSON `file`, with @id and @collection in its @metadata; repeat for more")
 	cmd.Flags().BoolVar(&deleted, "deleted", false, "show what a delete of the documents would send")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the response of the server")
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/etl/test", cmd)

@@ -117,7 +117,9 @@ func newQueueSinkListCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, all, "No queue sinks. Create one with rookery queue-sink put."), (*queueSinkStatus).row, cli.FullTable)
+			return cli.ShowResults(cmd,
+				cli.NoteIfEmpty(cmd, all, "No queue sinks. Create one with rookery queue-sink put."),
+				(*queueSinkStatus).row, cli.FullTable)
 		})))
 }
 
@@ -144,6 +146,7 @@ func newQueueSinkDeleteCommand() *cobra.Command {
 				return fmt.Errorf("there is no queue sink %q", args[0])
 			}
 			params := url.Values{"id": {strconv.FormatUint(id, 10)}, "type": {"QueueSink"}}
-			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", params, nil, nil), "Queue sink %q deleted.", args[0])
+			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", params, nil, nil),
+				"Queue sink %q deleted.", args[0])
 		}))
 }

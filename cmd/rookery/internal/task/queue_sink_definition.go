@@ -111,7 +111,8 @@ func newQueueSinkPutCommand() *cobra.Command {
 		if def["Disabled"] == true {
 			outcome += ". It is paused until rookery task resume"
 		}
-		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, "/admin/queue-sink", params, def, nil), "Queue sink %q %s.", args[0], outcome)
+		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, "/admin/queue-sink", params, def, nil),
+			"Queue sink %q %s.", args[0], outcome)
 	})
 	cmd.Flags().BoolVar(&disabled, "disabled", false, "leave it paused, so that it takes no messages yet")
 	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/queue-sink", flags.register(cmd))
@@ -134,7 +135,10 @@ func newQueueSinkTestCommand() *cobra.Command {
 			return err
 		}
 		var got queueSinkDryRunResult
-		request := map[string]any{"Configuration": def, "Script": flags.scriptName, "Message": message, "Id": id, "Key": key, "Headers": headers, "Tombstone": tombstone}
+		request := map[string]any{
+			"Configuration": def, "Script": flags.scriptName, "Message": message, "Id": id, "Key": key,
+			"Headers": headers, "Tombstone": tombstone,
+		}
 		if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/queue-sink/test", nil, request, &got); err != nil {
 			return err
 		}

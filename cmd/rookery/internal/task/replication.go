@@ -60,7 +60,8 @@ func newReplicationAddCommand() *cobra.Command {
 				return err
 			}
 			return f.put(cmd, db, linkTask{
-				kind: externalType, defaultName: "to-" + cmp.Or(peer.Database, f.connectionString), peer: peer, path: "/admin/tasks/external-replication", property: "Watcher",
+				kind: externalType, defaultName: "to-" + cmp.Or(peer.Database, f.connectionString), peer: peer,
+				path: "/admin/tasks/external-replication", property: "Watcher",
 				definition: map[string]any{"DelayReplicationFor": delay},
 			})
 		})
@@ -125,7 +126,8 @@ func findReplicationTask(cmd *cobra.Command, db cli.Remote, name string) (replic
 	}
 	i := slices.IndexFunc(tasks, func(t replicationTask) bool { return strings.EqualFold(t.Name, name) })
 	if i < 0 {
-		return replicationTask{}, fmt.Errorf("replication task %q %w: 'rookery replication list' shows the names", name, errNoReplicationTask)
+		return replicationTask{}, fmt.Errorf("replication task %q %w: 'rookery replication list' shows the names", name,
+			errNoReplicationTask)
 	}
 	return tasks[i], nil
 }
@@ -151,7 +153,8 @@ func newReplicationDeleteCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", url.Values{"type": {t.Kind}, "id": {strconv.FormatUint(t.TaskID, 10)}}, nil, nil); err != nil {
+		if err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks",
+			url.Values{"type": {t.Kind}, "id": {strconv.FormatUint(t.TaskID, 10)}}, nil, nil); err != nil {
 			return err
 		}
 		suffix := ""

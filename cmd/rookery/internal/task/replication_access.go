@@ -32,7 +32,8 @@ type hubAccess struct {
 
 func (a *hubAccess) row() any {
 	return struct{ Name, Thumbprint, Expires, HubToSink, SinkToHub string }{
-		a.Name, a.Thumbprint, a.NotAfter[:min(len(a.NotAfter), len("2006-01-02"))], strings.Join(a.HubToSink, " "), strings.Join(a.SinkToHub, " "),
+		a.Name, a.Thumbprint, a.NotAfter[:min(len(a.NotAfter), len("2006-01-02"))], strings.Join(a.HubToSink, " "),
+		strings.Join(a.SinkToHub, " "),
 	}
 }
 
@@ -45,7 +46,8 @@ type grantFlags struct {
 
 func newHubGrantCommand() *cobra.Command {
 	var f grantFlags
-	cmd := cli.DatabaseCommand("grant URL/DATABASE HUB NAME", "Let a sink in, and write the file that it needs", cli.NonEmptyArgs(3, 3), f.grant)
+	cmd := cli.DatabaseCommand("grant URL/DATABASE HUB NAME", "Let a sink in, and write the file that it needs",
+		cli.NonEmptyArgs(3, 3), f.grant)
 	cmd.Long = cmd.Short + `.
 The file has a new certificate with its private key, and the hub's addresses. Take it to the sink's side, run 'rookery replication sink add', and delete it.
 The certificate is good for this hub and for nothing else. If NAME has one already, this command only changes its paths.`
@@ -53,7 +55,8 @@ The certificate is good for this hub and for nothing else. If NAME has one alrea
 	flags.StringArrayVar(&f.HubToSink, "hub-to-sink", nil, "`path` that the sink gets: an ID, or a prefix such as 'products/*'; repeatable")
 	flags.StringArrayVar(&f.SinkToHub, "sink-to-hub", nil, "`path` that the sink may write; repeatable")
 	flags.StringVar(&f.out, "out", "", "new `file` for the sink, which only you can read (default NAME.sink)")
-	flags.StringArrayVar(&f.urls, "url", nil, "`address` by which the sink reaches this cluster; repeatable (default: those of the database's nodes)")
+	flags.StringArrayVar(&f.urls, "url", nil,
+		"`address` by which the sink reaches this cluster; repeatable (default: those of the database's nodes)")
 	flags.Uint16Var(&f.days, "days", 0, "`number` of days until the certificate expires (default: five years)")
 	flags.StringVar(&f.certificate, "certificate", "", "register the certificate in this `file`, whose key the sink has, and write no file")
 	cmd.MarkFlagsMutuallyExclusive("certificate", "out")
@@ -80,7 +83,8 @@ func (f *grantFlags) grant(cmd *cobra.Command, db cli.Remote, args []string) err
 	case len(existing) == 0:
 		return f.issueCertificate(cmd, db, hub, info.Definition.Mode)
 	case f.out != "" || f.days != 0 || len(f.urls) > 0:
-		return fmt.Errorf("%s has a certificate, whose key is not stored: for a new file, grant another name, or revoke this one first", f.Name)
+		return fmt.Errorf("%s has a certificate, whose key is not stored: for a new file, grant another name, or revoke this one first",
+			f.Name)
 	}
 	for _, old := range existing {
 		if err := f.registerCertificate(cmd, db, hub, old.Certificate); err != nil {
@@ -119,7 +123,8 @@ func (f *grantFlags) issueCertificate(cmd *cobra.Command, db cli.Remote, hub, mo
 	b := sinkBundle{Format: sinkBundleFormat, Database: db.Name, HubName: hub, AccessName: f.Name, Mode: f.sinkMode(mode), URLs: f.urls}
 	var generated struct{ PublicKey, Certificate string }
 	params := url.Values{"name": {f.Name}, "validDays": {strconv.Itoa(int(f.days))}}
-	if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/pull-replication/generate-certificate", params, nil, &generated); err != nil {
+	if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/pull-replication/generate-certificate", params, nil,
+		&generated); err != nil {
 		return err
 	}
 	if b.Certificate = generated.Certificate; len(b.URLs) == 0 {
@@ -141,7 +146,9 @@ func (f *grantFlags) issueCertificate(cmd *cobra.Command, db cli.Remote, hub, mo
 	if err := f.registerCertificate(cmd, db, hub, generated.PublicKey); err != nil {
 		return errors.Join(err, os.Remove(out))
 	}
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Wrote %s, which has a private key and leads to %s.\nOn the sink's side, run: rookery replication sink add URL/DATABASE %[1]s\n", out, strings.Join(b.URLs, ", "))
+	_, err = fmt.Fprintf(cmd.OutOrStdout(),
+		"Wrote %s, which has a private key and leads to %s.\nOn the sink's side, run: rookery replication sink add URL/DATABASE %[1]s\n",
+		out, strings.Join(b.URLs, ", "))
 	return err
 }
 
@@ -167,7 +174,8 @@ func advertisedURLs(cmd *cobra.Command, db cli.Remote) (urls []string, err error
 	var cluster struct {
 		Topology struct{ AllNodes map[string]string }
 	}
-	if err := errors.Join(server.Get(cmd.Context(), "/topology", url.Values{"name": {db.Name}}, &group), server.Get(cmd.Context(), "/cluster/topology", nil, &cluster)); err != nil {
+	if err := errors.Join(server.Get(cmd.Context(), "/topology", url.Values{"name": {db.Name}}, &group),
+		server.Get(cmd.Context(), "/cluster/topology", nil, &cluster)); err != nil {
 		return nil, err
 	}
 	for _, n := range group.Nodes {
@@ -221,7 +229,8 @@ func newHubRevokeCommand() *cobra.Command {
 				return fmt.Errorf("hub %s has no access %q: 'rookery replication hub access' shows the names", args[0], args[1])
 			}
 			for _, a := range found {
-				if err := db.Exchange(cmd.Context(), http.MethodDelete, hubAccessPath, url.Values{"name": args[:1], "thumbprint": {a.Thumbprint}}, nil, nil); err != nil {
+				if err := db.Exchange(cmd.Context(), http.MethodDelete, hubAccessPath,
+					url.Values{"name": args[:1], "thumbprint": {a.Thumbprint}}, nil, nil); err != nil {
 					return err
 				}
 				fmt.Fprintf(cmd.OutOrStdout(), "Certificate %s of %s revoked.\n", a.Thumbprint, a.Name)

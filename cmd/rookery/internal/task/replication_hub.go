@@ -18,7 +18,8 @@ const hubPath = "/admin/tasks/pull-replication/hub"
 
 // parseLinkMode converts the value of --mode to the replication mode of the API.
 func parseLinkMode(word string) (string, error) {
-	return cli.Choose(word, [2]string{"hub-to-sink", "HubToSink"}, [2]string{"sink-to-hub", "SinkToHub"}, [2]string{"both", "HubToSink,SinkToHub"})
+	return cli.Choose(word, [2]string{"hub-to-sink", "HubToSink"}, [2]string{"sink-to-hub", "SinkToHub"},
+		[2]string{"both", "HubToSink,SinkToHub"})
 }
 
 func newHubCommand() *cobra.Command {
@@ -56,7 +57,10 @@ func newHubCreateCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		hub := map[string]any{"TaskId": id, "Name": args[0], "Mode": mode, "WithFiltering": filter, "DelayReplicationFor": delay, "PreventDeletionsMode": "None"}
+		hub := map[string]any{
+			"TaskId": id, "Name": args[0], "Mode": mode, "WithFiltering": filter, "DelayReplicationFor": delay,
+			"PreventDeletionsMode": "None",
+		}
 		if preventDeletes {
 			hub["PreventDeletionsMode"] = "PreventSinkToHubDeletions"
 		}
@@ -119,7 +123,9 @@ type connectedSink struct {
 }
 
 func (s *connectedSink) row() any {
-	return struct{ Access, Database, From, Mode, Node, Since string }{cmp.Or(s.AccessName, "-"), s.DestinationDatabase, s.From, s.Mode, s.ResponsibleNode.NodeTag, s.Since}
+	return struct{ Access, Database, From, Mode, Node, Since string }{
+		cmp.Or(s.AccessName, "-"), s.DestinationDatabase, s.From, s.Mode, s.ResponsibleNode.NodeTag, s.Since,
+	}
 }
 
 func newHubSinksCommand() *cobra.Command {

@@ -29,8 +29,10 @@ func (f *linkFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.name, "name", "", "name of the task, and of its connection string")
 	flags.StringVar(&f.node, "node", "", "`tag` of the preferred node")
-	flags.StringVar(&f.connectionString, "connection-string", "", "`name` of a stored connection string, in place of the other database's URL")
-	flags.StringVar(&f.certFile, "to-cert", "", "client certificate `file` for the other cluster, PFX or PEM (password in $ROOKERY_TO_CERT_PASSWORD)")
+	flags.StringVar(&f.connectionString, "connection-string", "",
+		"`name` of a stored connection string, in place of the other database's URL")
+	flags.StringVar(&f.certFile, "to-cert", "",
+		"client certificate `file` for the other cluster, PFX or PEM (password in $ROOKERY_TO_CERT_PASSWORD)")
 	flags.StringVar(&f.keyFile, "to-key-file", "", "`file` with an API key for the other cluster")
 	flags.StringVar(&f.caFile, "to-ca", "", "PEM `file` with the other cluster's certificate authority, if the certificate lacks it")
 	flags.BoolVar(&f.replace, "replace", false, "replace the task and the connection string of that name; the task keeps its position")
@@ -68,7 +70,8 @@ func (f *linkFlags) parsePeer(cmd *cobra.Command, addresses []string) (peer peer
 		case a.Database == "":
 			return peer, cli.Usagef("%q has no database name: expected a URL such as %s/shop", text, a.Server)
 		case peer.Database != "" && !strings.EqualFold(peer.Database, a.Database):
-			return peer, cli.Usagef("the URLs name the databases %s and %s: a task has one, and several URLs are nodes of its cluster", peer.Database, a.Database)
+			return peer, cli.Usagef("the URLs name the databases %s and %s: a task has one, and several URLs are nodes of its cluster",
+				peer.Database, a.Database)
 		}
 		peer.Database, peer.URLs = a.Database, append(peer.URLs, a.Server)
 	}
@@ -164,18 +167,21 @@ func idToReplace(cmd *cobra.Command, db cli.Remote, kind, name string, replace b
 
 func (f *linkFlags) putConnectionString(cmd *cobra.Command, db cli.Remote, name string, peer peerConnection) (isNew bool, err error) {
 	var old struct{ RavenConnectionStrings map[string]any }
-	if err := db.Get(cmd.Context(), "/admin/connection-strings", url.Values{"connectionStringName": {name}, "type": {"Raven"}}, &old); err != nil {
+	if err := db.Get(cmd.Context(), "/admin/connection-strings",
+		url.Values{"connectionStringName": {name}, "type": {"Raven"}}, &old); err != nil {
 		return false, err
 	}
 	if isNew = len(old.RavenConnectionStrings) == 0; !isNew && !f.replace {
-		return false, fmt.Errorf("connection string %s exists: use it with --connection-string, choose another --name, or add --replace", name)
+		return false, fmt.Errorf("connection string %s exists: use it with --connection-string, choose another --name, or add --replace",
+			name)
 	}
 	peer.Name, peer.Type = name, "Raven"
 	return isNew, db.Exchange(cmd.Context(), http.MethodPut, "/admin/connection-strings", nil, peer, nil)
 }
 
 func deletePeerConnection(cmd *cobra.Command, db cli.Remote, name string) error {
-	return db.Exchange(cmd.Context(), http.MethodDelete, "/admin/connection-strings", url.Values{"connectionString": {name}, "type": {"Raven"}}, nil, nil)
+	return db.Exchange(cmd.Context(), http.MethodDelete, "/admin/connection-strings",
+		url.Values{"connectionString": {name}, "type": {"Raven"}}, nil, nil)
 }
 
 // waitForConnection waits up to --wait for a new task to connect or to fail, and returns a sentence

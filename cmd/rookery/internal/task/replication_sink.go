@@ -106,7 +106,10 @@ func (f *sinkFlags) add(cmd *cobra.Command, db cli.Remote, args []string) (err e
 		// credentials.
 		sink["CertificateWithPrivateKey"] = nil
 	}
-	return f.put(cmd, db, linkTask{kind: sinkType, defaultName: "sink-of-" + hub, peer: peer, path: "/admin/tasks/sink-pull-replication", property: "PullReplicationAsSink", definition: sink})
+	return f.put(cmd, db, linkTask{
+		kind: sinkType, defaultName: "sink-of-" + hub, peer: peer, path: "/admin/tasks/sink-pull-replication",
+		property: "PullReplicationAsSink", definition: sink,
+	})
 }
 
 func (f *sinkFlags) fromFile(name string) (b sinkBundle, peer peerConnection, err error) {

@@ -29,7 +29,8 @@ type restoreFlags struct {
 
 func newRestoreCommand() *cobra.Command {
 	var f restoreFlags
-	cmd := cli.DatabaseCommand("restore URL/DATABASE TARGET", "Restore a database, or some documents, from a backup", cobra.ExactArgs(2), f.restore)
+	cmd := cli.DatabaseCommand("restore URL/DATABASE TARGET", "Restore a database, or some documents, from a backup",
+		cobra.ExactArgs(2), f.restore)
 	cmd.Long = `Restore a backup into a new database: the newest state, or the point that you name. An existing database is never overwritten.
 The new one starts with its tasks paused. With --id or --collection, documents come back into an existing database, as new versions.`
 	cmd.Example = `  rookery restore http://127.0.0.1:8080/Northwind-copy /backups
@@ -103,7 +104,9 @@ func (f *restoreFlags) restoreDatabase(cmd *cobra.Command, db cli.Remote, body m
 		TasksOff, Notes []string
 		restorePoint
 	}
-	if err := (cli.Operation{Name: "restore", Remote: db.Server(), Path: "/admin/restore/database", Body: body}).Run(cmd, &result); err != nil {
+	if err := (cli.Operation{
+		Name: "restore", Remote: db.Server(), Path: "/admin/restore/database", Body: body,
+	}).Run(cmd, &result); err != nil {
 		return err
 	}
 	cli.WarnOfSingleReplica(cmd, db)
@@ -115,7 +118,8 @@ func (f *restoreFlags) restoreDatabase(cmd *cobra.Command, db cli.Remote, body m
 	for _, note := range result.Notes {
 		fmt.Fprintln(out, cli.OneLine(note))
 	}
-	_, err = fmt.Fprintf(out, "Paused tasks: %s. When the data is as you want it, run 'rookery task resume-restored'.\n", cli.OneLine(cli.JoinOrNone(result.TasksOff)))
+	_, err = fmt.Fprintf(out, "Paused tasks: %s. When the data is as you want it, run 'rookery task resume-restored'.\n",
+		cli.OneLine(cli.JoinOrNone(result.TasksOff)))
 	return err
 }
 
@@ -138,7 +142,8 @@ func (f *restoreFlags) restoreDocuments(cmd *cobra.Command, db cli.Remote, body 
 		return err
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "Restored %d of %d documents as of %s: %d were unchanged, %d kept, %d skipped.\n",
-		result.Restored, result.Restored+result.Unchanged+result.Kept+result.Skipped, cli.FormatExactTime(result.Time), result.Unchanged, result.Kept, result.Skipped)
+		result.Restored, result.Restored+result.Unchanged+result.Kept+result.Skipped, cli.FormatExactTime(result.Time),
+		result.Unchanged, result.Kept, result.Skipped)
 	if len(result.NotFound) > 0 {
 		return fmt.Errorf("not in the backup at that point: %s", cli.OneLine(strings.Join(result.NotFound, ", ")))
 	}

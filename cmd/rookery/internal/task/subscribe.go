@@ -68,7 +68,8 @@ func NewSubscribeCommand() *cobra.Command {
 	flags.StringVar(&s.definition.From, "from", "beginning", fromUsage+"; only for a new subscription")
 	flags.BoolVar(&s.definition.Deletes, "deletes", false, "also print deletes, with @deleted in their metadata")
 	flags.BoolVar(&s.options.CloseWhenNoDocsLeft, "until-caught-up", false, "end when no documents are left")
-	flags.StringVar((*string)(&s.options.Strategy), "strategy", string(client.OpenIfFree), "if there are other workers: OpenIfFree, WaitForFree, TakeOver or Concurrent")
+	flags.StringVar((*string)(&s.options.Strategy), "strategy", string(client.OpenIfFree),
+		"if there are other workers: OpenIfFree, WaitForFree, TakeOver or Concurrent")
 	flags.IntVar(&s.options.MaxDocs, "max-docs", 0, "most documents in one batch (default: the server's)")
 	return cli.Requires(access.WriteDatabase, "PUT /databases/{db}/subscriptions", cmd)
 }
@@ -158,7 +159,8 @@ func (s *subscriber) createOrResume(ctx context.Context, subscriptions client.Su
 		_, err = subscriptions.Create(ctx, want)
 	case err != nil:
 	case cmp.Or(want.Query, have.Query) != have.Query:
-		err = fmt.Errorf("subscription %q has the query %q: leave out the query, or change it with rookery subscription update", have.Name, have.Query)
+		err = fmt.Errorf("subscription %q has the query %q: leave out the query, or change it with rookery subscription update",
+			have.Name, have.Query)
 	case want.Deletes && !have.Deletes:
 		err = fmt.Errorf("subscription %q does not deliver deletes: turn them on with rookery subscription update --deletes", have.Name)
 	}
@@ -169,7 +171,8 @@ func (s *subscriber) remove(ctx context.Context, store *client.Store) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removeTimeout)
 	defer cancel()
 	if err := store.Subscriptions().Delete(ctx, s.definition.Name); err != nil {
-		fmt.Fprintf(s.notes, "Subscription %s may be left: remove it with rookery subscription delete (%s)\n", s.definition.Name, cli.OneLine(err.Error()))
+		fmt.Fprintf(s.notes, "Subscription %s may be left: remove it with rookery subscription delete (%s)\n",
+			s.definition.Name, cli.OneLine(err.Error()))
 	}
 }
 

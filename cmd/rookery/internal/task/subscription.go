@@ -89,7 +89,10 @@ func (s *subscriptionStatus) row() any {
 		Lag, LagSeconds                 string
 		InFlight, Retrying, DeadLetters int64
 		Reason                          string
-	}{s.SubscriptionName, s.State, s.Owner, len(s.Workers), lag, strconv.FormatFloat(s.Lag.Seconds, 'f', 1, 64), s.InFlight, s.Retrying, s.DeadLetters, s.Reason}
+	}{
+		s.SubscriptionName, s.State, s.Owner, len(s.Workers), lag, strconv.FormatFloat(s.Lag.Seconds, 'f', 1, 64),
+		s.InFlight, s.Retrying, s.DeadLetters, s.Reason,
+	}
 }
 
 func newSubscriptionListCommand() *cobra.Command {
@@ -127,14 +130,17 @@ func newSubscriptionDeleteCommand() *cobra.Command {
 			if err := db.Get(cmd.Context(), "/subscriptions/state", url.Values{"name": {name}}, &struct{}{}); err != nil {
 				return err
 			}
-			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/subscriptions", url.Values{"taskName": {name}}, nil, nil), "Subscription %q deleted.", name)
+			return cli.PrintIfOK(cmd,
+				db.Exchange(cmd.Context(), http.MethodDelete, "/subscriptions", url.Values{"taskName": {name}}, nil, nil),
+				"Subscription %q deleted.", name)
 		}))
 }
 
 func newSubscriptionToggleCommand(verb, short string, disable bool) *cobra.Command {
 	return newSubscriptionActionCommand(verb, short, func(cmd *cobra.Command, db cli.Remote, name string) error {
 		params := url.Values{"type": {"Subscription"}, "taskName": {name}, "disable": {strconv.FormatBool(disable)}}
-		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPost, "/admin/tasks/state", params, nil, nil), "Subscription %q %sd.", name, verb)
+		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPost, "/admin/tasks/state", params, nil, nil),
+			"Subscription %q %sd.", name, verb)
 	})
 }
 
@@ -148,7 +154,8 @@ func newSubscriptionDropCommand() *cobra.Command {
 			}
 			params["workerId"], subject = []string{worker}, fmt.Sprintf("Worker %q", worker)
 		}
-		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPost, "/subscriptions/drop", params, nil, nil), "%s of subscription %q disconnected.", subject, name)
+		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPost, "/subscriptions/drop", params, nil, nil),
+			"%s of subscription %q disconnected.", subject, name)
 	})
 	cmd.Flags().StringVar(&worker, "worker", "", "disconnect only the worker with this `ID`")
 	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/subscriptions/drop", cmd)

@@ -111,7 +111,8 @@ func newSubscriptionCreateCommand() *cobra.Command {
 }
 
 func newSubscriptionUpdateCommand() *cobra.Command {
-	cmd := cli.DatabaseCommand("update URL/DATABASE NAME [QUERY]", "Change the query, options or position of a subscription", cobra.RangeArgs(2, 3), updateSubscription)
+	cmd := cli.DatabaseCommand("update URL/DATABASE NAME [QUERY]",
+		"Change the query, options or position of a subscription", cobra.RangeArgs(2, 3), updateSubscription)
 	cmd.Long = cmd.Short + ". What you don't pass stays as it is. Turn an option off with a value such as --retries=0 or --deletes=false."
 	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/subscriptions/update",
 		withSubscriptionFlags(cmd))

@@ -17,7 +17,8 @@ func TestSubscribe_PrintsDocuments(t *testing.T) {
 	const herons, end = "from Herons", "--until-caught-up"
 	f(`^\{"Name":"Birch, the younger","Weight":2,"@metadata":[^\n]*\}\n$`, "subscribe", db, "from Herons where Weight = 2", end)
 	f(`^$`, "subscribe", db, herons, "--from", "now", end)
-	f(`^\{"First":"Bern"[^\n]*\nSkipped "herons/2": .*Skipped "herons/3"`, "subscribe", db, "declare function f(h) { if (!h.Seen) throw 1; return { First: h.Seen[0] }; } from Herons as h select f(h)", end)
+	f(`^\{"First":"Bern"[^\n]*\nSkipped "herons/2": .*Skipped "herons/3"`, "subscribe", db,
+		"declare function f(h) { if (!h.Seen) throw 1; return { First: h.Seen[0] }; } from Herons as h select f(h)", end)
 	f(`^error: .*order by`, "subscribe", db, "from Herons order by Name")
 	f(`^error: .*Sometimes`, "subscribe", db, herons, "--strategy", "Sometimes")
 	f(`^No subscriptions`, "subscription", "list", db)

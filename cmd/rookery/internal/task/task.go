@@ -31,8 +31,10 @@ func newTaskCommand() *cobra.Command {
   rookery task history http://127.0.0.1:8080/Northwind orders
   rookery task delete http://127.0.0.1:8080/Northwind orders`,
 	}
-	restart := newTaskActionCommand("restart URL/DATABASE TASK", "Restart a task from the beginning or from a position", "restart", "restarted", 2)
-	restart.Flags().String("from", "beginning", "beginning, or a position if the task has one to go back to; for a subscription now, a time or a change vector; for a Kafka sink latest")
+	restart := newTaskActionCommand("restart URL/DATABASE TASK", "Restart a task from the beginning or from a position",
+		"restart", "restarted", 2)
+	restart.Flags().String("from", "beginning",
+		"beginning, or a position if the task has one to go back to; for a subscription now, a time or a change vector; for a Kafka sink latest")
 	assign := newTaskActionCommand("assign URL/DATABASE TASK NODE", "Set the preferred node of a task", "assign", "assigned", 3)
 	assign.Flags().Bool("pin", false, "never run the task on another node")
 	cmd.AddCommand(
@@ -80,7 +82,10 @@ func (t *taskStatus) row() any {
 		Database, Task, State, Owner, Why, Position string
 		Processed                                   int64
 		Lag, LastError, Kind, Target                string
-	}{t.Database, t.Name, t.State, t.Owner, t.Why, t.Position, t.Processed, lag, cmp.Or(t.Details.Reason, t.LastError.Message), t.Kind, t.Target.Location}
+	}{
+		t.Database, t.Name, t.State, t.Owner, t.Why, t.Position, t.Processed, lag,
+		cmp.Or(t.Details.Reason, t.LastError.Message), t.Kind, t.Target.Location,
+	}
 }
 
 func newTaskListCommand() *cobra.Command {
@@ -105,7 +110,8 @@ func newTaskListCommand() *cobra.Command {
 				fmt.Fprintf(cmd.ErrOrStderr(), "Node %s has no leader: this list may be out of date.\n", got.NodeTag)
 			}
 			if len(got.Tasks) == 0 {
-				fmt.Fprintln(cmd.ErrOrStderr(), "No tasks. Create a subscription, a backup or an ETL task, or configure expiration, refresh, time series policies or conflict resolution to get one.")
+				fmt.Fprintln(cmd.ErrOrStderr(),
+					"No tasks. Create a subscription, a backup or an ETL task, or configure expiration, refresh, time series policies or conflict resolution to get one.")
 			}
 			return cli.ShowResults(cmd, got.Tasks, (*taskStatus).row, "table")
 		},
@@ -140,7 +146,8 @@ func newTaskActionCommand(use, short, route, done string, argCount int) *cobra.C
 		if err := errors.Join(json.NewDecoder(resp.Body).Decode(&got), resp.Body.Close()); err != nil {
 			return err
 		}
-		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s %s. Owner: %s (%s).\n", got.Task.Name, done, cmp.Or(got.Task.Owner, "none"), got.Task.Why)
+		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s %s. Owner: %s (%s).\n", got.Task.Name, done,
+			cmp.Or(got.Task.Owner, "none"), got.Task.Why)
 		return err
 	})
 }

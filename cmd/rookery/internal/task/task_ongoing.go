@@ -18,7 +18,9 @@ func newTaskDeleteCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", cli.Params("type", t.Kind, "taskName", t.Name), nil, nil), "Task %s deleted.", t.Name)
+		return cli.PrintIfOK(cmd,
+			db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", cli.Params("type", t.Kind, "taskName", t.Name), nil, nil),
+			"Task %s deleted.", t.Name)
 	})
 	cmd.Long = cmd.Short + ", with its position and its dead letters.\nWhat it has sent or written stays, and so does its connection string."
 	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks", cmd)
@@ -45,7 +47,8 @@ func findOngoingTask(cmd *cobra.Command, d cli.Remote, name string) (found taskS
 	case found.Name == "":
 		err = fmt.Errorf("task %q does not exist%s", name, cli.DidYouMean(name, names))
 	case found.TaskID == 0 && found.Kind != "Subscription" && found.Kind != "Backup":
-		err = fmt.Errorf("task %s comes from the configuration of the database: turn it off with 'rookery database', or pause it", found.Name)
+		err = fmt.Errorf("task %s comes from the configuration of the database: turn it off with 'rookery database', or pause it",
+			found.Name)
 	}
 	return found, err
 }

@@ -67,7 +67,8 @@ func parseEntry(item jsondoc.Value) (a Attachment, ok bool) {
 	hash, hasHash := item.Field("Hash")
 	contentType, hasType := item.Field("ContentType")
 	size, hasSize := item.Field("Size")
-	if !hasName || !hasHash || !hasType || !hasSize || name.Kind() != jsondoc.String || hash.Kind() != jsondoc.String || contentType.Kind() != jsondoc.String {
+	if !hasName || !hasHash || !hasType || !hasSize || name.Kind() != jsondoc.String || hash.Kind() != jsondoc.String ||
+		contentType.Kind() != jsondoc.String {
 		return a, false
 	}
 	a.Name, a.ContentType = name.Str(), contentType.Str()

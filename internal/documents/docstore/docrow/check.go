@@ -95,7 +95,8 @@ func IDProblem(id string) string {
 // ID followed by a zero byte. It returns a description of the problem, or "".
 func KeyProblem(key []byte) string {
 	id, _, closed := bytes.Cut(key, []byte{0})
-	if !closed || len(id) == 0 || len(id) > 3*IDBytesMax/2 || !utf8.Valid(id) || IDProblem(string(id)) != "" || !bytes.Equal(AppendFolded(nil, id), id) {
+	if !closed || len(id) == 0 || len(id) > 3*IDBytesMax/2 || !utf8.Valid(id) || IDProblem(string(id)) != "" ||
+		!bytes.Equal(AppendFolded(nil, id), id) {
 		return "no document can have its key"
 	}
 	return ""

@@ -98,7 +98,8 @@ func (s *scanner) word() []byte {
 // or 0.
 func monthOf(name []byte) int {
 	for m := time.January; m <= time.December && len(name) >= 3; m++ {
-		if full := m.String(); name[0]|0x20 == full[0]|0x20 && (strings.EqualFold(string(name), full[:3]) || strings.EqualFold(string(name), full)) {
+		if full := m.String(); name[0]|0x20 == full[0]|0x20 &&
+			(strings.EqualFold(string(name), full[:3]) || strings.EqualFold(string(name), full)) {
 			return int(m)
 		}
 	}
@@ -115,7 +116,8 @@ func parseDate(cell []byte) (d date, ok bool) {
 	if !s.failed && len(s.rest) > 0 {
 		s.time(&d)
 	}
-	if s.failed || len(s.rest) > 0 || d.year == 0 || d.month < 1 || d.month > 12 || d.day < 1 || d.hour > 23 || d.minute > 59 || d.second > 59 {
+	if s.failed || len(s.rest) > 0 || d.year == 0 || d.month < 1 || d.month > 12 || d.day < 1 || d.hour > 23 ||
+		d.minute > 59 || d.second > 59 {
 		return d, false
 	}
 	return d, d.day <= 28 || time.Date(d.year, time.Month(d.month), d.day, 0, 0, 0, 0, time.UTC).Day() == d.day

@@ -71,7 +71,8 @@ func groupMark(text []byte, decimal byte) []byte {
 func classifyJSONNumber(cell []byte) Kinds {
 	kind := classifyDigits(cell)
 	const surelyFinite = 200 // a number up to this length is finite if its exponent has at most two digits
-	if n := len(cell); kind.Has(JSONNumbers) && (n > surelyFinite || kind != Integer && n > 4 && countDigits(cell[n-3:]) == 3 && bytes.ContainsAny(cell, "eE")) {
+	if n := len(cell); kind.Has(JSONNumbers) &&
+		(n > surelyFinite || kind != Integer && n > 4 && countDigits(cell[n-3:]) == 3 && bytes.ContainsAny(cell, "eE")) {
 		// 12e4567 is too large for a document, and is probably a hash
 		if _, err := jsondoc.Parse(cell); err != nil {
 			return 0

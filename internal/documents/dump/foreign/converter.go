@@ -151,7 +151,10 @@ func Postgres(c *Converter, v jsondoc.Value, d *Document) error {
 	key, _ := v.Field("id")
 	text, ok := keyText(key)
 	if !ok {
-		c.Log.Count(Finding{`rows without a value in the column "id" that got a generated ID`, "to keep their keys, set the key to the columns of the primary key"})
+		c.Log.Count(Finding{
+			`rows without a value in the column "id" that got a generated ID`,
+			"to keep their keys, set the key to the columns of the primary key",
+		})
 		return nil
 	}
 	d.ID, d.Unique = escapeID(text, false), isUUID(text)

@@ -19,7 +19,9 @@ func Couch(c *Converter, v jsondoc.Value, d *Document) error {
 	case isTrue(v, "deleted"), isTrue(v, "value.deleted"), included && doc.IsNull():
 		c.Log.Count(deletedDocuments)
 	case !included:
-		return &FileError{Msg: "the file lists CouchDB's IDs without their documents: export it again with _all_docs?include_docs=true&attachments=true"}
+		return &FileError{
+			Msg: "the file lists CouchDB's IDs without their documents: export it again with _all_docs?include_docs=true&attachments=true",
+		}
 	case doc.Kind() != jsondoc.Object:
 		return invalid("the doc of row %s is not an object", Quote(stringField(v, "id")))
 	default:
@@ -33,7 +35,8 @@ var deletedDocuments = Finding{What: "deleted documents skipped"}
 func isCouchRow(v jsondoc.Value) bool {
 	_, keyed := v.Field("key")
 	_, valued := v.Field("value")
-	return keyed && (valued && hasKind(v, "id", jsondoc.String) || hasKind(v, "error", jsondoc.String)) || hasKind(v, "id", jsondoc.String) && hasKind(v, "changes", jsondoc.Array)
+	return keyed && (valued && hasKind(v, "id", jsondoc.String) || hasKind(v, "error", jsondoc.String)) ||
+		hasKind(v, "id", jsondoc.String) && hasKind(v, "changes", jsondoc.Array)
 }
 
 func (c *Converter) couchDocument(v jsondoc.Value, d *Document) error {
@@ -66,7 +69,11 @@ func (c *Converter) couchDocument(v jsondoc.Value, d *Document) error {
 		case `"_revisions"`, `"_revs_info"`, `"_local_seq"`, `"_deleted_conflicts"`:
 			continue // these only describe _rev
 		case `"_conflicts"`:
-			c.Log.CountNamed(Finding{"documents in conflict of which only the winning revision was imported", "to keep the others, resolve the conflicts in CouchDB first"}, id)
+			c.Log.CountNamed(Finding{
+				"documents in conflict of which only the winning revision was imported",
+				"to keep the others, resolve the conflicts in CouchDB first",
+			},
+				id)
 			continue
 		case `"_attachments"`:
 			if value.Kind() == jsondoc.Object {
@@ -97,7 +104,10 @@ func (c *Converter) couchAttachments(field, list jsondoc.Value, d *Document) err
 			}
 			c.appendName(name)
 			c.text = a.AppendJSON(c.text)
-			c.Log.CountNamed(Finding{"attachments not imported because the file has only their stubs", "export it again with attachments=true"}, name.Str())
+			c.Log.CountNamed(Finding{
+				"attachments not imported because the file has only their stubs", "export it again with attachments=true",
+			},
+				name.Str())
 			continue
 		}
 		content, err := base64.StdEncoding.AppendDecode(nil, data.Bytes(nil))
@@ -121,7 +131,8 @@ func IsCouch(sample []jsondoc.Value) bool {
 			v = doc
 		}
 		number, hash, _ := strings.Cut(stringField(v, "_rev"), "-")
-		if digits, rest := cutDigits(number); !v.IsNull() && (digits == "" || rest != "" || !isHex(hash) || !hasKind(v, "_id", jsondoc.String)) {
+		if digits, rest := cutDigits(number); !v.IsNull() &&
+			(digits == "" || rest != "" || !isHex(hash) || !hasKind(v, "_id", jsondoc.String)) {
 			return false
 		}
 	}

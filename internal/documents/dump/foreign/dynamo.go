@@ -39,7 +39,10 @@ func (c *Converter) dynamoID(item jsondoc.Value, d *Document) {
 			return
 		}
 	}
-	c.Log.Count(Finding{"items that got a generated ID because the file does not name the table's key", "to keep their keys, set the key to the partition key and the sort key"})
+	c.Log.Count(Finding{
+		"items that got a generated ID because the file does not name the table's key",
+		"to keep their keys, set the key to the partition key and the sort key",
+	})
 }
 
 func keyAttribute(item jsondoc.Value, name string) string {

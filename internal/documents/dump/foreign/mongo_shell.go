@@ -13,7 +13,8 @@ var shellValue = sync.OnceValue(func() *regexp.Regexp {
 })
 
 var shellWrappers = map[string]string{
-	"": "$numberDouble", "ObjectId": "$oid", "ISODate": "$date", "NumberLong": "$numberLong", "NumberInt": "$numberInt", "NumberDecimal": "$numberDecimal", "UUID": "$uuid",
+	"": "$numberDouble", "ObjectId": "$oid", "ISODate": "$date", "NumberLong": "$numberLong", "NumberInt": "$numberInt",
+	"NumberDecimal": "$numberDecimal", "UUID": "$uuid",
 }
 
 // FromShell replaces shell notation such as NaN and ObjectId("…") with Extended JSON, in a text

@@ -31,7 +31,8 @@ func (c *Converter) unwrap(name string, wrapper jsondoc.Value) error {
 			ok = hasKind(v, "base64", jsondoc.String) && c.appendBinary(stringField(v, "base64"), stringField(v, "subType"))
 		}
 	case "$regularExpression":
-		ok = hasKind(v, "pattern", jsondoc.String) && c.appendString("/"+stringField(v, "pattern")+"/"+stringField(v, "options"), expressions)
+		ok = hasKind(v, "pattern", jsondoc.String) &&
+			c.appendString("/"+stringField(v, "pattern")+"/"+stringField(v, "options"), expressions)
 	case "$regex":
 		ok = c.appendString("/"+v.Str()+"/"+stringField(wrapper, "$options"), expressions)
 	case "$symbol", "$code":

@@ -120,7 +120,10 @@ func RavenSeries(c *Converter, v jsondoc.Value, d *Document) error {
 	if inner, ok := v.Field("@raven-data"); ok {
 		v = inner
 	}
-	c.Log.CountNamed(Finding{"time series segments skipped because Rookery cannot read RavenDB's binary format", "copy the time series with a client"}, strings.TrimSpace(ravenDocumentID(v)+" "+stringField(v, "Name")))
+	c.Log.CountNamed(Finding{
+		"time series segments skipped because Rookery cannot read RavenDB's binary format", "copy the time series with a client",
+	},
+		strings.TrimSpace(ravenDocumentID(v)+" "+stringField(v, "Name")))
 	return nil
 }
 

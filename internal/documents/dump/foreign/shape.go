@@ -24,10 +24,18 @@ type Shape struct {
 // nothing is suspicious.
 func ShapeOf(v jsondoc.Value) (Shape, bool) {
 	if verb, _ := BulkAction(v); verb != "" {
-		return Shape{Finding{"the file looks like an Elasticsearch bulk request, whose action lines are not documents", `set the origin to "elasticsearch"`}, true}, true
+		return Shape{
+			Finding{
+				"the file looks like an Elasticsearch bulk request, whose action lines are not documents",
+				`set the origin to "elasticsearch"`,
+			},
+			true,
+		}, true
 	}
 	if v.Len() > 1 && IsDynamoItem(v) {
-		return Shape{Finding{`the values look like DynamoDB's, such as {"S":"text"}, and were not converted`, `set the origin to "dynamodb"`}, true}, true
+		return Shape{
+			Finding{`the values look like DynamoDB's, such as {"S":"text"}, and were not converted`, `set the origin to "dynamodb"`}, true,
+		}, true
 	}
 	var found []string
 	var paths []string
@@ -91,7 +99,8 @@ func isList(v jsondoc.Value) bool {
 // underscores.
 var envelopeNames = []string{
 	"data", "results", "records", "rows", "features", "hits", "value", "documents", "docs",
-	"meta", "links", "next", "previous", "page", "pages", "perpage", "pagination", "total", "totalpages", "totalrows", "count", "offset", "limit", "cursor", "nextcursor", "hasmore",
+	"meta", "links", "next", "previous", "page", "pages", "perpage", "pagination", "total", "totalpages", "totalrows",
+	"count", "offset", "limit", "cursor", "nextcursor", "hasmore",
 	"took", "timedout", "shards", "scrollid", "aggregations", "@odata.context", "@odata.nextlink", "crs", "bbox",
 }
 

@@ -45,7 +45,8 @@ func DeletedProblem(r *row.Row) string {
 	if err != nil {
 		return err.Error()
 	}
-	if n := len(r.Field(FieldTo)); from > to || len(r.Field(FieldFrom)) != instantBytes || n != instantBytes && n != instantBytes+roundBytes {
+	if n := len(r.Field(FieldTo)); from > to || len(r.Field(FieldFrom)) != instantBytes ||
+		n != instantBytes && n != instantBytes+roundBytes {
 		return "it is no range"
 	}
 	return ""
@@ -59,7 +60,8 @@ func commonProblem(r *row.Row, kind uint8, etagField, vectorField int) string {
 	if reason := docrow.KeyProblem(seriesKey); reason != "" {
 		return reason
 	}
-	if _, name, ok := SplitSeriesKey(seriesKey); !ok || len(name) > nameBytesMax || !utf8.ValidString(name) || timeseries.FoldName(name) != name {
+	if _, name, ok := SplitSeriesKey(seriesKey); !ok || len(name) > nameBytesMax || !utf8.ValidString(name) ||
+		timeseries.FoldName(name) != name {
 		return "no time series can have its name"
 	}
 	if etag := r.Field(etagField); len(etag) != 8 || int64(binary.BigEndian.Uint64(etag)) <= 0 {

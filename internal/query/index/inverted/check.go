@@ -206,7 +206,8 @@ func (c *checker) checkTerms() {
 	}
 	c.report(cursor.Err())
 	if !c.stopped && (found != c.postings || counts != c.counts || len(c.lengths) > 0) {
-		c.reportf("terms", "they lead to rows %d times, and rows have %d; %d rows are counted, and %d should be", found, c.postings, counts, c.counts)
+		c.reportf("terms", "they lead to rows %d times, and rows have %d; %d rows are counted, and %d should be", found,
+			c.postings, counts, c.counts)
 	}
 }
 

@@ -18,7 +18,10 @@ type fieldChanges struct {
 
 func (c *fieldChanges) reset() {
 	c.terms.reset()
-	*c = fieldChanges{terms: c.terms, events: c.events[:0], present: c.present[:0], multiValued: c.multiValued[:0], boosted: c.boosted[:0], lengths: c.lengths[:0]}
+	*c = fieldChanges{
+		terms: c.terms, events: c.events[:0], present: c.present[:0], multiValued: c.multiValued[:0],
+		boosted: c.boosted[:0], lengths: c.lengths[:0],
+	}
 }
 
 // hasChanges reports whether the field has any changes.

@@ -42,7 +42,8 @@ type BudgetError struct{ Terms int }
 func (*BudgetError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *BudgetError) Error() string {
-	return fmt.Sprintf("the query was ended after it had looked at %d terms of the index: give it narrower bounds, fewer values, or the beginning of a text", e.Terms)
+	return fmt.Sprintf("the query was ended after it had looked at %d terms of the index: give it narrower bounds, fewer values, or the beginning of a text",
+		e.Terms)
 }
 
 // QueryError reports a query that the index cannot evaluate.

@@ -155,7 +155,8 @@ func TestBucket_WithCondition(t *testing.T) {
 		}
 		high := doc(t, 2).Root()
 		got, err := result.Bucket(inverted.Range{Field: "a", High: &high}, "b")
-		if err != nil || got.Rows != 2 || got.Aggregates[0].Total != 3.2 || got.Aggregates[0].Min != 1.1 || got.Aggregates[0].Max != 2.1 || got.Aggregates[0].Mean() != 1.6 {
+		if err != nil || got.Rows != 2 || got.Aggregates[0].Total != 3.2 || got.Aggregates[0].Min != 1.1 ||
+			got.Aggregates[0].Max != 2.1 || got.Aggregates[0].Mean() != 1.6 {
 			t.Errorf("%+v, %v", got, err)
 		}
 		if got, err := result.Bucket(inverted.None{}, "b"); err != nil || got.Rows != 0 || got.Aggregates[0].Count != 0 {

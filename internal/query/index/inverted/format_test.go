@@ -50,7 +50,8 @@ func TestFormat_RecordMatchesDocs(t *testing.T) {
 
 // Terms sort like their values, and no term is a prefix of another.
 func TestTerm_SortsLikeItsValue(t *testing.T) {
-	number := rapid.OneOf(rapid.Int64().AsAny(), rapid.Int64Range(1<<53-9, 1<<53+9).AsAny(), rapid.Float64().AsAny(), rapid.Float64Range(-20, 20).AsAny(), rapid.SampledFrom(values()))
+	number := rapid.OneOf(rapid.Int64().AsAny(), rapid.Int64Range(1<<53-9, 1<<53+9).AsAny(), rapid.Float64().AsAny(),
+		rapid.Float64Range(-20, 20).AsAny(), rapid.SampledFrom(values()))
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := doc(t, number.Draw(t, "a")).Root(), doc(t, number.Draw(t, "b")).Root()
 		x, y := inverted.TermOf(a), inverted.TermOf(b)
@@ -114,7 +115,9 @@ func TestCounts_MatchAMap(t *testing.T) {
 // Decoding any input terminates without a panic.
 func FuzzRecord(f *testing.F) {
 	x := newIndex(f)
-	x.put(f, "a", doc(f, map[string]any{"a": []any{"x", 1, nil, "a\x00b", int64(1)<<60 + 1}, "text": []any{"the red fox", "", nil, 7}, "row": map[string]any{"a": 1}}))
+	x.put(f, "a", doc(f, map[string]any{
+		"a": []any{"x", 1, nil, "a\x00b", int64(1)<<60 + 1}, "text": []any{"the red fox", "", nil, 7}, "row": map[string]any{"a": 1},
+	}))
 	x.flush(f)
 	x.MustView(f, func(tx storage.Tx) {
 		rows, _ := tx.Tree("inverted/rows")

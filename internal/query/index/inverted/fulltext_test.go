@@ -14,7 +14,9 @@ import (
 // drawTexts draws a value for the field "text" from a small vocabulary, which includes stop words,
 // an email address, and words too long for a key.
 func drawTexts(t *rapid.T) any {
-	word := rapid.SampledFrom([]string{"red", "Red", "fox", "foxes", "hen", "the", "of", "ox", "ana@mail.example", "é", strings.Repeat("long", 80), strings.Repeat("long", 80) + "er"})
+	word := rapid.SampledFrom([]string{
+		"red", "Red", "fox", "foxes", "hen", "the", "of", "ox", "ana@mail.example", "é", strings.Repeat("long", 80), strings.Repeat("long", 80) + "er",
+	})
 	line := rapid.Custom(func(t *rapid.T) any { return strings.Join(rapid.SliceOfN(word, 0, 9).Draw(t, "words"), " ") })
 	switch rapid.IntRange(0, 5).Draw(t, "texts") {
 	case 0:
@@ -32,12 +34,17 @@ func drawTextQuery(t *rapid.T) inverted.Query {
 			Similarity: rapid.SampledFrom([]float64{0, 0.5, 0.75, 1}).Draw(t, "similarity"),
 		}
 	}
-	words := []string{"fox", "RED", "fo*", "*x", "*o*", "the", `"red fox"`, `"fox red fox"`, `"red of hen"`, `"fox fox"`, "ana@mail.example", "mail", strings.Repeat("long", 80), "7", "*"}
+	words := []string{
+		"fox", "RED", "fo*", "*x", "*o*", "the", `"red fox"`, `"fox red fox"`, `"red of hen"`, `"fox fox"`,
+		"ana@mail.example", "mail", strings.Repeat("long", 80), "7", "*",
+	}
 	near := rapid.IntRange(0, 3).Draw(t, "near") == 0
 	if near {
 		words = []string{"fox", "red", "hen", "the", `"red fox"`, "ox"}
 	}
-	q := inverted.Search{Field: "text", AllWords: rapid.Bool().Draw(t, "every"), Text: strings.Join(rapid.SliceOfN(rapid.SampledFrom(words), 0, 3).Draw(t, "sought"), " ")}
+	q := inverted.Search{
+		Field: "text", AllWords: rapid.Bool().Draw(t, "every"), Text: strings.Join(rapid.SliceOfN(rapid.SampledFrom(words), 0, 3).Draw(t, "sought"), " "),
+	}
 	if near {
 		return inverted.Proximity{Search: q, Distance: rapid.IntRange(0, 4).Draw(t, "distance")}
 	}

@@ -188,7 +188,10 @@ func (s *scorer) addWords(f *Field, query string, within rowSet, factor float64)
 		if err != nil {
 			return err
 		}
-		p := clauseScorer{rows: windowedSet{rowSet: rows.and(within)}, weight: factor * s.idf(rows.count), freqs: s.frequenciesOf(f, &word), norms: norms, field: f}
+		p := clauseScorer{
+			rows: windowedSet{rowSet: rows.and(within)}, weight: factor * s.idf(rows.count),
+			freqs: s.frequenciesOf(f, &word), norms: norms, field: f,
+		}
 		if err := s.addClause(p); err != nil {
 			return err
 		}

@@ -37,14 +37,32 @@ func BenchmarkSearch(b *testing.B) {
 		{"equal/matches=1000", inverted.Request{Query: inverted.Equal{Field: "Country", Value: country}}},
 		{"range/matches=1000", inverted.Request{Query: inverted.Range{Field: "Total", Low: &low, High: &high}}},
 		{"range/matches=50000", inverted.Request{Query: inverted.Range{Field: "Total", Low: &middle}}},
-		{"range-in-order/matches=50000", inverted.Request{Query: inverted.Range{Field: "Total", Low: &middle}, Order: []inverted.Order{{By: inverted.ByValue, Field: "Total"}}}},
+		{
+			"range-in-order/matches=50000",
+			inverted.Request{Query: inverted.Range{Field: "Total", Low: &middle}, Order: []inverted.Order{{By: inverted.ByValue, Field: "Total"}}},
+		},
 		{"day/matches=1440", inverted.Request{Query: inverted.Range{Field: "OrderedAt", Low: &day, High: &next}}},
-		{"equal-and-range/matches=50", inverted.Request{Query: inverted.And{Terms: []inverted.Query{inverted.Equal{Field: "Company", Value: company}, inverted.Range{Field: "Total", Low: &middle}}}}},
-		{"not-equal/matches=99900", inverted.Request{Query: inverted.And{Terms: []inverted.Query{inverted.Exists{Field: "Company"}, inverted.Not{Term: inverted.Equal{Field: "Company", Value: company}}}}}},
+		{
+			"equal-and-range/matches=50",
+			inverted.Request{
+				Query: inverted.And{Terms: []inverted.Query{inverted.Equal{Field: "Company", Value: company}, inverted.Range{Field: "Total", Low: &middle}}},
+			},
+		},
+		{
+			"not-equal/matches=99900",
+			inverted.Request{
+				Query: inverted.And{
+					Terms: []inverted.Query{inverted.Exists{Field: "Company"}, inverted.Not{Term: inverted.Equal{Field: "Company", Value: company}}},
+				},
+			},
+		},
 		{"ordered/matches=100", inverted.Request{Query: inverted.Equal{Field: "Company", Value: company}, Order: byTotal}},
 		{"ordered/matches=1000", inverted.Request{Query: inverted.Equal{Field: "Country", Value: country}, Order: byTotal}},
 		{"ordered/matches=100000", inverted.Request{Order: byTotal}},
-		{"ordered-by-text/matches=1000", inverted.Request{Query: inverted.Equal{Field: "Country", Value: country}, Order: []inverted.Order{{By: inverted.ByText, Field: "Total"}}}},
+		{
+			"ordered-by-text/matches=1000",
+			inverted.Request{Query: inverted.Equal{Field: "Country", Value: country}, Order: []inverted.Order{{By: inverted.ByText, Field: "Total"}}},
+		},
 		{"ordered-by-two/matches=100000", inverted.Request{Order: []inverted.Order{{By: inverted.ByText, Field: "Country"}, byTotal[0]}}},
 	} {
 		b.Run(bench.name, func(b *testing.B) {

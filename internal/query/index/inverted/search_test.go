@@ -113,20 +113,26 @@ func drawRange(t *rapid.T, field string, low jsondoc.Value) inverted.Query {
 
 func drawMatch(t *rapid.T, field string) inverted.Query {
 	if rapid.IntRange(0, 4).Draw(t, "regex") == 0 {
-		return inverted.Match{Field: field, Pattern: inverted.Regex, Text: rapid.SampledFrom([]string{"^A", "[0-9]+", "b$", ".", "^-", "(a|1)"}).Draw(t, "pattern")}
+		return inverted.Match{
+			Field: field, Pattern: inverted.Regex, Text: rapid.SampledFrom([]string{"^A", "[0-9]+", "b$", ".", "^-", "(a|1)"}).Draw(t, "pattern"),
+		}
 	}
 	text := ""
 	if value, ok := rapid.SampledFrom(values()).Draw(t, "text").(string); ok {
 		from := rapid.IntRange(0, len(value)).Draw(t, "from")
 		text = strings.ToValidUTF8(value[from:rapid.IntRange(from, len(value)).Draw(t, "to")], "")
 	}
-	return inverted.Match{Field: field, Pattern: rapid.SampledFrom([]inverted.Pattern{inverted.Prefix, inverted.Suffix, inverted.Infix}).Draw(t, "pattern"), Text: text}
+	return inverted.Match{
+		Field: field, Pattern: rapid.SampledFrom([]inverted.Pattern{inverted.Prefix, inverted.Suffix, inverted.Infix}).Draw(t, "pattern"), Text: text,
+	}
 }
 
 func drawOrders(t *rapid.T) []inverted.Order {
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) inverted.Order {
 		return inverted.Order{
-			By:         rapid.SampledFrom([]inverted.SortType{inverted.ByValue, inverted.ByText, inverted.ByLong, inverted.ByDouble, inverted.ByAlphaNumeric, inverted.ByID}).Draw(t, "by"),
+			By: rapid.SampledFrom([]inverted.SortType{
+				inverted.ByValue, inverted.ByText, inverted.ByLong, inverted.ByDouble, inverted.ByAlphaNumeric, inverted.ByID,
+			}).Draw(t, "by"),
 			Field:      rapid.SampledFrom(append(fields, "missing")).Draw(t, "field"),
 			Descending: rapid.Bool().Draw(t, "descending"),
 			Nulls:      rapid.SampledFrom([]inverted.Nulls{inverted.NullsDefault, inverted.NullsFirst, inverted.NullsLast}).Draw(t, "nulls"),

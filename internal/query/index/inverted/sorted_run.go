@@ -114,7 +114,9 @@ func (s *searcher) stringRun(f *Field, from []byte, reverse bool) (*sortedRun, e
 		first = appendPlainTerm(nil, from, true)
 		first = first[:min(len(first), termBytesMax)]
 	}
-	r := &sortedRun{s: s, f: f, reverse: reverse, terms: s.iterateTerms(fieldKey(f.number, first), fieldKey(f.number, []byte{markText + 1}), reverse)}
+	r := &sortedRun{
+		s: s, f: f, reverse: reverse, terms: s.iterateTerms(fieldKey(f.number, first), fieldKey(f.number, []byte{markText + 1}), reverse),
+	}
 	return r, r.skipBelow(from)
 }
 

@@ -83,7 +83,9 @@ func (f *Field) appendPoint(dst []byte, p geo.Point) ([]byte, error) {
 
 // pointOf decodes the point in a markPoint term.
 func pointOf(term []byte) geo.Point {
-	return geo.Point{X: math.Float64frombits(binary.BigEndian.Uint64(term[9:])), Y: math.Float64frombits(binary.BigEndian.Uint64(term[17:]))}
+	return geo.Point{
+		X: math.Float64frombits(binary.BigEndian.Uint64(term[9:])), Y: math.Float64frombits(binary.BigEndian.Uint64(term[17:])),
+	}
 }
 
 func (f *Field) appendShape(dst []byte, shape *geo.Shape, text string) []byte {

@@ -100,7 +100,9 @@ func TestSearch_SpatialMatchesFullScan(t *testing.T) {
 			}
 		}
 		x.flush(t)
-		text, relation := shape.Draw(t, "sought"), rapid.SampledFrom([]inverted.Relation{inverted.Within, inverted.Contains, inverted.Intersects, inverted.Disjoint}).Draw(t, "relation")
+		text, relation := shape.Draw(t, "sought"), rapid.SampledFrom([]inverted.Relation{
+			inverted.Within, inverted.Contains, inverted.Intersects, inverted.Disjoint,
+		}).Draw(t, "relation")
 		queryShape, err := geo.Parse(text)
 		if err != nil {
 			t.Fatal(err)
@@ -109,7 +111,8 @@ func TestSearch_SpatialMatchesFullScan(t *testing.T) {
 		for id, place := range places {
 			earth := geo.Space{}
 			if relation == inverted.Within && earth.Within(place, queryShape) || relation == inverted.Contains && earth.Within(queryShape, place) ||
-				relation == inverted.Intersects && earth.Intersects(place, queryShape) || relation == inverted.Disjoint && !earth.Intersects(place, queryShape) {
+				relation == inverted.Intersects && earth.Intersects(place, queryShape) ||
+				relation == inverted.Disjoint && !earth.Intersects(place, queryShape) {
 				want = append(want, id)
 			}
 		}
@@ -120,7 +123,9 @@ func TestSearch_SpatialMatchesFullScan(t *testing.T) {
 				t.Fatal(err)
 			}
 			near := inverted.Order{By: inverted.ByDistance, Field: "place", Latitude: 3, Longitude: 4}
-			result, err := r.Search(t.Context(), inverted.Request{Query: inverted.Spatial{Field: "place", Relation: relation, WKT: text}, Order: []inverted.Order{near}})
+			result, err := r.Search(t.Context(), inverted.Request{
+				Query: inverted.Spatial{Field: "place", Relation: relation, WKT: text}, Order: []inverted.Order{near},
+			})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -51,7 +51,8 @@ func (r *Reader) Suggest(ctx context.Context, field, word string, opts FuzzyOpti
 	best := topSuggestions{order: suggestionOrder(opts.ByFrequency), limit: opts.ResultsMax}
 	runes := utf8.RuneCount(target)
 	for texts.next() {
-		if opts.Distance == Levenshtein && lengthsDifferTooMuch(runes, utf8.RuneCount(texts.text), opts.SimilarityMin) || bytes.Equal(texts.text, target) {
+		if opts.Distance == Levenshtein && lengthsDifferTooMuch(runes, utf8.RuneCount(texts.text), opts.SimilarityMin) ||
+			bytes.Equal(texts.text, target) {
 			continue
 		}
 		if similarity := opts.similarity(target, texts.text); similarity >= opts.SimilarityMin && similarity > 0 {

@@ -162,7 +162,8 @@ func TestReader_MatchOffsets(t *testing.T) {
 	}
 	search := inverted.Search{Field: "text", Text: "fox re*"}
 	f("The Red fox's hen", search, "The [Red] [fox's] hen")
-	f("The Red fox", inverted.And{Terms: []inverted.Query{inverted.Boost{Term: search}, inverted.Not{Term: inverted.Search{Field: "text", Text: "the"}}}}, "The [Red] [fox]")
+	f("The Red fox", inverted.And{Terms: []inverted.Query{inverted.Boost{Term: search}, inverted.Not{Term: inverted.Search{Field: "text", Text: "the"}}}},
+		"The [Red] [fox]")
 	f("The Red fox", inverted.Search{Field: "other", Text: "fox"}, "The Red fox")
 }
 

@@ -153,7 +153,10 @@ func (w *Writer) field(v *entry.Field) (*Field, *RowError) {
 		return nil, &RowError{Field: v.Name, Why: "another document has it with other options"}
 	}
 	if v.Name == "" || len(v.Name) > FieldNameBytesMax {
-		return nil, &RowError{Field: v.Name[:min(len(v.Name), FieldNameBytesMax)], Why: fmt.Sprintf("names have 1 to %d bytes", FieldNameBytesMax), TooLarge: v.Name != ""}
+		return nil, &RowError{
+			Field: v.Name[:min(len(v.Name), FieldNameBytesMax)],
+			Why:   fmt.Sprintf("names have 1 to %d bytes", FieldNameBytesMax), TooLarge: v.Name != "",
+		}
 	}
 	if len(w.byNumber) > FieldsMax {
 		return nil, &RowError{Field: v.Name, Why: fmt.Sprintf("the index has %d fields already", FieldsMax), TooLarge: true}

@@ -34,7 +34,9 @@ func orders(b *testing.B, companies int) []jsondoc.Value {
 func rowsOf(doc jsondoc.Value, one jsondoc.Value) []entry.Entry {
 	company, _ := doc.Field("Company")
 	weight, _ := doc.Field("Weight")
-	return []entry.Entry{{Fields: []entry.Field{{Name: "K", Value: company}, {Name: "Count", Value: one}, {Name: "Sum", Value: weight}, {Name: "Max", Value: weight}}}}
+	return []entry.Entry{
+		{Fields: []entry.Field{{Name: "K", Value: company}, {Name: "Count", Value: one}, {Name: "Sum", Value: weight}, {Name: "Max", Value: weight}}},
+	}
 }
 
 // cpuTime returns the CPU time that the process has used. The wall clock is unreliable on a busy

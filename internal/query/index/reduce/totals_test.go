@@ -59,13 +59,19 @@ func TestTotals(t *testing.T) {
 
 	// Sums are exact and ignore values that are not numbers.
 	f(totalsOf([]string{"K"}, "N"),
-		[]string{`{"N":0.1}`, `{"N":0.2}`, `{"N":"5"}`, `{"N":null}`, `{}`, `{"N":[1,2,[3]]}`, `{"K":1,"N":9007199254740993}`, `{"K":1,"N":9223372036854775807}`, `{"K":1,"N":1e-3}`},
+		[]string{
+			`{"N":0.1}`, `{"N":0.2}`, `{"N":"5"}`, `{"N":null}`, `{}`, `{"N":[1,2,[3]]}`, `{"K":1,"N":9007199254740993}`,
+			`{"K":1,"N":9223372036854775807}`, `{"K":1,"N":1e-3}`,
+		},
 		`{"K":null,"Count":6,"sum(N)":6.3}`, `{"K":1,"Count":3,"sum(N)":9232379236109516800.001}`)
 
 	// Each array item counts as one row with its own sums, and several keys come from the same
 	// item.
 	f(totalsOf([]string{"Lines[].P", "Lines[].Q"}, "Lines[].N", "Freight"),
-		[]string{`{"Freight":10,"Lines":[{"P":"a","Q":1,"N":1},{"P":"a","Q":2,"N":2},{"P":"a","Q":1,"N":4}]}`, `{"Freight":5,"Lines":[]}`, `{"Freight":7,"Lines":{"P":"a","Q":2,"N":8}}`},
+		[]string{
+			`{"Freight":10,"Lines":[{"P":"a","Q":1,"N":1},{"P":"a","Q":2,"N":2},{"P":"a","Q":1,"N":4}]}`,
+			`{"Freight":5,"Lines":[]}`, `{"Freight":7,"Lines":{"P":"a","Q":2,"N":8}}`,
+		},
 		`{"Lines[].P":"a","Lines[].Q":1,"Count":2,"sum(Lines[].N)":5,"sum(Freight)":20}`,
 		`{"Lines[].P":"a","Lines[].Q":2,"Count":2,"sum(Lines[].N)":10,"sum(Freight)":17}`,
 		`{"Lines[].P":null,"Lines[].Q":null,"Count":1,"sum(Lines[].N)":0,"sum(Freight)":5}`)

@@ -101,7 +101,8 @@ func TestInspector_ExplainsTotals(t *testing.T) {
 		g := reduce.Inspector{View: reduce.NewView(tx), Totals: &def}
 		paths, err := g.PathsFromDocument("a")
 		must(t, err)
-		if len(paths) != 1 || string(paths[0].MapResult) != `{"K":1,"Count":1,"sum(N)":2.5}` || string(paths[0].Result.Text()) != `{"K":1,"Count":2,"sum(N)":6.5}` {
+		if len(paths) != 1 || string(paths[0].MapResult) != `{"K":1,"Count":1,"sum(N)":2.5}` ||
+			string(paths[0].Result.Text()) != `{"K":1,"Count":2,"sum(N)":6.5}` {
 			t.Errorf("got %+v", paths)
 		}
 		return nil

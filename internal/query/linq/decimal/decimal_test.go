@@ -117,7 +117,8 @@ func ratOf(d decimal.Decimal) *big.Rat {
 // Every result is correctly rounded: its error is at most half a unit of its last digit.
 func TestDecimal_MatchesRationalNumbers(t *testing.T) {
 	number := rapid.Custom(func(t *rapid.T) decimal.Decimal {
-		d := decimal.FromParts(rapid.Uint64().Draw(t, "low"), rapid.Uint32().Draw(t, "high"), rapid.Uint8Range(0, decimal.ScaleMax).Draw(t, "scale"), rapid.Bool().Draw(t, "negative"))
+		d := decimal.FromParts(rapid.Uint64().Draw(t, "low"), rapid.Uint32().Draw(t, "high"),
+			rapid.Uint8Range(0, decimal.ScaleMax).Draw(t, "scale"), rapid.Bool().Draw(t, "negative"))
 		d, _ = decimal.Parse(d.String()) // removes trailing zeros
 		return d
 	})
@@ -156,7 +157,9 @@ func TestDecimal_MatchesRationalNumbers(t *testing.T) {
 
 func BenchmarkDecimal(b *testing.B) {
 	x, y := parse(b, "30.000000000000000004"), parse(b, "1.1000000000000001")
-	for name, fn := range map[string]func(a, b decimal.Decimal) (decimal.Decimal, bool){"add": decimal.Decimal.Add, "mul": decimal.Decimal.Mul, "quo": decimal.Decimal.Quo} {
+	for name, fn := range map[string]func(a, b decimal.Decimal) (decimal.Decimal, bool){
+		"add": decimal.Decimal.Add, "mul": decimal.Decimal.Mul, "quo": decimal.Decimal.Quo,
+	} {
 		b.Run("op="+name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {

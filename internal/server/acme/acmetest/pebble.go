@@ -51,7 +51,10 @@ func Start(tb testing.TB) *Pebble {
 		tb.Skip("needs Pebble: run make acme")
 	}
 	addrs := freeAddresses(tb, 6)
-	p := &Pebble{tb: tb, dir: tb.TempDir(), Directory: "https://" + addrs[0] + "/dir", admin: "https://" + addrs[1], Resolver: addrs[2], dnsAPI: "http://" + addrs[3], HTTPAddress: addrs[4]}
+	p := &Pebble{
+		tb: tb, dir: tb.TempDir(), Directory: "https://" + addrs[0] + "/dir", admin: "https://" + addrs[1],
+		Resolver: addrs[2], dnsAPI: "http://" + addrs[3], HTTPAddress: addrs[4],
+	}
 	p.Hook = subprocess.Program{Path: p.writeFile("hook", []byte(hookScript)), Arguments: p.dnsAPI, Timeout: time.Minute}
 	ca, err := cert.NewAuthority(time.Now())
 	must(tb, err)
@@ -71,7 +74,8 @@ func Start(tb testing.TB) *Pebble {
 	settings := fmt.Sprintf(`{"pebble":{"listenAddress":%q,"managementListenAddress":%q,"certificate":%[3]q,"privateKey":%[3]q,"httpPort":%s,"tlsPort":%s,"keyAlgorithm":"ecdsa",
 		"caaIdentities":["pebble.test"],"domainBlocklist":["blocked.test"],"profiles":{"6":{"validityPeriod":518400},"45":{"validityPeriod":3888000},"90":{"validityPeriod":7776000}}}}`,
 		addrs[0], addrs[1], p.writeFile("own.pem", text), port(addrs[4]), port(addrs[5]))
-	p.run("pebble-challtestsrv", "-management", addrs[3], "-dnsserver", addrs[2], "-http01", "", "-https01", "", "-tlsalpn01", "", "-doh", "", "-defaultIPv6", "")
+	p.run("pebble-challtestsrv", "-management", addrs[3], "-dnsserver", addrs[2], "-http01", "", "-https01", "",
+		"-tlsalpn01", "", "-doh", "", "-defaultIPv6", "")
 	p.run("pebble", "-strict", "-config", p.writeFile("pebble.json", []byte(settings)), "-dnsserver", addrs[2])
 	for _, address := range addrs[:4] {
 		Await(tb, address, func() bool {
@@ -97,7 +101,10 @@ func Await(tb testing.TB, what string, done func() bool) {
 
 // Settings returns the settings that order a certificate for names from p, using the DNS hook.
 func (p *Pebble) Settings(names ...string) config.ACME {
-	return config.ACME{Enabled: true, Directory: p.Directory, CAPath: p.CAPath, Names: names, Profile: "90", Hook: p.Hook, Resolvers: []string{p.Resolver}, DNSTimeout: time.Minute}
+	return config.ACME{
+		Enabled: true, Directory: p.Directory, CAPath: p.CAPath, Names: names, Profile: "90", Hook: p.Hook,
+		Resolvers: []string{p.Resolver}, DNSTimeout: time.Minute,
+	}
 }
 
 // Arguments returns the equivalent of Settings as command-line arguments for a server.
@@ -105,7 +112,8 @@ func (p *Pebble) Arguments(names ...string) []string {
 	const prefix = "--Security.Certificate."
 	return []string{
 		"--Setup.Mode=LetsEncrypt", "--AcmeUrl=" + p.Directory, "--Outgoing.AllowLoopback=true",
-		prefix + "LetsEncrypt.CaPath=" + p.CAPath, prefix + "LetsEncrypt.Profile=90", prefix + "LetsEncrypt.Names=" + strings.Join(names, ";"),
+		prefix + "LetsEncrypt.CaPath=" + p.CAPath, prefix + "LetsEncrypt.Profile=90",
+		prefix + "LetsEncrypt.Names=" + strings.Join(names, ";"),
 		prefix + "Dns.Exec=" + p.Hook.Path, prefix + "Dns.Exec.Arguments=" + p.Hook.Arguments, prefix + "Dns.Resolvers=" + p.Resolver,
 	}
 }

@@ -31,10 +31,12 @@ func OrderJSON(i int) string {
 		if l > 0 {
 			lines.WriteByte(',')
 		}
-		fmt.Fprintf(&lines, `{"Product":"products/%d-A","ProductName":"Some product with a name %d","PricePerUnit":%d.50,"Quantity":%d,"Discount":0.05}`, l*7, l, l+3, l+1)
+		fmt.Fprintf(&lines, `{"Product":"products/%d-A","ProductName":"Some product with a name %d","PricePerUnit":%d.50,"Quantity":%d,"Discount":0.05}`,
+			l*7, l, l+3, l+1)
 	}
 	return fmt.Sprintf(`{"Company":"companies/%d-A","Employee":"employees/5-A","OrderedAt":"1997-03-04T00:00:00.0000000","Freight":45.03,`+
-		`"ShipTo":{"Line1":"12 Harbour Road","City":"Bristol","PostalCode":"BS1 4ZZ","Country":"UK"},"Lines":[%s],"@metadata":{"@collection":"Orders"}}`, i%91, lines.String())
+		`"ShipTo":{"Line1":"12 Harbour Road","City":"Bristol","PostalCode":"BS1 4ZZ","Country":"UK"},"Lines":[%s],"@metadata":{"@collection":"Orders"}}`,
+		i%91, lines.String())
 }
 
 // DiscardWriter is an http.ResponseWriter that keeps nothing, so that only the handler is measured.
@@ -80,7 +82,9 @@ func (n *Node) AddVersion(t testing.TB, id, text string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	in := docstore.Version{Document: docstore.Document{ID: id, ChangeVector: ForeignVector, LastModified: time.Unix(1e9, 0)}, Deleted: text == ""}
+	in := docstore.Version{
+		Document: docstore.Document{ID: id, ChangeVector: ForeignVector, LastModified: time.Unix(1e9, 0)}, Deleted: text == "",
+	}
 	if text != "" {
 		if in.Data, err = jsondoc.Parse([]byte(text)); err != nil {
 			t.Fatal(err)
@@ -104,14 +108,16 @@ const UsersByName = `{"Name":"Users/ByName","Maps":["from u in docs.Users select
 func PutUsers(n *Node, names ...string) {
 	n.T.Helper()
 	for i, name := range names {
-		n.Want(http.StatusCreated, "PUT", fmt.Sprintf("/databases/db1/docs?id=users/%d", i+1), fmt.Sprintf(`{"name":%q,"age":%d,"@metadata":{"@collection":"Users"}}`, name, i))
+		n.Want(http.StatusCreated, "PUT", fmt.Sprintf("/databases/db1/docs?id=users/%d", i+1),
+			fmt.Sprintf(`{"name":%q,"age":%d,"@metadata":{"@collection":"Users"}}`, name, i))
 	}
 }
 
 // WaitForIndex waits until the index is no longer stale.
 func WaitForIndex(n *Node, name string) {
 	n.T.Helper()
-	n.Want(http.StatusOK, "POST", "/databases/db1/queries", fmt.Sprintf(`{"Query":"from index '%s'","WaitForNonStaleResults":true}`, name)).WantField(n.T, false, "IsStale")
+	n.Want(http.StatusOK, "POST", "/databases/db1/queries",
+		fmt.Sprintf(`{"Query":"from index '%s'","WaitForNonStaleResults":true}`, name)).WantField(n.T, false, "IsStale")
 }
 
 // AwaitOperation polls an operation below path until it ends, and returns its last state.

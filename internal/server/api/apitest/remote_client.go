@@ -46,7 +46,9 @@ var remoteClients atomic.Uint32
 // and value.
 func (n *Node) NewRemoteClient(t *testing.T, headers ...string) RemoteClient {
 	t.Helper()
-	return RemoteClient{t: t, Handler: n.Handler, Origin: OwnOrigin, RemoteAddr: fmt.Sprintf("[2001:db8:%x::1]:1", remoteClients.Add(1)), Headers: headers}
+	return RemoteClient{
+		t: t, Handler: n.Handler, Origin: OwnOrigin, RemoteAddr: fmt.Sprintf("[2001:db8:%x::1]:1", remoteClients.Add(1)), Headers: headers,
+	}
 }
 
 // WithHeaders returns a copy of v that also sends headers.
@@ -87,7 +89,9 @@ func (v RemoteClient) Want(status int, method, path, body string) Response {
 	if a.Status != status {
 		v.t.Fatalf("%s %s: status %d, want %d: %s", method, path, a.Status, status, a.Body)
 	}
-	checkRoundTrip(v.t, &RoundTrip{Method: method, Target: path, Body: body, Status: a.Status, AnswerType: a.Header.Get("Content-Type"), Answer: a.Body})
+	checkRoundTrip(v.t, &RoundTrip{
+		Method: method, Target: path, Body: body, Status: a.Status, AnswerType: a.Header.Get("Content-Type"), Answer: a.Body,
+	})
 	return a
 }
 

@@ -72,12 +72,14 @@ func (n *Node) DoTLS(h http.Handler, sign func(*http.Request), method, path, bod
 // StartSecured starts a secured node. Node.Do and Node.Want use its unsecured address.
 func StartSecured(t *testing.T) *Node {
 	t.Helper()
-	return StartWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0", "--Security.UnsecuredAccessAllowed=Local")
+	return StartWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0",
+		"--Security.UnsecuredAccessAllowed=Local")
 }
 
 // CertificateBody returns the body of a request that registers c.
 func CertificateBody(c *x509.Certificate, clearance, permissions string) string {
-	return fmt.Sprintf(`{"Name":"user","Certificate":%q,"SecurityClearance":%q,"Permissions":{%s}}`, base64.StdEncoding.EncodeToString(c.Raw), clearance, permissions)
+	return fmt.Sprintf(`{"Name":"user","Certificate":%q,"SecurityClearance":%q,"Permissions":{%s}}`,
+		base64.StdEncoding.EncodeToString(c.Raw), clearance, permissions)
 }
 
 // RegisterCertificate registers a new certificate that becomes valid after the given duration, for

@@ -22,7 +22,9 @@ func startMember(t *testing.T, seed uint64) *apitest.Node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Network: &transport.TCP{}, Rand: rand.New(rand.NewPCG(seed, 1))})
+	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{
+		Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Network: &transport.TCP{}, Rand: rand.New(rand.NewPCG(seed, 1)),
+	})
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -89,10 +91,13 @@ func TestCluster_Members(t *testing.T) {
 	a.Want(http.StatusCreated, "POST", "/admin/databases/reorder?name=db1", `{"MembersOrder":["B","A"]}`)
 	waitForState(a, "B comes first", func(s *state.State) bool { d, _ := s.Database("db1"); return d.Topology.Members[0] == "B" })
 	for i := range 20 { // A write that waits for replication is on both nodes when the response arrives.
-		a.Want(http.StatusCreated, "POST", apitest.BulkDocsPath+"?waitForReplicasTimeout=00:00:30&numberOfReplicasToWaitFor="+[]string{"1", "majority"}[i%2], fmt.Sprintf(`{"Commands":[{"Type":"PUT","Id":"both/%d","Document":{}}]}`, i))
+		a.Want(http.StatusCreated, "POST",
+			apitest.BulkDocsPath+"?waitForReplicasTimeout=00:00:30&numberOfReplicasToWaitFor="+[]string{"1", "majority"}[i%2],
+			fmt.Sprintf(`{"Commands":[{"Type":"PUT","Id":"both/%d","Document":{}}]}`, i))
 		b.Want(http.StatusOK, "GET", fmt.Sprintf("%s?id=both/%d", apitest.DocsPath, i), "")
 	}
-	a.Want(http.StatusInternalServerError, "POST", apitest.BulkDocsPath+"?numberOfReplicasToWaitFor=2", `{"Commands":[]}`).WantError(t, "RavenTimeoutException", "only 1 other")
+	a.Want(http.StatusInternalServerError, "POST", apitest.BulkDocsPath+"?numberOfReplicasToWaitFor=2",
+		`{"Commands":[]}`).WantError(t, "RavenTimeoutException", "only 1 other")
 	a.Want(http.StatusOK, "GET", "/databases/db1/debug/replication", "")
 	a.Want(http.StatusOK, "GET", "/admin/cluster/status", "").WantField(t, "A", "NodeTag")
 	a.Want(http.StatusOK, "GET", "/admin/cluster/log", "")

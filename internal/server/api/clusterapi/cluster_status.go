@@ -86,15 +86,20 @@ const peerStatusTimeout = 500 * time.Millisecond
 // getClusterStatus returns the status of all nodes and databases, and recent events.
 func (h *handler) getClusterStatus(r *web.Request) error {
 	o := h.monitor.ClusterOverview()
-	metrics := clusterMetrics{NodeTag: h.server.NodeTag(), Leader: web.NilIfEmpty(o.Leader), Term: o.Term, Nodes: []clusterNode{}, Databases: []clusterDatabase{}}
+	metrics := clusterMetrics{
+		NodeTag: h.server.NodeTag(), Leader: web.NilIfEmpty(o.Leader), Term: o.Term, Nodes: []clusterNode{}, Databases: []clusterDatabase{},
+	}
 	metrics.Events, _ = h.monitor.Events(eventlog.Query{Limit: statusEventsMax})
 	metrics.Upgrade = h.server.Cluster().Upgrade()
 	for _, n := range o.Nodes {
 		node := clusterNode{
-			Tag: n.Tag, URL: h.nodeURL(r, o.State, n.Tag), Role: roleName(o.State, n.Tag), Responds: n.Responsive, LastHeard: web.NilIfZero(n.LastReport),
-			Started: web.NilIfZero(n.Record.Started), Version: n.Record.Version, Problems: append([]gossip.Problem{}, n.Record.Problems...),
+			Tag: n.Tag, URL: h.nodeURL(r, o.State, n.Tag), Role: roleName(o.State, n.Tag), Responds: n.Responsive,
+			LastHeard: web.NilIfZero(n.LastReport),
+			Started:   web.NilIfZero(n.Record.Started), Version: n.Record.Version,
+			Problems: append([]gossip.Problem{}, n.Record.Problems...),
 			Load: nodeLoad{
-				CPU: n.Record.Load.CPU, MachineCPU: n.Record.Load.MachineCPU, Memory: n.Record.Load.MemoryBytes, AvailableMemory: n.Record.Load.AvailableBytes,
+				CPU: n.Record.Load.CPU, MachineCPU: n.Record.Load.MachineCPU, Memory: n.Record.Load.MemoryBytes,
+				AvailableMemory:   n.Record.Load.AvailableBytes,
 				RequestsPerSecond: n.Record.Load.RequestsPerSecond, PendingWrites: n.Record.Load.PendingWrites,
 			},
 		}
@@ -138,9 +143,11 @@ func (h *handler) addConnectionErrors(ctx context.Context, nodes []clusterNode) 
 // replicas.
 func databaseStatus(o *monitor.ClusterOverview, d *state.Database) clusterDatabase {
 	status := clusterDatabase{
-		Name: d.Name, Disabled: d.Disabled, Members: append([]string{}, d.Topology.Members...), Promotables: append([]string{}, d.Topology.Promotables...),
-		Replicas: []clusterReplica{}, Links: []clusterLink{},
-		Rehabs: append([]string{}, d.Topology.Rehabs...), Leaving: append([]string{}, o.State.DeletingNodes(d.Name)...), CatchingUp: catchUpStatuses(o, d),
+		Name: d.Name, Disabled: d.Disabled, Members: append([]string{}, d.Topology.Members...),
+		Promotables: append([]string{}, d.Topology.Promotables...),
+		Replicas:    []clusterReplica{}, Links: []clusterLink{},
+		Rehabs: append([]string{}, d.Topology.Rehabs...), Leaving: append([]string{}, o.State.DeletingNodes(d.Name)...),
+		CatchingUp:        catchUpStatuses(o, d),
 		ReplicationFactor: d.Topology.ReplicationFactor, DynamicNodesDistribution: d.Topology.Dynamic,
 		SurvivesNodeLoss: survivesNodeLoss(d),
 	}
@@ -155,7 +162,8 @@ func databaseStatus(o *monitor.ClusterOverview, d *state.Database) clusterDataba
 		for _, l := range replica.Links {
 			if d.Topology.Has(l.To) {
 				status.Links = append(status.Links, clusterLink{
-					From: tag, To: l.To, Connected: !l.IsDown && n.Responsive, Pending: l.Items, PendingBytes: l.Bytes, LagInMs: l.Lag.Milliseconds(), Reason: web.NilIfEmpty(lagReason(o, d, n, l)),
+					From: tag, To: l.To, Connected: !l.IsDown && n.Responsive, Pending: l.Items, PendingBytes: l.Bytes,
+					LagInMs: l.Lag.Milliseconds(), Reason: web.NilIfEmpty(lagReason(o, d, n, l)),
 				})
 			}
 		}

@@ -70,7 +70,9 @@ func readCompactionRequest(body jsondoc.Value) (c compactionRequest, err error) 
 		return c, err
 	}
 	if !c.documents && len(c.indexes) == 0 {
-		return c, &web.InvalidError{What: "property Documents", JSON: "false", Want: "true, or names in Indexes: there is nothing else to compact"}
+		return c, &web.InvalidError{
+			What: "property Documents", JSON: "false", Want: "true, or names in Indexes: there is nothing else to compact",
+		}
 	}
 	return c, nil
 }
@@ -104,7 +106,8 @@ func (h *handler) compact(ctx context.Context, c compactionRequest, report func(
 			return nil, err
 		}
 		summary = compactionResult{
-			Message:                  fmt.Sprintf("database %q now takes %d bytes, before it took %d", c.database, result.BytesAfter, result.BytesBefore),
+			Message: fmt.Sprintf("database %q now takes %d bytes, before it took %d", c.database,
+				result.BytesAfter, result.BytesBefore),
 			SizeBeforeCompactionInMb: result.BytesBefore >> 20, SizeAfterCompactionInMb: result.BytesAfter >> 20,
 			BytesBefore: result.BytesBefore, BytesAfter: result.BytesAfter,
 		}

@@ -27,7 +27,10 @@ type consoleStatement struct {
 var consoleStatements = []consoleStatement{
 	{pattern: `server.ServerStore.EnsureNotPassiveAsync(null, VALUE).Wait()`, run: (*handler).consoleBootstrap},
 	{pattern: `server.ServerStore.ValidateFixedPort = false`, run: doNothing}, // Nodes never require fixed ports.
-	{pattern: `server.ServerStore.AddNodeToClusterAsync(VALUE, VALUE, BOOL, BOOL, server.ServerStore.ServerShutdown).Wait()`, run: (*handler).consoleAddNode},
+	{
+		pattern: `server.ServerStore.AddNodeToClusterAsync(VALUE, VALUE, BOOL, BOOL, server.ServerStore.ServerShutdown).Wait()`,
+		run:     (*handler).consoleAddNode,
+	},
 	{pattern: `server.ServerStore.WaitForTopology(VALUE, server.ServerStore.ServerShutdown).Wait()`, run: (*handler).consoleAwaitTopology},
 	{pattern: `server.ServerStore.Cluster.WaitForIndexNotification(VALUE).Wait()`, run: (*handler).consoleAwaitIndex},
 	// There are no licenses.
@@ -76,7 +79,8 @@ func (h *handler) postConsole(r *web.Request) error {
 		index, args := matchStatement(s.tokens)
 		if index < 0 {
 			return &web.UnsupportedError{
-				What: "the statement " + web.Truncate(s.text), Hint: "the console runs no code; it knows what test drivers send to form a cluster",
+				What: "the statement " + web.Truncate(s.text),
+				Hint: "the console runs no code; it knows what test drivers send to form a cluster",
 			}
 		}
 		calls[i] = call{&consoleStatements[index], args}

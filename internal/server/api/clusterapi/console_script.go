@@ -60,7 +60,9 @@ func nextToken(text string) (tok token, rest string, err error) {
 	if quote := text[0]; quote == '"' || quote == '\'' {
 		value, rest, terminated := strings.Cut(text[1:], text[:1])
 		if !terminated || strings.Contains(value, `\`) {
-			return tok, "", &web.InvalidError{What: "a string in the script", Value: web.Truncate(text), Want: "one that ends, without a backslash"}
+			return tok, "", &web.InvalidError{
+				What: "a string in the script", Value: web.Truncate(text), Want: "one that ends, without a backslash",
+			}
 		}
 		return token{text: value, literal: true}, rest, nil
 	}
@@ -93,7 +95,8 @@ func matchStatement(tokens []token) (index int, args []string) {
 	index = slices.IndexFunc(patternTokens(), func(pattern []token) bool {
 		args = args[:0]
 		return slices.EqualFunc(tokens, pattern, func(tok, want token) bool {
-			isArgument := want.text == anyValue && tok.literal || want.text == anyBool && !tok.literal && (tok.text == "true" || tok.text == "false")
+			isArgument := want.text == anyValue && tok.literal ||
+				want.text == anyBool && !tok.literal && (tok.text == "true" || tok.text == "false")
 			if isArgument {
 				args = append(args, tok.text)
 			}

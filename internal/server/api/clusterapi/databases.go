@@ -444,7 +444,8 @@ func (h *handler) putSettings(r *web.Request) error {
 	if _, err := h.server.Config().ForDatabase(parsed); err != nil {
 		return err
 	}
-	if _, err := h.server.PutSettings(r.HTTP.Context(), r.RaftRequestID(), state.PutSettings{Name: r.DBName, Settings: settings}); err != nil {
+	if _, err := h.server.PutSettings(r.HTTP.Context(), r.RaftRequestID(),
+		state.PutSettings{Name: r.DBName, Settings: settings}); err != nil {
 		return err
 	}
 	if warnings := config.IgnoredInDatabase(parsed); len(warnings) > 0 {

@@ -40,7 +40,8 @@ func (h *handler) getEvents(r *web.Request) error {
 	q.Limit++
 	list, status := h.monitor.Events(q)
 	page := eventPage{
-		NodeTag: h.server.NodeTag(), Started: h.server.StartedAt().UTC(), Last: status.Last, Saved: status.Saved, More: len(list) > size, Results: list[:min(size, len(list))],
+		NodeTag: h.server.NodeTag(), Started: h.server.StartedAt().UTC(), Last: status.Last, Saved: status.Saved,
+		More: len(list) > size, Results: list[:min(size, len(list))],
 	}
 	if status.Err != nil {
 		page.Error = web.NilIfEmpty(status.Err.Error())

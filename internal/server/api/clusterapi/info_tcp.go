@@ -41,7 +41,10 @@ func (h *handler) getRemoteTaskTCP(r *web.Request) error {
 	}
 	port := h.subscriptions.WorkerPortOf(r.HTTP.Context(), owner, localAddr(r))
 	if port.Address == "" {
-		return &web.UnsupportedError{What: "a TCP worker on a node without a TCP port, such as an embedded one,", Hint: "use HTTP streaming (POST /databases/{db}/subscriptions/stream)"}
+		return &web.UnsupportedError{
+			What: "a TCP worker on a node without a TCP port, such as an embedded one,",
+			Hint: "use HTTP streaming (POST /databases/{db}/subscriptions/stream)",
+		}
 	}
 	h.writeWorkerPort(r, port)
 	return nil
@@ -85,7 +88,8 @@ func (h *handler) addressFor(r *web.Request, p subscriptions.WorkerPort) string 
 		}
 	}
 	host, port, _ := net.SplitHostPort(p.Address)
-	if requestHost := web.HostOf(r.HTTP.Host); security.IsLoopback(host) && !security.IsLoopback(requestHost) && !strings.HasSuffix(requestHost, ".localhost") {
+	if requestHost := web.HostOf(r.HTTP.Host); security.IsLoopback(host) && !security.IsLoopback(requestHost) &&
+		!strings.HasSuffix(requestHost, ".localhost") {
 		return net.JoinHostPort(requestHost, port)
 	}
 	return p.Address

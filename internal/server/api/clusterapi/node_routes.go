@@ -31,16 +31,20 @@ func (h *handler) nodeRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/build/version", Permission: access.Anyone,
-			Handler:   h.getBuildVersion,
-			Summary:   "Returns the server version.",
-			Query:     []openapi.Param{{"health", "string", "check: fail on a node that its cluster refuses"}},
-			Responses: []string{"200 {ProductVersion: string, BuildVersion: int, CommitHash: string, FullVersion: string, AssemblyVersion: string, Product: string, RookeryVersion: string}"},
+			Handler: h.getBuildVersion,
+			Summary: "Returns the server version.",
+			Query:   []openapi.Param{{"health", "string", "check: fail on a node that its cluster refuses"}},
+			Responses: []string{
+				"200 {ProductVersion: string, BuildVersion: int, CommitHash: string, FullVersion: string, AssemblyVersion: string, Product: string, RookeryVersion: string}",
+			},
 		},
 		{
 			Method: "GET", Path: "/info/tcp", Permission: access.AnyUser,
-			Handler:   h.getInfoTCP,
-			Summary:   "Returns this node's address for TCP workers and for other nodes.",
-			Query:     []openapi.Param{{"tcp", "string", "health-check: fail on a node that its cluster refuses; other values are ignored"}},
+			Handler: h.getInfoTCP,
+			Summary: "Returns this node's address for TCP workers and for other nodes.",
+			Query: []openapi.Param{
+				{"tcp", "string", "health-check: fail on a node that its cluster refuses; other values are ignored"},
+			},
 			Responses: []string{"200 Tcp"},
 		},
 		{
@@ -63,7 +67,9 @@ func (h *handler) nodeRoutes() []web.Route {
 				openapi.Param{"applicationIdentifier", "string", "who asks; means nothing to the server"},
 				openapi.Param{"private", "bool", "accepted and ignored"},
 			),
-			Responses: []string{"200 {Etag: int, Nodes: {Url: string, Database: string, ClusterTag: string, ServerRole: string}[], RetryableWrites: bool}"},
+			Responses: []string{
+				"200 {Etag: int, Nodes: {Url: string, Database: string, ClusterTag: string, ServerRole: string}[], RetryableWrites: bool}",
+			},
 		},
 		{
 			Method: "GET", Path: "/cluster/topology", Permission: access.AnyUser,
@@ -75,9 +81,11 @@ func (h *handler) nodeRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/cluster/node-info", Permission: access.AnyUser,
-			Handler:   h.getNodeInfo,
-			Summary:   "Describes this node.",
-			Responses: []string{"200 {NodeTag: string, TopologyId: string, CurrentState: string, ServerRole: string, Production: bool, NumberOfCores: int, BuildInfo: object, OsInfo: object, ...}"},
+			Handler: h.getNodeInfo,
+			Summary: "Describes this node.",
+			Responses: []string{
+				"200 {NodeTag: string, TopologyId: string, CurrentState: string, ServerRole: string, Production: bool, NumberOfCores: int, BuildInfo: object, OsInfo: object, ...}",
+			},
 		},
 		{
 			Method: "GET", Path: "/rachis/waitfor", Permission: access.AnyUser,
@@ -115,7 +123,10 @@ func (h *handler) nodeRoutes() []web.Route {
 				{"database", "string", "only events about this database"},
 				{"text", "string", "only events that contain this text, case-insensitive"},
 			},
-			Responses: []string{`200 {NodeTag: string, Started: time, Last: int, Saved: int, Error: string | null, More: bool, Results: ` + eventSchema + `[]}`},
+			Responses: []string{
+				`200 {NodeTag: string, Started: time, Last: int, Saved: int, Error: string | null, More: bool, Results: ` +
+					eventSchema + `[]}`,
+			},
 		},
 		{
 			Method: "GET", Path: "/admin/cluster/log", Permission: access.Operate,
@@ -132,16 +143,22 @@ func (h *handler) nodeRoutes() []web.Route {
 		},
 		{
 			Method: "PUT", Path: "/admin/cluster/node", Permission: access.AdminCluster,
-			Handler:   h.putNode,
-			Summary:   "Adds a node to the cluster. Any node takes the request.",
-			Query:     []openapi.Param{{"url", "string", "URL of the node's HTTP API"}, {"tag", "string", "its tag, 1 to 4 upper-case letters; by default the next free one"}, {"watcher", "bool", "it follows, and does not vote"}, web.RequestIDParam},
+			Handler: h.putNode,
+			Summary: "Adds a node to the cluster. Any node takes the request.",
+			Query: []openapi.Param{
+				{"url", "string", "URL of the node's HTTP API"},
+				{"tag", "string", "its tag, 1 to 4 upper-case letters; by default the next free one"},
+				{"watcher", "bool", "it follows, and does not vote"}, web.RequestIDParam,
+			},
 			Responses: []string{"200 MembersChanged", "204"},
 		},
 		{
 			Method: "POST", Path: "/admin/cluster/node", Permission: access.AdminCluster,
-			Handler:   h.moveNode,
-			Summary:   "Changes the URL of a node that cannot announce its new one itself. Nodes normally do so when they start.",
-			Query:     []openapi.Param{{"nodeTag", "string", "tag of the node"}, {"url", "string", "new URL of its HTTP API"}, web.RequestIDParam},
+			Handler: h.moveNode,
+			Summary: "Changes the URL of a node that cannot announce its new one itself. Nodes normally do so when they start.",
+			Query: []openapi.Param{
+				{"nodeTag", "string", "tag of the node"}, {"url", "string", "new URL of its HTTP API"}, web.RequestIDParam,
+			},
 			Responses: []string{"200 MembersChanged"},
 		},
 		{
@@ -160,9 +177,12 @@ func (h *handler) nodeRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/admin/cluster/drain", Permission: access.AdminCluster,
-			Handler:   h.drainNode,
-			Summary:   "Takes a node out of service: leadership, tasks and clients move to other nodes.",
-			Query:     []openapi.Param{{"nodeTag", "string", "tag of the node"}, {"moveReplicas", "bool", "also move its replicas to other nodes"}, web.RequestIDParam},
+			Handler: h.drainNode,
+			Summary: "Takes a node out of service: leadership, tasks and clients move to other nodes.",
+			Query: []openapi.Param{
+				{"nodeTag", "string", "tag of the node"},
+				{"moveReplicas", "bool", "also move its replicas to other nodes"}, web.RequestIDParam,
+			},
 			Responses: []string{"200 DrainProgress"},
 		},
 		{
@@ -174,9 +194,12 @@ func (h *handler) nodeRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/admin/cluster/replace", Permission: access.AdminCluster,
-			Handler:   h.replaceNode,
-			Summary:   "Removes a node that is down, and keeps its tag, role and databases for an empty node that joins from its URL.",
-			Query:     []openapi.Param{{"nodeTag", "string", "tag of the node"}, {"url", "string", "URL of the new node, if it differs"}, forceChange, web.RequestIDParam},
+			Handler: h.replaceNode,
+			Summary: "Removes a node that is down, and keeps its tag, role and databases for an empty node that joins from its URL.",
+			Query: []openapi.Param{
+				{"nodeTag", "string", "tag of the node"}, {"url", "string", "URL of the new node, if it differs"},
+				forceChange, web.RequestIDParam,
+			},
 			Responses: []string{"200 MembersChanged", "204"},
 		},
 		{

@@ -25,7 +25,8 @@ func (h *handler) getDecisions(r *web.Request) error {
 	for _, d := range slices.Backward(st.Decisions()) {
 		if database == "" || state.Key(database) == state.Key(d.Database) {
 			list = append(list, decision{
-				Index: d.Index, Term: d.Term, Date: d.At, Action: d.Action, Database: web.NilIfEmpty(d.Database), Node: web.NilIfEmpty(d.Node), Reason: d.Reason, Message: d.Text(),
+				Index: d.Index, Term: d.Term, Date: d.At, Action: d.Action, Database: web.NilIfEmpty(d.Database),
+				Node: web.NilIfEmpty(d.Node), Reason: d.Reason, Message: d.Text(),
 			})
 		}
 	}
@@ -63,7 +64,8 @@ func (h *handler) setDynamicDistribution(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if _, err := h.server.Propose(r.HTTP.Context(), r.RaftRequestID(), state.SetDynamicDistribution{Name: name, Enabled: enabled}); err != nil {
+	if _, err := h.server.Propose(r.HTTP.Context(), r.RaftRequestID(),
+		state.SetDynamicDistribution{Name: name, Enabled: enabled}); err != nil {
 		return err
 	}
 	r.NoContent()
@@ -149,8 +151,9 @@ func catchUpStatuses(o *monitor.ClusterOverview, d *state.Database) []catchUpSta
 	for _, tag := range slices.Concat(d.Topology.Promotables, d.Topology.Rehabs) {
 		status, _ := replicaStatus(o, d, tag)
 		list = append(list, catchUpStatus{
-			Node: tag, Role: replicaRole(d, tag), Mentor: web.NilIfEmpty(o.State.Mentor(d, tag)), Replaces: web.NilIfEmpty(d.Topology.Replacements[tag]),
-			Status: status, Reason: web.NilIfEmpty(d.Topology.Demotions[tag].Reason),
+			Node: tag, Role: replicaRole(d, tag), Mentor: web.NilIfEmpty(o.State.Mentor(d, tag)),
+			Replaces: web.NilIfEmpty(d.Topology.Replacements[tag]),
+			Status:   status, Reason: web.NilIfEmpty(d.Topology.Demotions[tag].Reason),
 		})
 	}
 	return list

@@ -41,7 +41,8 @@ func TestCompact_ThroughTheAPI(t *testing.T) {
 		t.Errorf("sizes %v and %v in %s", sizeBefore, got, s.Body)
 	}
 	s.WantField(t, "putting the copy in place", "Progress", "Message")
-	if after := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/7", ""); after.Body != before.Body || after.Header.Get("ETag") != before.Header.Get("ETag") {
+	if after := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/7", ""); after.Body != before.Body ||
+		after.Header.Get("ETag") != before.Header.Get("ETag") {
 		t.Errorf("the document was %s, is %s", before.Body, after.Body)
 	}
 	n.CheckStorage()

@@ -76,10 +76,12 @@ func (h *handler) databaseAdminRoutes() []web.Route {
 		},
 		{
 			Method: "DELETE", Path: "/admin/databases", Permission: access.Operate,
-			Handler:   h.deleteDatabases,
-			Summary:   "Deletes databases.",
-			Query:     []openapi.Param{web.RequestIDParam},
-			Bodies:    []string{"{DatabaseNames: string[], HardDelete?: bool, FromNodes?: string[] | null, TimeToWaitForConfirmation?: span | int | null}"},
+			Handler: h.deleteDatabases,
+			Summary: "Deletes databases.",
+			Query:   []openapi.Param{web.RequestIDParam},
+			Bodies: []string{
+				"{DatabaseNames: string[], HardDelete?: bool, FromNodes?: string[] | null, TimeToWaitForConfirmation?: span | int | null}",
+			},
 			Responses: []string{"200 {RaftCommandIndex: int, PendingDeletes: string[]}"},
 		},
 		{
@@ -108,9 +110,13 @@ func (h *handler) databaseAdminRoutes() []web.Route {
 		},
 		{
 			Method: "PUT", Path: "/admin/databases/node", Permission: access.Operate,
-			Handler:   h.putReplica,
-			Summary:   "Adds a replica of a database on another node. It becomes a member of the group when its data and indexes are up to date.",
-			Query:     []openapi.Param{web.DatabaseNameParam, {"node", "string", "tag of the node; by default one without a replica"}, {"mentor", "string", "tag of the member that feeds it; by default the cluster chooses"}, web.RequestIDParam},
+			Handler: h.putReplica,
+			Summary: "Adds a replica of a database on another node. It becomes a member of the group when its data and indexes are up to date.",
+			Query: []openapi.Param{
+				web.DatabaseNameParam, {"node", "string", "tag of the node; by default one without a replica"},
+				{"mentor", "string", "tag of the member that feeds it; by default the cluster chooses"},
+				web.RequestIDParam,
+			},
 			Responses: []string{"201 DatabaseChanged"},
 		},
 		{
@@ -122,9 +128,11 @@ func (h *handler) databaseAdminRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/admin/databases/dynamic-node-distribution", Permission: access.Operate,
-			Handler:   h.setDynamicDistribution,
-			Summary:   "Sets whether the observer replaces lost replicas of a database.",
-			Query:     []openapi.Param{web.DatabaseNameParam, {"enabled", "bool", "required"}, {"enable", "bool", "the same as enabled"}, web.RequestIDParam},
+			Handler: h.setDynamicDistribution,
+			Summary: "Sets whether the observer replaces lost replicas of a database.",
+			Query: []openapi.Param{
+				web.DatabaseNameParam, {"enabled", "bool", "required"}, {"enable", "bool", "the same as enabled"}, web.RequestIDParam,
+			},
 			Responses: []string{"204"},
 		},
 		{

@@ -40,7 +40,9 @@ func SaveIndexes(env *web.Env, r *web.Request, list []*index.Definition) (raftIn
 func ParseIndexes(text []byte) ([]*index.Definition, error) {
 	var in struct{ Indexes []json.RawMessage }
 	if err := json.Unmarshal(text, &in); err != nil || len(in.Indexes) == 0 {
-		return nil, &web.InvalidError{What: "the request body", JSON: web.Truncate(string(text)), Want: "an object with Indexes, an array of definitions"}
+		return nil, &web.InvalidError{
+			What: "the request body", JSON: web.Truncate(string(text)), Want: "an object with Indexes, an array of definitions",
+		}
 	}
 	var list []*index.Definition
 	for _, text := range in.Indexes {

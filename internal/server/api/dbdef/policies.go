@@ -17,7 +17,8 @@ import (
 // PolicyFields maps the name of each policy's definition file, without ".json", to its property in
 // the database record.
 var PolicyFields = map[string]string{
-	"revisions": "Revisions", "conflict-revisions": "RevisionsForConflicts", "conflict-resolution": "ConflictSolverConfig", "expiration": "Expiration", "refresh": "Refresh",
+	"revisions": "Revisions", "conflict-revisions": "RevisionsForConflicts",
+	"conflict-resolution": "ConflictSolverConfig", "expiration": "Expiration", "refresh": "Refresh",
 	"time-series": "TimeSeries", "compression": "DocumentsCompression",
 }
 

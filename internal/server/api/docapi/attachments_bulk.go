@@ -84,12 +84,16 @@ func readAttachmentRefs(r *web.Request) ([]attachmentRef, error) {
 		return nil, err
 	}
 	if list.Len() > attachmentsCountMax {
-		return nil, &web.InvalidError{What: "the length of Attachments", Value: strconv.Itoa(list.Len()), Want: "at most " + strconv.Itoa(attachmentsCountMax)}
+		return nil, &web.InvalidError{
+			What: "the length of Attachments", Value: strconv.Itoa(list.Len()), Want: "at most " + strconv.Itoa(attachmentsCountMax),
+		}
 	}
 	refs := make([]attachmentRef, 0, list.Len())
 	for item := range list.Items() {
 		if item.Kind() != jsondoc.Object {
-			return nil, &web.InvalidError{What: "an entry of Attachments", JSON: web.Truncate(string(item.Raw())), Want: "an object with DocumentId and Name"}
+			return nil, &web.InvalidError{
+				What: "an entry of Attachments", JSON: web.Truncate(string(item.Raw())), Want: "an object with DocumentId and Name",
+			}
 		}
 		id, err := web.StringField(item, "DocumentId")
 		if err != nil {
@@ -100,7 +104,9 @@ func readAttachmentRefs(r *web.Request) ([]attachmentRef, error) {
 			return nil, err
 		}
 		if id == "" || name == "" {
-			return nil, &web.InvalidError{What: "an entry of Attachments", JSON: web.Truncate(string(item.Raw())), Want: "an object with DocumentId and Name"}
+			return nil, &web.InvalidError{
+				What: "an entry of Attachments", JSON: web.Truncate(string(item.Raw())), Want: "an object with DocumentId and Name",
+			}
 		}
 		ref, err := parseAttachmentRef(item, id, name)
 		if err != nil {

@@ -61,7 +61,8 @@ func TestBulkDocs_CopyRejectsExistingAttachmentName(t *testing.T) {
 	n := apitest.Start(t)
 	body, contentType := multipartBatch(`{"Type":"PUT","Id":"a","Document":{}},{"Type":"AttachmentPUT","Id":"a","Name":"x"}`, "content")
 	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, body, "Content-Type", contentType)
-	n.Want(http.StatusConflict, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"AttachmentCOPY","Id":"a","Name":"x","DestinationId":"a","DestinationName":"X"}]}`).
+	n.Want(http.StatusConflict, "POST", apitest.BulkDocsPath,
+		`{"Commands":[{"Type":"AttachmentCOPY","Id":"a","Name":"x","DestinationId":"a","DestinationName":"X"}]}`).
 		WantError(t, "ConcurrencyException", "but was expected not to be there")
 }
 
@@ -122,7 +123,8 @@ func TestAttachments_BulkResponseIsMultipart(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
 	n.Want(http.StatusCreated, "PUT", attachmentsPath+"?id=a&name=x&contentType=text/x", `first`)
 	n.Want(http.StatusCreated, "PUT", attachmentsPath+"?id=a&name=y", ``)
-	a := n.Want(http.StatusOK, "POST", attachmentsPath+"/bulk", `{"Attachments":[{"DocumentId":"a","Name":"x"},{"DocumentId":"a","Name":"z"},{"DocumentId":"a","Name":"y"}]}`)
+	a := n.Want(http.StatusOK, "POST", attachmentsPath+"/bulk",
+		`{"Attachments":[{"DocumentId":"a","Name":"x"},{"DocumentId":"a","Name":"z"},{"DocumentId":"a","Name":"y"}]}`)
 	n.Want(http.StatusBadRequest, "POST", attachmentsPath+"/bulk", `{"Attachments":[{"DocumentId":"a"}]}`).WantError(t, "BadRequestException", "DocumentId and Name")
 	_, params, err := mime.ParseMediaType(a.Header.Get("Content-Type"))
 	if err != nil {

@@ -34,10 +34,13 @@ func (b *bulkRequest) decodePutAttachment(v jsondoc.Value) (bulkCommand, error) 
 		return bulkCommand{}, err
 	}
 	if b.form == nil {
-		return bulkCommand{}, &web.InvalidError{What: "the content of attachment " + name, Want: "a part of a multipart/form-data body, behind the one with the commands"}
+		return bulkCommand{}, &web.InvalidError{
+			What: "the content of attachment " + name, Want: "a part of a multipart/form-data body, behind the one with the commands",
+		}
 	}
 	c := &database.PutAttachment{
-		In: bundle.PutAttachment{DocumentID: id, Name: name, ContentType: contentType, Expected: expected}, DocumentPut: b.generatedPuts[id],
+		In:          bundle.PutAttachment{DocumentID: id, Name: name, ContentType: contentType, Expected: expected},
+		DocumentPut: b.generatedPuts[id],
 	}
 	b.contents = append(b.contents, &c.In.Content)
 	return bulkCommand{c, func(r *web.Response) { writeAttachedResult(r, "AttachmentPUT", &c.Out) }}, nil

@@ -89,9 +89,13 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 	case mode != "ClusterWide":
 		return &web.InvalidError{What: "property TransactionMode", Value: mode, Want: "SingleNode or ClusterWide"}
 	case r.Header[web.WriteIDHeader] != nil:
-		return &web.UnsupportedError{What: "the header " + web.WriteIDHeader + " in a cluster-wide transaction", Hint: "use the parameter raft-request-id"}
+		return &web.UnsupportedError{
+			What: "the header " + web.WriteIDHeader + " in a cluster-wide transaction", Hint: "use the parameter raft-request-id",
+		}
 	case hasReadSet:
-		return &web.UnsupportedError{What: "a ReadSet in a cluster-wide transaction", Hint: "atomic guards check the documents that it writes"}
+		return &web.UnsupportedError{
+			What: "a ReadSet in a cluster-wide transaction", Hint: "atomic guards check the documents that it writes",
+		}
 	default:
 		if err := h.postClusterWide(r, body); err != nil {
 			return err
@@ -190,7 +194,9 @@ func (b *bulkRequest) decodeCommand(v jsondoc.Value) (bulkCommand, error) {
 		}
 	}
 	if strings.HasPrefix(strings.ToLower(typ), "compareexchange") {
-		return bulkCommand{}, &web.InvalidError{What: "property Type", Value: typ, Want: "TransactionMode ClusterWide for a batch with such a command"}
+		return bulkCommand{}, &web.InvalidError{
+			What: "property Type", Value: typ, Want: "TransactionMode ClusterWide for a batch with such a command",
+		}
 	}
 	return bulkCommand{}, &web.InvalidError{What: "property Type", Value: typ, Want: "one of " + b.h.bulkKindNames()}
 }

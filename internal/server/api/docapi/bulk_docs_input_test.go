@@ -82,17 +82,21 @@ func TestBulkDocs_AcceptsClientVariations(t *testing.T) {
 	if id, _ := f(1, `{"Commands":[{"Id":null,"Document":{},"Type":"PUT"}]}`).Get(t, "Results", 0, "@id").(string); strings.Count(id, "-") != 4 {
 		t.Errorf("the id for null is %q, want a GUID", id)
 	}
-	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath+"?&waitForReplicasTimeout=00:00:30&numberOfReplicasToWaitFor=majority&waitForIndexesTimeout=00:00:03"+
-		"&waitForIndexThrow=true", `{"Commands":[{"Type":"DELETE","Id":"a"}]}`)
+	n.Want(http.StatusCreated, "POST",
+		apitest.BulkDocsPath+"?&waitForReplicasTimeout=00:00:30&numberOfReplicasToWaitFor=majority&waitForIndexesTimeout=00:00:03"+
+			"&waitForIndexThrow=true", `{"Commands":[{"Type":"DELETE","Id":"a"}]}`)
 	n.Want(http.StatusInternalServerError, "POST", apitest.BulkDocsPath+"?&waitForReplicasTimeout=00:00:30&numberOfReplicasToWaitFor=2", `{"Commands":[]}`).
 		WantError(t, "RavenTimeoutException", "no replicas")
-	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath+"?waitForReplicasTimeout=1.00:00:00&numberOfReplicasToWaitFor=2&throwOnTimeoutInWaitForReplicas=false", `{"Commands":[]}`)
+	n.Want(http.StatusCreated, "POST",
+		apitest.BulkDocsPath+"?waitForReplicasTimeout=1.00:00:00&numberOfReplicasToWaitFor=2&throwOnTimeoutInWaitForReplicas=false",
+		`{"Commands":[]}`)
 	for _, invalid := range []string{
 		"numberOfReplicasToWaitFor=most", "numberOfReplicasToWaitFor=-1", "waitForReplicasTimeout=soon", "throwOnTimeoutInWaitForReplicas=1",
 		"waitForIndexesTimeout=-00:00:03", "waitForIndexesTimeout=3", "waitForIndexThrow=perhaps",
 	} {
 		name, _, _ := strings.Cut(invalid, "=")
-		n.Want(http.StatusBadRequest, "POST", apitest.BulkDocsPath+"?"+invalid, `{"Commands":[{"Type":"PUT","Id":"waiting","Document":{}}]}`).WantError(t, "BadRequestException", name)
+		n.Want(http.StatusBadRequest, "POST", apitest.BulkDocsPath+"?"+invalid,
+			`{"Commands":[{"Type":"PUT","Id":"waiting","Document":{}}]}`).WantError(t, "BadRequestException", name)
 	}
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=waiting", "")
 }

@@ -77,7 +77,8 @@ func TestBulkDocs_RejectedBatchDoesNotAffectOthers(t *testing.T) {
 			}
 			// The first put of each batch is valid, so that the rejected batch fails after it has
 			// made a change.
-			body := fmt.Sprintf(`{"Commands":[{"Type":"PUT","Id":"first/%d","Document":{}},{"Type":"PUT","Id":%q,"ChangeVector":%s,"Document":{}}]}`, i, id, expect)
+			body := fmt.Sprintf(`{"Commands":[{"Type":"PUT","Id":"first/%d","Document":{}},{"Type":"PUT","Id":%q,"ChangeVector":%s,"Document":{}}]}`,
+				i, id, expect)
 			req, err := http.NewRequestWithContext(t.Context(), "POST", n.URL+apitest.BulkDocsPath, strings.NewReader(body))
 			if err != nil {
 				t.Error(err)
@@ -110,7 +111,8 @@ func TestBulkDocs_RejectedBatchDoesNotAffectOthers(t *testing.T) {
 func TestBulkDocs_ClusterWidePut(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"users/1","Document":{"Name":"Ada"}}],"TransactionMode":"ClusterWide"}`).
+	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath,
+		`{"Commands":[{"Type":"PUT","Id":"users/1","Document":{"Name":"Ada"}}],"TransactionMode":"ClusterWide"}`).
 		WantField(t, "users/1", "Results", 0, "@id")
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/1", "").WantField(t, "Ada", "Results", 0, "Name")
 }

@@ -61,7 +61,9 @@ func (*bulkRequest) decodeDelete(v jsondoc.Value) (bulkCommand, error) {
 	case err != nil:
 		return bulkCommand{}, err
 	case prefixed && expected != docstore.Any():
-		return bulkCommand{}, &web.UnsupportedError{What: "a change vector with a delete by prefix", Hint: "delete the documents one by one"}
+		return bulkCommand{}, &web.UnsupportedError{
+			What: "a change vector with a delete by prefix", Hint: "delete the documents one by one",
+		}
 	case prefixed:
 		c := &database.DeletePrefix{Prefix: id}
 		return bulkCommand{c, func(r *web.Response) { writeDeleteResult(r, c.Prefix, c.Count > 0, "") }}, nil

@@ -52,7 +52,10 @@ func (b *bulkInsert) putSeries(c bulkinsert.Command, id string, v jsondoc.Value)
 	for item := range list.Items() {
 		e, ok := decodeCompactEntry(item)
 		if !ok {
-			return &web.InvalidError{What: "an entry of Appends", JSON: web.Truncate(string(item.Raw())), Want: "[milliseconds, number of values, values …, tag]"}
+			return &web.InvalidError{
+				What: "an entry of Appends", JSON: web.Truncate(string(item.Raw())),
+				Want: "[milliseconds, number of values, values …, tag]",
+			}
 		}
 		cmd.In.Appends = append(cmd.In.Appends, e)
 	}
@@ -101,7 +104,9 @@ func (b *bulkInsert) putAttachment(in *bulkinsert.Reader, c bulkinsert.Command, 
 	length, ok := v.Field("ContentLength")
 	n, isInt := length.Int64()
 	if !ok || !isInt || n < 0 {
-		return &web.InvalidError{What: "property ContentLength", JSON: web.Truncate(string(length.Raw())), Want: "the number of bytes behind the command"}
+		return &web.InvalidError{
+			What: "property ContentLength", JSON: web.Truncate(string(length.Raw())), Want: "the number of bytes behind the command",
+		}
 	}
 	uploads := b.db.NewUploads()
 	content, err := uploads.Read(b.r.HTTP.Context(), in.Raw(n))

@@ -78,7 +78,8 @@ func TestBulkInsert_ErrorIdentifiesCommand(t *testing.T) {
 	f(400, "DocumentParseException", two+`{"Id":"c","Type":"PUT","Document":{"x":}}]`, `command 3 of the stream, byte 1`, "a", "b")
 	f(400, "BadRequestException", two+`{"Id":"c","Type":"PUT","Document":7}]`, `command 3 of the stream (PUT of "c", byte 1`, "a", "b")
 	f(400, "BadRequestException", two+`{"Id":"c","Type":"DELETE"}]`, `"DELETE"`, "a", "b")
-	f(500, "DocumentDoesNotExistException", two+`{"Id":"c","Type":"Counters","Counters":{"DocumentId":"c","Operations":[{"Type":"Increment","CounterName":"n","Delta":1}]}}]`,
+	f(500, "DocumentDoesNotExistException",
+		two+`{"Id":"c","Type":"Counters","Counters":{"DocumentId":"c","Operations":[{"Type":"Increment","CounterName":"n","Delta":1}]}}]`,
 		`commands stored before the error: 2`, "a", "b")
 	f(400, "BadRequestException", two+insertPut("c"), `closing bracket`, "a", "b", "c")
 	f(400, "BadRequestException", `{}`, `begins with a bracket`)
@@ -273,7 +274,8 @@ func TestBulkInsert_StoresDocumentExtensions(t *testing.T) {
 	s.WantField(t, 5.0, "Entries", 1, "Values", 0)
 	n.CheckStorage()
 	n.Want(http.StatusBadRequest, "POST", bulkInsertPath, `[{"Id":"a","Type":"AttachmentPUT","Name":"x","ContentLength":9}abc]`).
-		WantError(t, "BadRequestException", `command 1 of the stream ("a", byte 1): the stream ends in the content behind the command, of which 5 bytes are missing`)
+		WantError(t, "BadRequestException",
+			`command 1 of the stream ("a", byte 1): the stream ends in the content behind the command, of which 5 bytes are missing`)
 	for _, invalid := range []string{
 		`{"Id":"a","Type":"AttachmentPUT","Name":"x","ContentLength":-1}`,
 		`{"Id":"a","Type":"TimeSeriesBulkInsert","TimeSeries":{"Name":"HR","Appends":[[0,2,1]]}}`, `{"Id":"a","Type":"Counters"}`,

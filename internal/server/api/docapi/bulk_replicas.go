@@ -34,7 +34,10 @@ func (h *handler) readReplicaWait(r *web.Request) (w replicaWait, err error) {
 	if wanted == "" && timeout == 0 {
 		return w, nil
 	}
-	w = replicaWait{membership: h.membership, timeout: cmp.Or(timeout, replicasWaitDefault), failOnTimeout: failOnTimeout || !r.Params.Has("throwOnTimeoutInWaitForReplicas")}
+	w = replicaWait{
+		membership: h.membership, timeout: cmp.Or(timeout, replicasWaitDefault),
+		failOnTimeout: failOnTimeout || !r.Params.Has("throwOnTimeoutInWaitForReplicas"),
+	}
 	others, err := h.membership.OtherMembers(r.HTTP.Context(), r.DB.Name())
 	if err != nil {
 		return w, err
@@ -44,7 +47,9 @@ func (h *handler) readReplicaWait(r *web.Request) (w replicaWait, err error) {
 		return w, nil
 	}
 	if w.nodes, err = strconv.Atoi(cmp.Or(wanted, "1")); err != nil || w.nodes < 0 {
-		return w, &web.InvalidError{What: "parameter numberOfReplicasToWaitFor", Value: wanted, Want: `a non-negative integer, or "majority"`}
+		return w, &web.InvalidError{
+			What: "parameter numberOfReplicasToWaitFor", Value: wanted, Want: `a non-negative integer, or "majority"`,
+		}
 	}
 	if w.nodes > others {
 		if w.failOnTimeout && wanted != "" {

@@ -114,5 +114,6 @@ func (e *indexWaitError) Kind() fault.Kind { return fault.Timeout }
 
 func (e *indexWaitError) Error() string {
 	// Client programs match the phrase "could not verify that".
-	return fmt.Sprintf("the batch was written, but could not verify that all indexes were updated within %v; stale indexes: %s", e.timeout, strings.Join(e.names, ", "))
+	return fmt.Sprintf("the batch was written, but could not verify that all indexes were updated within %v; stale indexes: %s",
+		e.timeout, strings.Join(e.names, ", "))
 }

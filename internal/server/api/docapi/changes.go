@@ -51,7 +51,9 @@ func (f *changesFeed) run(ctx context.Context, conn *websocket.Conn) {
 	defer f.db.Changes().Leave(f.subscription)
 	leave := f.operations.Join(f.db.Name(), f.subscription)
 	defer leave()
-	feed := web.Feed{Poll: f.sendPending, Ready: f.subscription.Ready(), Tick: f.sendProgress, Done: f.db.Closing(), CloseReason: web.DatabaseClosing}
+	feed := web.Feed{
+		Poll: f.sendPending, Ready: f.subscription.Ready(), Tick: f.sendProgress, Done: f.db.Closing(), CloseReason: web.DatabaseClosing,
+	}
 	feed.Run(ctx, conn, f.timing)
 }
 

@@ -37,7 +37,8 @@ func TestChanges_InvalidateAggressiveCache(t *testing.T) {
 	n := startWithLongFeedTimeouts(t)
 	w := newWatcher(n)
 	w.do("watch-aggressive-caching")
-	n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs", `{"Commands":[{"Type":"PUT","Id":"a/1","Document":{}},{"Type":"PUT","Id":"a/2","Document":{}}]}`)
+	n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs",
+		`{"Commands":[{"Type":"PUT","Id":"a/1","Document":{}},{"Type":"PUT","Id":"a/2","Document":{}}]}`)
 	w.want("AggressiveCacheChange")
 	w.want()
 	w.do("unwatch-aggressive-caching")

@@ -65,7 +65,8 @@ func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error
 	r.DB, r.Status = db, http.StatusCreated
 	return r.View(func(tx *storage.ReadTx) error {
 		o := clusterOutcome{
-			Response: r.Response, index: result.Index, changeVector: h.transactionChangeVector(r, result.Index), at: h.now(), tx: tx, store: r.DB.Store().Documents(),
+			Response: r.Response, index: result.Index, changeVector: h.transactionChangeVector(r, result.Index),
+			at: h.now(), tx: tx, store: r.DB.Store().Documents(),
 		}
 		o.Str(`{"Results":[`)
 		for i, writeResult := range b.resultWriters {
@@ -118,7 +119,9 @@ func (b *clusterBatch) decodeCommand(v jsondoc.Value) error {
 		}
 		names[i] = k.name
 	}
-	return &web.InvalidError{What: "property Type", Value: typ, Want: "one of " + strings.Join(names, ", ") + " in a cluster-wide transaction"}
+	return &web.InvalidError{
+		What: "property Type", Value: typ, Want: "one of " + strings.Join(names, ", ") + " in a cluster-wide transaction",
+	}
 }
 
 // readID reads the ID of a document or the key of a compare-exchange value. It rejects IDs that the
@@ -143,7 +146,9 @@ func (b *clusterBatch) readID(v jsondoc.Value) (string, error) {
 func (b *clusterBatch) readOriginalChangeVector(v jsondoc.Value) (string, error) {
 	if _, present, err := web.LookupStringField(v, "ChangeVector"); present || err != nil {
 		if err == nil {
-			err = &web.InvalidError{What: "property ChangeVector", JSON: "set", Want: "none in a cluster-wide transaction, whose documents have atomic guards"}
+			err = &web.InvalidError{
+				What: "property ChangeVector", JSON: "set", Want: "none in a cluster-wide transaction, whose documents have atomic guards",
+			}
 		}
 		return "", err
 	}
@@ -256,7 +261,8 @@ func (b *clusterBatch) addExchange(typ string, x values.ExchangeWrite) {
 func (o *clusterOutcome) written(id string) (database.PutResult, error) {
 	doc, ok, err := o.store.Get(o.tx, id)
 	w := database.PutResult{
-		ID: id, Collection: docstore.EmptyCollection, ChangeVector: o.changeVector, LastModified: o.at, Flags: docstore.FromClusterTransaction,
+		ID: id, Collection: docstore.EmptyCollection, ChangeVector: o.changeVector, LastModified: o.at,
+		Flags: docstore.FromClusterTransaction,
 	}
 	if ok {
 		w.ID, w.Collection = doc.ID, doc.Collection
@@ -284,7 +290,9 @@ func IsClusterWide(r *web.Request) bool {
 // ViewWithGuards is Request.View for a load of ids, and is linearizable if clusterWide is set.
 // guards is nil for other sessions, and if the snapshot was chosen earlier: the guards could then
 // be newer than the documents.
-func ViewWithGuards(env *web.Env, r *web.Request, ids []string, clusterWide bool, read func(tx *storage.ReadTx, guards *LoadGuards) error) error {
+func ViewWithGuards(
+	env *web.Env, r *web.Request, ids []string, clusterWide bool, read func(tx *storage.ReadTx, guards *LoadGuards) error,
+) error {
 	if !clusterWide || r.SnapshotToken != "" || r.Tx != nil {
 		return r.View(func(tx *storage.ReadTx) error { return read(tx, nil) })
 	}

@@ -12,7 +12,8 @@ import (
 )
 
 var kindNames = [...]string{
-	jsondoc.Null: "Null", jsondoc.Bool: "Boolean", jsondoc.Number: "Number", jsondoc.String: "String", jsondoc.Array: "Array", jsondoc.Object: "Object",
+	jsondoc.Null: "Null", jsondoc.Bool: "Boolean", jsondoc.Number: "Number", jsondoc.String: "String",
+	jsondoc.Array: "Array", jsondoc.Object: "Object",
 }
 
 // describeCollection samples a collection, or all documents if name is empty.
@@ -33,7 +34,10 @@ func (h *handler) getSchema(r *web.Request) error {
 	}
 	sample, err := r.IntParam("sample", schema.SampleDefault)
 	if err != nil || sample < 1 || sample > schema.SampleMax {
-		return &web.InvalidError{What: "parameter sample", Value: r.Params.Get("sample"), Want: "a number of documents from 1 to " + strconv.Itoa(schema.SampleMax)}
+		return &web.InvalidError{
+			What: "parameter sample", Value: r.Params.Get("sample"),
+			Want: "a number of documents from 1 to " + strconv.Itoa(schema.SampleMax),
+		}
 	}
 	d, err := describeCollection(r, name, schema.Options{Sample: sample})
 	if err != nil {

@@ -20,7 +20,8 @@ func TestCompareExchange_PutGetDelete(t *testing.T) {
 	if want := fmt.Sprintf(`{"Index":%v,"Value":{"Object":{"n":1.50,"s":"<&>"},"@metadata":{"x":[1]}},"Successful":true}`, index); a.Body != want {
 		t.Errorf("got  %s\nwant %s", a.Body, want)
 	}
-	if again := n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key=emails%2Fa+b&index=0&raft-request-id=r1", `{"Object":{"n":1.50,"s":"<&>"},"@metadata":{"x":[1]}}`); again.Body != a.Body {
+	if again := n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key=emails%2Fa+b&index=0&raft-request-id=r1",
+		`{"Object":{"n":1.50,"s":"<&>"},"@metadata":{"x":[1]}}`); again.Body != a.Body {
 		t.Errorf("repeated: %s", again.Body)
 	}
 	conflict := n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key=emails%2Fa+b&index=0", `{"Object":null}`)
@@ -175,7 +176,8 @@ func TestIdentities_CompleteIDs(t *testing.T) {
 	}
 	const user = `{"Type":"PUT","Id":"users|","Document":{"@metadata":{"@collection":"Users"}}}`
 	before := n.Server.Cluster().State().Index
-	if got := ids(user + `,{"Type":"PUT","Id":"x","Document":{}},` + user + `,{"Type":"PUT","Id":"Orders|","Document":{}}`); got != "users/1 x users/2 Orders/1" {
+	if got := ids(user + `,{"Type":"PUT","Id":"x","Document":{}},` + user +
+		`,{"Type":"PUT","Id":"Orders|","Document":{}}`); got != "users/1 x users/2 Orders/1" {
 		t.Errorf("ids: %s", got)
 	}
 	if after := n.Server.Cluster().State().Index; after != before+1 {

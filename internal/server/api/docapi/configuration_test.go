@@ -15,7 +15,10 @@ func TestConfigurations_RoundTrip(t *testing.T) {
 	for _, x := range []struct{ get, post, body, property string }{
 		{"/expiration/config", "/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":100}`, "DeleteFrequencyInSec"},
 		{"/refresh/config", "/admin/refresh/config", `{"Disabled":true,"RefreshFrequencyInSec":100}`, "RefreshFrequencyInSec"},
-		{"/timeseries/config", "/admin/timeseries/config", `{"Collections":{"Users":{"RawPolicy":{"RetentionTime":{"Value":12,"Unit":"Month"}}}}}`, "Collections"},
+		{
+			"/timeseries/config", "/admin/timeseries/config",
+			`{"Collections":{"Users":{"RawPolicy":{"RetentionTime":{"Value":12,"Unit":"Month"}}}}}`, "Collections",
+		},
 	} {
 		if got := n.Want(http.StatusOK, "GET", db+x.get, "").Body; got != "null" {
 			t.Errorf("%s = %s before it was put", x.get, got)

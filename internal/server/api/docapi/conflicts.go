@@ -78,7 +78,9 @@ func (h *handler) postConflictSolver(r *web.Request) error {
 	if c == nil {
 		text = []byte("null")
 	}
-	result, err := h.server.PutRecordFields(r.HTTP.Context(), r.RaftRequestID(), state.PutRecordFields{Name: name, Fields: fmt.Appendf(nil, `{"ConflictSolverConfig":%s}`, text)})
+	result, err := h.server.PutRecordFields(r.HTTP.Context(), r.RaftRequestID(), state.PutRecordFields{
+		Name: name, Fields: fmt.Appendf(nil, `{"ConflictSolverConfig":%s}`, text),
+	})
 	if err != nil {
 		return err
 	}

@@ -33,7 +33,8 @@ func TestConflicts_CanBeListedAndResolved(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 1.0, "CountOfDocumentsConflicts")
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 1.0, "CountOfDocuments")
 
-	n.Want(http.StatusConflict, "PUT", apitest.DocsPath+"?id=users/1", `{"v":3}`, "If-Match", `"`+apitest.ForeignVector+`"`).WantError(t, "ConcurrencyException", mergedVector)
+	n.Want(http.StatusConflict, "PUT", apitest.DocsPath+"?id=users/1", `{"v":3}`, "If-Match",
+		`"`+apitest.ForeignVector+`"`).WantError(t, "ConcurrencyException", mergedVector)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":3}`, "If-Match", `"`+mergedVector+`"`)
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/1", "").WantField(t, "HasRevisions, Resolved", "Results", 0, "@metadata", "@flags")
 	n.Want(http.StatusOK, "GET", conflicts+"?docId=users/1", "").WantField(t, 0.0, "LargestEtag")

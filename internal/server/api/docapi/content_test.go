@@ -96,7 +96,9 @@ func TestPutDocument_Metadata(t *testing.T) {
 	for _, dropped := range []string{"@flags", "@attachments", "@counters", "@timeseries", "@index-score", "@projection"} {
 		a.WantField(t, nil, "Results", 0, "@metadata", dropped)
 	}
-	for _, body := range []string{`{}`, `{"@metadata":{}}`, `{"@metadata":{"@collection":null}}`, `{"@metadata":{"@collection":""}}`, `{"@metadata":{"@collection":"@empty"}}`} {
+	for _, body := range []string{
+		`{}`, `{"@metadata":{}}`, `{"@metadata":{"@collection":null}}`, `{"@metadata":{"@collection":""}}`, `{"@metadata":{"@collection":"@empty"}}`,
+	} {
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=b", body)
 		if got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=b", ""); strings.Contains(got.Body, "@collection") {
 			t.Errorf("%s came back with a collection: %s", body, got.Body)

@@ -33,7 +33,9 @@ func (h *handler) getCounters(r *web.Request) error {
 }
 
 // counterOpKinds maps the lower-case operation types that clients send to counter operations.
-var counterOpKinds = map[string]counter.OpKind{"get": counter.Get, "increment": counter.Increment, "put": counter.Put, "delete": counter.Delete}
+var counterOpKinds = map[string]counter.OpKind{
+	"get": counter.Get, "increment": counter.Increment, "put": counter.Put, "delete": counter.Delete,
+}
 
 // postCounters runs counter operations on any number of documents in one transaction. A request
 // with only Get operations bypasses the write queue; clients send one when the counter names do not
@@ -102,7 +104,9 @@ func changesCounters(c *database.ChangeCounters) bool {
 // decodeCounterOps decodes a document ID with a list of operations on its counters.
 func decodeCounterOps(v jsondoc.Value) (*database.ChangeCounters, error) {
 	if v.Kind() != jsondoc.Object {
-		return nil, &web.InvalidError{What: "operations on counters", JSON: web.Truncate(string(v.Raw())), Want: "a JSON object with DocumentId and Operations"}
+		return nil, &web.InvalidError{
+			What: "operations on counters", JSON: web.Truncate(string(v.Raw())), Want: "a JSON object with DocumentId and Operations",
+		}
 	}
 	id, err := web.StringField(v, "DocumentId")
 	if err == nil && id == "" {

@@ -60,7 +60,8 @@ func TestCounters_RejectInvalidOperations(t *testing.T) {
 	f(413, bad, "limit is 512", apitest.CounterOps("a", `{"Type":"Put","CounterName":"`+strings.Repeat("x", 513)+`","Delta":1}`))
 	f(500, "DocumentDoesNotExistException", "Document b does not exist", apitest.CounterOps("b", `{"Type":"Delete","CounterName":"x"}`))
 	n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Put","CounterName":"x","Delta":-9223372036854775808}`))
-	f(400, "CounterOverflowException", "64 bits", apitest.CounterOps("a", `{"Type":"Increment","CounterName":"y"},{"Type":"Increment","CounterName":"x","Delta":-1}`))
+	f(400, "CounterOverflowException", "64 bits",
+		apitest.CounterOps("a", `{"Type":"Increment","CounterName":"y"},{"Type":"Increment","CounterName":"x","Delta":-1}`))
 	n.Want(http.StatusBadRequest, "GET", apitest.CountersPath, "").WantError(t, bad, "parameter docId")
 	if after := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=a", ""); strings.Contains(after.Body, `"y"`) {
 		t.Errorf("a rejected batch changed a counter: %s", after.Body)

@@ -22,7 +22,9 @@ func (h *handler) getDocuments(r *web.Request) error {
 	case r.Params.Has("counter"):
 		return &web.UnsupportedError{What: "including counters in a listing", Hint: "documents loaded by id can include them"}
 	case r.Params.Has("cmpxchg"):
-		return &web.UnsupportedError{What: "including compare-exchange values in a listing", Hint: "documents loaded by id can include them"}
+		return &web.UnsupportedError{
+			What: "including compare-exchange values in a listing", Hint: "documents loaded by id can include them",
+		}
 	case r.Params.Has("startsWith"):
 		return h.listByPrefix(r)
 	}
@@ -71,7 +73,9 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 	}
 	includes := r.Params.All("include")
 	if r.SnapshotToken != "" && (r.Params.Has("cmpxchg") || IsClusterWide(r)) {
-		return &web.UnsupportedError{What: "reading compare-exchange values and atomic guards on a snapshot", Hint: "they are the cluster's, and not part of it"}
+		return &web.UnsupportedError{
+			What: "reading compare-exchange values and atomic guards on a snapshot", Hint: "they are the cluster's, and not part of it",
+		}
 	}
 	series, err := parseSeriesIncludes(r.Params)
 	if err != nil {
@@ -105,7 +109,8 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 		if err != nil {
 			return err
 		}
-		if len(exchanges)+len(series) == 0 && guards == nil && r.NotModified(combinedEtag(found, related, revisionDocuments(revisions))+etagSuffix(counterIncludes)) {
+		if len(exchanges)+len(series) == 0 && guards == nil &&
+			r.NotModified(combinedEtag(found, related, revisionDocuments(revisions))+etagSuffix(counterIncludes)) {
 			return nil
 		}
 		orphanedGuards := guards.orphaned(found, ids)

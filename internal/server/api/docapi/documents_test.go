@@ -11,7 +11,8 @@ import (
 func TestPutDocument_RoundTrips(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	put := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users%2F1", `{"name":"Ada","n":1.50,"big":12345678901234567890,"@metadata":{"@collection":"Users","x":null}}`)
+	put := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users%2F1",
+		`{"name":"Ada","n":1.50,"big":12345678901234567890,"@metadata":{"@collection":"Users","x":null}}`)
 	put.WantField(t, "users/1", "Id")
 	cv, _ := put.Get(t, "ChangeVector").(string)
 

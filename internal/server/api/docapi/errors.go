@@ -27,9 +27,11 @@ func (e *tooFewReplicasError) Kind() fault.Kind { return fault.Timeout }
 
 func (e *tooFewReplicasError) Error() string {
 	if e.others == 0 {
-		return fmt.Sprintf("the batch must be replicated to %s, but this database has no replicas: nothing was written", otherNodes(e.wanted))
+		return fmt.Sprintf("the batch must be replicated to %s, but this database has no replicas: nothing was written",
+			otherNodes(e.wanted))
 	}
-	return fmt.Sprintf("the batch must be replicated to %s, but this database is on only %s: nothing was written", otherNodes(e.wanted), otherNodes(e.others))
+	return fmt.Sprintf("the batch must be replicated to %s, but this database is on only %s: nothing was written",
+		otherNodes(e.wanted), otherNodes(e.others))
 }
 
 // replicationTimeoutError reports that a batch was committed on this node, but too few other nodes
@@ -42,7 +44,8 @@ type replicationTimeoutError struct {
 func (e *replicationTimeoutError) Kind() fault.Kind { return fault.Timeout }
 
 func (e *replicationTimeoutError) Error() string {
-	return fmt.Sprintf("the batch was written, but could not verify that it was replicated to %s within %v: %d confirmed it; the others receive it when they can be reached", otherNodes(e.wanted), e.timeout, e.confirmed)
+	return fmt.Sprintf("the batch was written, but could not verify that it was replicated to %s within %v: %d confirmed it; the others receive it when they can be reached",
+		otherNodes(e.wanted), e.timeout, e.confirmed)
 }
 
 func otherNodes(n int) string {
@@ -71,5 +74,6 @@ type RangeError struct {
 func (e *RangeError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *RangeError) Error() string {
-	return fmt.Sprintf("header Range is %q, which is outside the attachment's %d bytes: expected a range such as bytes=0-99", e.header, e.length)
+	return fmt.Sprintf("header Range is %q, which is outside the attachment's %d bytes: expected a range such as bytes=0-99",
+		e.header, e.length)
 }

@@ -100,11 +100,13 @@ func (h *handler) timeSeriesRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/timeseries/stats", Permission: access.ReadDatabase,
-			Handler:   h.getTimeSeriesStats,
-			Summary:   "Lists the time series of a document.",
-			Query:     []openapi.Param{docIDParam},
-			Headers:   []string{"Rookery-Snapshot"},
-			Responses: []string{"200 {DocumentId: string, TimeSeries: {Name: string, NumberOfEntries: int, StartDate: time, EndDate: time}[]}"},
+			Handler: h.getTimeSeriesStats,
+			Summary: "Lists the time series of a document.",
+			Query:   []openapi.Param{docIDParam},
+			Headers: []string{"Rookery-Snapshot"},
+			Responses: []string{
+				"200 {DocumentId: string, TimeSeries: {Name: string, NumberOfEntries: int, StartDate: time, EndDate: time}[]}",
+			},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/timeseries/config", Permission: access.ReadDatabase,
@@ -150,9 +152,11 @@ func (h *handler) counterRoutes() []web.Route {
 	return web.InGroup("Counters", []web.Route{
 		{
 			Method: "GET", Path: "/databases/{db}/counters", Permission: access.ReadDatabase,
-			Handler:   h.getCounters,
-			Summary:   "Reads counters of a document.",
-			Query:     []openapi.Param{docIDParam, {"counter", "string[]", "counter names (default: all)"}, {"full", "bool", "include the value of each node"}},
+			Handler: h.getCounters,
+			Summary: "Reads counters of a document.",
+			Query: []openapi.Param{
+				docIDParam, {"counter", "string[]", "counter names (default: all)"}, {"full", "bool", "include the value of each node"},
+			},
 			Headers:   []string{"Rookery-Snapshot"},
 			Responses: []string{"200 Counters"},
 		},

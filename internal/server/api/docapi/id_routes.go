@@ -26,9 +26,11 @@ func (h *handler) idRoutes() []web.Route {
 		},
 		{
 			Method: "PUT", Path: "/databases/{db}/hilo/return", Permission: access.WriteDatabase,
-			Handler:   h.putReturnHiLo,
-			Summary:   "Returns the unused part of a HiLo range.",
-			Query:     []openapi.Param{{"tag!", "string", "ID prefix"}, {"end!", "int", "the range's High"}, {"last!", "int", "the highest number used"}},
+			Handler: h.putReturnHiLo,
+			Summary: "Returns the unused part of a HiLo range.",
+			Query: []openapi.Param{
+				{"tag!", "string", "ID prefix"}, {"end!", "int", "the range's High"}, {"last!", "int", "the highest number used"},
+			},
 			Responses: []string{"204"},
 		},
 		{
@@ -40,9 +42,12 @@ func (h *handler) idRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/identity/seed", Permission: access.WriteDatabase,
-			Handler:   h.postSeedIdentity,
-			Summary:   "Sets the latest value of an identity.",
-			Query:     []openapi.Param{identity, {"value!", "int", "the number"}, {"force", "bool", "set the value even if it is lower than the latest one"}, web.RequestIDParam},
+			Handler: h.postSeedIdentity,
+			Summary: "Sets the latest value of an identity.",
+			Query: []openapi.Param{
+				identity, {"value!", "int", "the number"},
+				{"force", "bool", "set the value even if it is lower than the latest one"}, web.RequestIDParam,
+			},
 			Responses: []string{"200 {NewSeedValue: int}"},
 		},
 		{
@@ -53,9 +58,13 @@ func (h *handler) idRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/cmpxchg", Permission: access.ReadDatabase,
-			Handler:   h.getCompareExchange,
-			Summary:   "Reads compare-exchange values.",
-			Query:     []openapi.Param{{"key", "string[]", "the keys of the values"}, {"startsWith", "string", "the beginning of the keys, which order the answer"}, web.StartParam, web.PageSizeAllParam},
+			Handler: h.getCompareExchange,
+			Summary: "Reads compare-exchange values.",
+			Query: []openapi.Param{
+				{"key", "string[]", "the keys of the values"},
+				{"startsWith", "string", "the beginning of the keys, which order the answer"}, web.StartParam,
+				web.PageSizeAllParam,
+			},
 			Responses: []string{"200 {Results: CompareExchange[]}"},
 		},
 		{

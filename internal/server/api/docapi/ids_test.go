@@ -53,7 +53,8 @@ func TestIDs_Invalid(t *testing.T) {
 		t.Helper()
 		path := apitest.DocsPath + "?id=" + id
 		n.Want(status, "PUT", path, `{}`).WantError(t, "BadRequestException", part)
-		n.Want(status, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":`+jsonStringFromQuery(id)+`,"Document":{}}]}`).WantError(t, "BadRequestException", part)
+		n.Want(status, "POST", apitest.BulkDocsPath,
+			`{"Commands":[{"Type":"PUT","Id":`+jsonStringFromQuery(id)+`,"Document":{}}]}`).WantError(t, "BadRequestException", part)
 		n.Want(http.StatusNotFound, "GET", path, "")
 		n.Want(http.StatusNotFound, "HEAD", path, "")
 		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=x&id="+id, "").WantField(t, nil, "Results", 1)

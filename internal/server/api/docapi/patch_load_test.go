@@ -99,7 +99,8 @@ func BenchmarkPatch(b *testing.B) {
 					for round := 1; round <= b.N/batch/clients+1; round++ {
 						var patches []string
 						for i := range batch {
-							patches = append(patches, fmt.Sprintf(`{"Type":"PATCH","Id":"d/%d/%d","Patch":{"Script":"%s","Values":{"v":%d}}}`, c, i, script, round))
+							patches = append(patches,
+								fmt.Sprintf(`{"Type":"PATCH","Id":"d/%d/%d","Patch":{"Script":"%s","Values":{"v":%d}}}`, c, i, script, round))
 						}
 						n.Want(http.StatusCreated, "POST", bulkDocsPath, `{"Commands":[`+strings.Join(patches, ",")+`]}`)
 					}

@@ -33,8 +33,10 @@ func TestPatch_ReportsStatusAndModifiedDocument(t *testing.T) {
 
 	// A stale change vector fails the patch, or skips it if the client requests that.
 	old := `"A:1-x"`
-	n.Want(http.StatusConflict, "PATCH", apitest.DocsPath+"?id=users/1", `{"Patch":{"Script":"this.v = 2"}}`, "If-Match", old).WantError(t, "ConcurrencyException", "users/1")
-	s := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=users/1&skipPatchIfChangeVectorMismatch=true", `{"Patch":{"Script":"this.v = 2"}}`, "If-Match", old)
+	n.Want(http.StatusConflict, "PATCH", apitest.DocsPath+"?id=users/1", `{"Patch":{"Script":"this.v = 2"}}`, "If-Match",
+		old).WantError(t, "ConcurrencyException", "users/1")
+	s := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=users/1&skipPatchIfChangeVectorMismatch=true",
+		`{"Patch":{"Script":"this.v = 2"}}`, "If-Match", old)
 	s.WantField(t, "Skipped", "Status")
 	n.CheckStorage()
 }
@@ -167,7 +169,8 @@ func TestPatch_ChangesDocumentExtensions(t *testing.T) {
 	}
 	// A patch can create a document and its time series together, and returns the final change
 	// vector.
-	a := run(http.StatusOK, "a", `this.v = 1; const s = timeseries(this, 'HR'); s.append('2024-01-01', 60, 'watch'); s.append(new Date(Date.UTC(2024, 0, 2)), [61, 1.5])`)
+	a := run(http.StatusOK, "a",
+		`this.v = 1; const s = timeseries(this, 'HR'); s.append('2024-01-01', 60, 'watch'); s.append(new Date(Date.UTC(2024, 0, 2)), [61, 1.5])`)
 	a.WantField(t, "Created", "Status")
 	a.WantField(t, "HR", "ModifiedDocument", "@metadata", "@timeseries", 0)
 	got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
@@ -211,7 +214,8 @@ func TestPatch_MovesADocumentToAnotherCollection(t *testing.T) {
 		a := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a"+test, `{"Patch":{"Script":"`+move+`"}}`)
 		a.WantField(t, "Patched", "Status")
 	}
-	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", "/databases/db1/queries", `{"Query":{"Query":"from Old as c update { del(id(c)); c['@metadata']['@collection'] = 'New'; c.v++; put(id(c), c); }"}}`)).WantField(t, "Completed", "Status")
+	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", "/databases/db1/queries",
+		`{"Query":{"Query":"from Old as c update { del(id(c)); c['@metadata']['@collection'] = 'New'; c.v++; put(id(c), c); }"}}`)).WantField(t, "Completed", "Status")
 	for _, id := range []string{"a", "b"} {
 		a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id="+id, "")
 		a.WantField(t, "New", "Results", 0, "@metadata", "@collection")

@@ -23,7 +23,9 @@ func (h *handler) getPreview(r *web.Request) error {
 	}
 	collection, columns := r.Params.Get("collection"), r.Params.All("column")
 	if len(columns) > previewColumnsMax {
-		return &web.InvalidError{What: "the number of columns", Value: strconv.Itoa(len(columns)), Want: "at most " + strconv.Itoa(previewColumnsMax)}
+		return &web.InvalidError{
+			What: "the number of columns", Value: strconv.Itoa(len(columns)), Want: "at most " + strconv.Itoa(previewColumnsMax),
+		}
 	}
 	return r.View(func(tx *storage.ReadTx) error {
 		stats, err := r.DB.Store().Stats(tx)

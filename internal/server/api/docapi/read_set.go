@@ -31,7 +31,9 @@ func decodeReadSet(r *web.Request, body jsondoc.Value) (reads database.ReadSet, 
 		return reads, true, err
 	}
 	if n := len(reads.Documents) + len(reads.Prefixes) + len(reads.Collections); n > database.ReadSetMax {
-		return reads, true, &web.InvalidError{What: "the length of ReadSet", Value: strconv.Itoa(n), Want: "at most " + strconv.Itoa(database.ReadSetMax)}
+		return reads, true, &web.InvalidError{
+			What: "the length of ReadSet", Value: strconv.Itoa(n), Want: "at most " + strconv.Itoa(database.ReadSetMax),
+		}
 	}
 	if len(reads.Prefixes)+len(reads.Collections) > 0 {
 		reads.Since, err = decodeStateEtag(r, v)
@@ -61,7 +63,9 @@ func decodeReadSetDocuments(v jsondoc.Value) ([]database.ReadDocument, error) {
 	documents := make([]database.ReadDocument, 0, list.Len())
 	for item := range list.Items() {
 		if item.Kind() != jsondoc.Object {
-			return nil, &web.InvalidError{What: "an entry of ReadSet.Documents", JSON: web.Truncate(string(item.Raw())), Want: "an object with Id and ChangeVector"}
+			return nil, &web.InvalidError{
+				What: "an entry of ReadSet.Documents", JSON: web.Truncate(string(item.Raw())), Want: "an object with Id and ChangeVector",
+			}
 		}
 		id, err := web.StringField(item, "Id")
 		if err != nil {
@@ -89,7 +93,9 @@ func decodeStateEtag(r *web.Request, v jsondoc.Value) (etag int64, err error) {
 	number, id, _ := strings.Cut(name, "-")
 	etag, err = strconv.ParseInt(number, 10, 64)
 	if err != nil || etag < 0 || id == "" {
-		return 0, &web.InvalidError{What: "property State of ReadSet", Value: name, Want: "the State of a snapshot, as there are Prefixes or Collections"}
+		return 0, &web.InvalidError{
+			What: "property State of ReadSet", Value: name, Want: "the State of a snapshot, as there are Prefixes or Collections",
+		}
 	}
 	if id != r.DB.ID() {
 		return 0, fmt.Errorf("state %q: %w", name, &database.LeaseOverError{})

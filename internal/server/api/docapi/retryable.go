@@ -23,7 +23,10 @@ func readIdempotency(r *web.Request, respond func(*web.Response)) (*database.Ide
 	writer, digits, _ := strings.Cut(text, "/")
 	number, err := strconv.ParseUint(digits, 10, 64)
 	if err != nil || writer == "" || len(writer) > receipt.WriterBytesMax {
-		return nil, &web.InvalidError{What: "header " + web.WriteIDHeader, Value: web.Truncate(text), Want: "a name of up to " + strconv.Itoa(receipt.WriterBytesMax) + " bytes, a slash and a number"}
+		return nil, &web.InvalidError{
+			What: "header " + web.WriteIDHeader, Value: web.Truncate(text),
+			Want: "a name of up to " + strconv.Itoa(receipt.WriterBytesMax) + " bytes, a slash and a number",
+		}
 	}
 	ctx := r.HTTP.Context()
 	conn, _ := ctx.Value(web.ConnKey{}).(net.Conn)
@@ -71,5 +74,6 @@ type responseLostError struct{ id receipt.ID }
 func (*responseLostError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *responseLostError) Error() string {
-	return fmt.Sprintf("write %s was applied earlier, but its response had more than %d bytes and was not kept: load the documents again", e.id, receipt.ResponseBytesMax)
+	return fmt.Sprintf("write %s was applied earlier, but its response had more than %d bytes and was not kept: load the documents again",
+		e.id, receipt.ResponseBytesMax)
 }

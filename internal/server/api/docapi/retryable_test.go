@@ -55,10 +55,12 @@ func TestWriteID_Errors(t *testing.T) {
 	}
 	n.Want(http.StatusBadRequest, "GET", counterDocPath, "", "Rookery-After", "soon").WantError(t, "BadRequestException", "Rookery-Position")
 	n.Want(http.StatusNotImplemented, "PUT", counterDocPath, `{}`, writeIDHeader, "w/1").WantError(t, "NotSupportedException", "bulk_docs")
-	n.Want(http.StatusNotImplemented, "POST", apitest.BulkDocsPath, `{"Commands":[],"TransactionMode":"ClusterWide"}`, writeIDHeader, "w/1").WantError(t, "NotSupportedException", "raft-request-id")
+	n.Want(http.StatusNotImplemented, "POST", apitest.BulkDocsPath, `{"Commands":[],"TransactionMode":"ClusterWide"}`,
+		writeIDHeader, "w/1").WantError(t, "NotSupportedException", "raft-request-id")
 	for _, id := range []string{"", "users/", "users|"} {
 		put := `{"Commands":[{"Type":"PUT","Id":"` + id + `","Document":{}}]}`
-		n.Want(http.StatusTooEarly, "POST", apitest.BulkDocsPath, put, writeIDHeader, "w/1", "Rookery-Tried-Nodes", "a, b").WantError(t, "ReplicaBehindException", "node B, and it generates a document ID")
+		n.Want(http.StatusTooEarly, "POST", apitest.BulkDocsPath, put, writeIDHeader, "w/1", "Rookery-Tried-Nodes",
+			"a, b").WantError(t, "ReplicaBehindException", "node B, and it generates a document ID")
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 0.0, "CountOfDocuments")
 

@@ -43,7 +43,9 @@ type revertProgress struct {
 }
 
 func newRevertProgress(d history.RevertProgress) revertProgress {
-	return revertProgress{ScannedRevisions: d.Revisions, ScannedDocuments: d.Documents, RevertedDocuments: d.Changed, Warnings: map[string]string{}}
+	return revertProgress{
+		ScannedRevisions: d.Revisions, ScannedDocuments: d.Documents, RevertedDocuments: d.Changed, Warnings: map[string]string{},
+	}
 }
 
 // postRevert starts an operation that reverts a database, or some of its collections, to a point in

@@ -15,7 +15,9 @@ func wantsRevisions(p web.Params) bool { return p.Has("revisions") || p.Has("rev
 // "revisions" lists paths at which the documents hold change vectors; each revision referenced that
 // way is returned once. The parameter "revisionsBefore" adds the revision of each found document
 // that was current at that date. Missing revisions are omitted.
-func includeRevisions(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, p web.Params) ([]render.IncludedRevision, error) {
+func includeRevisions(
+	tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, p web.Params,
+) ([]render.IncludedRevision, error) {
 	if !wantsRevisions(p) {
 		return nil, nil
 	}

@@ -27,7 +27,8 @@ func TestRevisions_KeepTheStateBeforeTheFirstChange(t *testing.T) {
 		"append":        func(n *apitest.Node) { n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", other) },
 		"delete series": func(n *apitest.Node) { n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", all) },
 		"increment counter": func(n *apitest.Node) {
-			n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Increment","CounterName":"likes","Delta":5},{"Type":"Increment","CounterName":"new"}`))
+			n.Want(http.StatusOK, "POST", apitest.CountersPath,
+				apitest.CounterOps("a", `{"Type":"Increment","CounterName":"likes","Delta":5},{"Type":"Increment","CounterName":"new"}`))
 		},
 		"delete counter": func(n *apitest.Node) {
 			n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Delete","CounterName":"likes"}`))

@@ -135,7 +135,8 @@ func TestBulkDocs_SavesRevisions(t *testing.T) {
 	f(true, `{"Type":"ForceRevisionCreation","Id":"A"}`)
 	f(false, `{"Type":"ForceRevisionCreation","Id":"a"}`)
 	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"a","Document":{"v":2}}]}`)
-	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"a","Document":{"v":3},"ForceRevisionCreationStrategy":"Before"}]}`)
+	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath,
+		`{"Commands":[{"Type":"PUT","Id":"a","Document":{"v":3},"ForceRevisionCreationStrategy":"Before"}]}`)
 	list := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a", "")
 	list.WantField(t, 2.0, "Results", 0, "v")
 	list.WantField(t, 1.0, "Results", 1, "v")
@@ -174,12 +175,14 @@ func TestQueries_IncludeRevisionsByPath(t *testing.T) {
 	first := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1,"@metadata":{"@collection":"Us"}}`).Get(t, "ChangeVector").(string)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2,"old":{"cv":["`+first+`"]},"@metadata":{"@collection":"Us"}}`)
 	for _, include := range []string{"old.cv", "u.old.cv", "'old.cv'", "'u.old.cv'", "$path", "$vector"} {
-		a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Us as u include revisions(`+include+`)","QueryParameters":{"path":["none","old.cv"],"vector":"`+first+`"}}`)
+		a := n.Want(http.StatusOK, "POST", apitest.QueriesPath,
+			`{"Query":"from Us as u include revisions(`+include+`)","QueryParameters":{"path":["none","old.cv"],"vector":"`+first+`"}}`)
 		a.WantField(t, 1.0, "RevisionIncludes", 0, "Revision", "v")
 	}
 	for _, include := range []string{"revisions('2024-13-01')", "revisions('2024-01-01'), counters()", "counters('likes')", "timeseries('HeartRate')"} {
 		text := "from Us group by v include " + include + " select key()"
-		if a := n.Want(http.StatusBadRequest, "POST", apitest.QueriesPath, `{"Query":"`+text+`"}`); !strings.Contains(a.Body, "cannot be included") && !strings.Contains(a.Body, "neither a date") {
+		if a := n.Want(http.StatusBadRequest, "POST", apitest.QueriesPath, `{"Query":"`+text+`"}`); !strings.Contains(a.Body, "cannot be included") &&
+			!strings.Contains(a.Body, "neither a date") {
 			t.Errorf("%s: got %s", text, a.Body)
 		}
 	}

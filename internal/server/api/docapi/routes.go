@@ -74,17 +74,24 @@ func (h *handler) databaseRoutes() []web.Route {
 	return web.InGroup("Database management", []web.Route{
 		{
 			Method: "GET", Path: "/databases/{db}/collections/schema", Permission: access.ReadDatabase,
-			Handler:   h.getSchema,
-			Summary:   "Returns the fields of a collection with their types and example values, from a sample.",
-			Query:     []openapi.Param{{"name!", "string", "the collection"}, {"sample", "int", "how many documents to examine: 1,000 by default, 10,000 at most"}},
-			Headers:   []string{"Rookery-Snapshot"},
-			Responses: []string{`200 {Collection: string, Documents: int, Sampled: int, Truncated: bool, Fields: {Path: string, Count: int, Types: {[type]: int}, Samples: any[]}[]}`},
+			Handler: h.getSchema,
+			Summary: "Returns the fields of a collection with their types and example values, from a sample.",
+			Query: []openapi.Param{
+				{"name!", "string", "the collection"}, {"sample", "int", "how many documents to examine: 1,000 by default, 10,000 at most"},
+			},
+			Headers: []string{"Rookery-Snapshot"},
+			Responses: []string{
+				`200 {Collection: string, Documents: int, Sampled: int, Truncated: bool, Fields: {Path: string, Count: int, Types: {[type]: int}, Samples: any[]}[]}`,
+			},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/studio/collections/preview", Permission: access.ReadDatabase,
 			Handler: h.getPreview,
 			Summary: "A page of a table of documents, the last written first.",
-			Query:   []openapi.Param{collectionParam, {"column", "string[]", "paths of the fields to show, such as Address.City; all when there is none"}, web.StartParam, web.PageSizeParam},
+			Query: []openapi.Param{
+				collectionParam, {"column", "string[]", "paths of the fields to show, such as Address.City; all when there is none"},
+				web.StartParam, web.PageSizeParam,
+			},
 			Headers: []string{"If-None-Match", "Rookery-Snapshot"},
 			Responses: []string{`200 {TotalResults: int, Results: {Id: string, Collection: string, ChangeVector: string, LastModified: time, Size: int, Values: {[column]: any}, Cut: string[]}[],
 				AvailableColumns: string[]}`, "304"},
@@ -162,9 +169,11 @@ func (h *handler) documentRoutes() []web.Route {
 		},
 		{
 			Method: "PUT", Path: "/databases/{db}/docs", Permission: access.WriteDatabase,
-			Handler:   h.putDocument,
-			Summary:   "Stores a document.",
-			Query:     []openapi.Param{{"id", "string", "the document ID: empty for a GUID; ending with / for a number from the server, with | for an identity"}},
+			Handler: h.putDocument,
+			Summary: "Stores a document.",
+			Query: []openapi.Param{
+				{"id", "string", "the document ID: empty for a GUID; ending with / for a number from the server, with | for an identity"},
+			},
 			Headers:   []string{"If-Match"},
 			Bodies:    []string{"Document"},
 			Responses: []string{"201 Put"},
@@ -183,7 +192,10 @@ func (h *handler) documentRoutes() []web.Route {
 			Summary: "Patches a document with a script or with JSON Patch (RFC 6902).",
 			Query: []openapi.Param{
 				documentIDParam,
-				{"skipPatchIfChangeVectorMismatch", "bool", "return the status Skipped instead of an error if the change vector does not match If-Match"},
+				{
+					"skipPatchIfChangeVectorMismatch", "bool",
+					"return the status Skipped instead of an error if the change vector does not match If-Match",
+				},
 				{"debug", "bool", "include the output and actions of the script"},
 				{"test", "bool", "write nothing"},
 			},

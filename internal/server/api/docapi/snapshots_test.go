@@ -18,7 +18,8 @@ func TestSnapshot_EveryReadSeesIt(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/2", `{"v":1,"@metadata":{"@collection":"Users"}}`)
 	appendEntry := func(day string) {
 		t.Helper()
-		n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"HR","Appends":[{"Timestamp":"2024-01-`+day+`T00:00:00Z","Values":[1]}]}`)
+		n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/1",
+			`{"Name":"HR","Appends":[{"Timestamp":"2024-01-`+day+`T00:00:00Z","Values":[1]}]}`)
 	}
 	appendEntry("01")
 	snapshotHeader, _ := n.LeaseSnapshot()
@@ -177,7 +178,8 @@ func TestBulkDocs_ReadSet(t *testing.T) {
 	a.WantField(t, "none", "Moved", "Collections", 0)
 
 	for _, bad := range []string{
-		`[]`, `{"Documents":{}}`, `{"Documents":[1]}`, `{"Documents":[{"ChangeVector":"x"}]}`, `{"Prefixes":["x"]}`, `{"Prefixes":[""],"State":"` + state + `"}`,
+		`[]`, `{"Documents":{}}`, `{"Documents":[1]}`, `{"Documents":[{"ChangeVector":"x"}]}`, `{"Prefixes":["x"]}`,
+		`{"Prefixes":[""],"State":"` + state + `"}`,
 		`{"Collections":["x"],"State":"1"}`, `{"Collections":[1],"State":"` + state + `"}`,
 		`{"Documents":[` + strings.Repeat(`{"Id":"a"},`, 10_000) + `{"Id":"a"}]}`,
 	} {

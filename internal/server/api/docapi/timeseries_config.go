@@ -41,7 +41,10 @@ func (h *handler) putTimeSeriesPolicy(r *web.Request) error {
 	}
 	var p timeseries.Policy
 	if err := json.Unmarshal(text, &p); err != nil {
-		return &web.InvalidError{What: "the request body", JSON: web.Truncate(string(text)), Want: "a policy with Name, RetentionTime and AggregationTime: " + err.Error()}
+		return &web.InvalidError{
+			What: "the request body", JSON: web.Truncate(string(text)),
+			Want: "a policy with Name, RetentionTime and AggregationTime: " + err.Error(),
+		}
 	}
 	return h.updateCollectionPolicies(r, func(c *timeseries.CollectionConfiguration) error {
 		if strings.EqualFold(p.Name, timeseries.RawPolicyName) {
@@ -75,7 +78,9 @@ func (h *handler) postTimeSeriesNames(r *web.Request) error {
 		Update                 bool
 	}
 	if err := json.Unmarshal(text, &in); err != nil || in.Collection == "" || in.TimeSeries == "" {
-		return &web.InvalidError{What: "the request body", JSON: web.Truncate(string(text)), Want: "an object with Collection, TimeSeries and ValueNames"}
+		return &web.InvalidError{
+			What: "the request body", JSON: web.Truncate(string(text)), Want: "an object with Collection, TimeSeries and ValueNames",
+		}
 	}
 	return h.updateSeriesConfiguration(r, func(c *timeseries.Configuration) error {
 		return c.NameValues(in.Collection, in.TimeSeries, in.ValueNames, in.Update)

@@ -10,7 +10,8 @@ import (
 func TestTimeSeries_AppendReadDelete(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	missing := n.Want(http.StatusInternalServerError, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"HR","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`)
+	missing := n.Want(http.StatusInternalServerError, "POST", apitest.SeriesPath+"?docId=users/1",
+		`{"Name":"HR","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`)
 	missing.WantField(t, "Raven.Client.Exceptions.Documents.DocumentDoesNotExistException", "Type")
 	missing.WantField(t, "Document users/1 does not exist: Cannot operate on time series of a missing document", "Message")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"@metadata":{"@collection":"Users"}}`)
@@ -53,7 +54,9 @@ func TestTimeSeries_PagingSpansRanges(t *testing.T) {
 		{"Type":"TimeSeriesCopy","Id":"users/1","Name":"HR","DestinationId":"users/1","DestinationName":"B P","From":null,"To":null},
 		{"Type":"TimeSeriesWithIncrements","Id":"users/1","TimeSeries":{"Name":"INC:Likes","Increments":[
 			{"Timestamp":"2024-01-01T00:00:00Z","Values":[2]},{"Timestamp":"2024-01-01T00:00:00Z","Values":[3,-1]}]}}]}`)
-	r := n.Want(http.StatusOK, "GET", apitest.SeriesPath+"/ranges?docId=users/1&start=1&pageSize=2&name=HR&from=&to=&name=B%20P&from=&to=&name=none&from=&to=&includeTags=true", "")
+	r := n.Want(http.StatusOK, "GET",
+		apitest.SeriesPath+"/ranges?docId=users/1&start=1&pageSize=2&name=HR&from=&to=&name=B%20P&from=&to=&name=none&from=&to=&includeTags=true",
+		"")
 	r.WantField(t, 2.0, "Values", "HR", 0, "Entries", 0, "Values", 0)
 	r.WantField(t, 1.0, "Values", "B P", 0, "Entries", 0, "Values", 0)
 	r.WantField(t, "x", "Values", "B P", 0, "Includes", "watches/1", "brand")
@@ -79,7 +82,8 @@ func TestTimeSeries_PagesReportCoveredRange(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{}`)
 	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"HR","Appends":[{"Timestamp":"1970-01-01T00:00:00Z","Values":[0]},
 		{"Timestamp":"2024-01-01T00:01:00Z","Values":[1]},{"Timestamp":"2024-01-01T00:02:00Z","Values":[2]}]}`)
-	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"INC:a","Increments":[{"Timestamp":"2024-01-01T00:01:00Z","Values":[1]}]}`)
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/1",
+		`{"Name":"INC:a","Increments":[{"Timestamp":"2024-01-01T00:01:00Z","Values":[1]}]}`)
 	f := func(query, want string) {
 		t.Helper()
 		if got := n.Want(http.StatusOK, "GET", apitest.SeriesPath+query, "").Body; got != want {

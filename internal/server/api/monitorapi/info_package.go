@@ -77,7 +77,9 @@ func (h *handler) getInfoPackage(r *web.Request) error {
 
 // getDatabaseInfoPackage returns the debug package of only the database in the path.
 func (h *handler) getDatabaseInfoPackage(r *web.Request) error {
-	return h.serveInfoPackage(r, r.DB.Name(), func(p *infoPackage) { p.addRoutes("", "/databases/"+url.PathEscape(r.DB.Name()), databaseInfoFiles) })
+	return h.serveInfoPackage(r, r.DB.Name(), func(p *infoPackage) {
+		p.addRoutes("", "/databases/"+url.PathEscape(r.DB.Name()), databaseInfoFiles)
+	})
 }
 
 // queriesWithoutValues returns the running queries without their parameter values.
@@ -103,7 +105,8 @@ func (h *handler) serveInfoPackage(r *web.Request, subject string, fill func(*in
 		fill(&p)
 		return r.JSON(struct{ Files []listedFile }{p.listed})
 	}
-	setDownloadHeaders(r.Response, "application/zip", "rookery-info-"+url.PathEscape(subject)+"-"+h.now().UTC().Format("2006-01-02-15-04-05")+".zip")
+	setDownloadHeaders(r.Response, "application/zip",
+		"rookery-info-"+url.PathEscape(subject)+"-"+h.now().UTC().Format("2006-01-02-15-04-05")+".zip")
 	p.archive = zip.NewWriter(web.BodyWriter{Response: r.Response})
 	fill(&p)
 	if p.err != nil {
@@ -167,7 +170,10 @@ func (h *handler) dispatchGet(outer *web.Request, target string) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	inner := &web.Request{Response: &web.Response{}, Method: http.MethodGet, Path: path, RawQuery: query, Params: web.ParseParams(query), Header: http.Header{}, HTTP: outer.HTTP}
+	inner := &web.Request{
+		Response: &web.Response{}, Method: http.MethodGet, Path: path, RawQuery: query, Params: web.ParseParams(query),
+		Header: http.Header{}, HTTP: outer.HTTP,
+	}
 	err = web.CallWithRecover(inner, h.env.Dispatcher.Dispatch)
 	return inner.Buf, err
 }

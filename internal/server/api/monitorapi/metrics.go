@@ -175,7 +175,9 @@ func (h *handler) getStatsHistory(r *web.Request) error {
 	history := struct{ Results []sampleMetrics }{[]sampleMetrics{}}
 	var prev monitor.CPUTimes
 	for i, m := range h.monitor.ProcessSamples() {
-		sample := sampleMetrics{Time: m.At, Resident: m.ResidentBytes, Available: m.AvailableBytes, runtimeMetrics: newRuntimeMetrics(m.Reading)}
+		sample := sampleMetrics{
+			Time: m.At, Resident: m.ResidentBytes, Available: m.AvailableBytes, runtimeMetrics: newRuntimeMetrics(m.Reading),
+		}
 		if i > 0 {
 			sample.Process, sample.Machine = m.CPU.SharesSince(prev)
 		}
@@ -188,7 +190,8 @@ func (h *handler) getStatsHistory(r *web.Request) error {
 func sampleMemory(s *monitor.Service) memoryMetrics {
 	report, status := s.MemoryReport(), s.MemoryStatus()
 	m := memoryMetrics{
-		Resident: report.ResidentBytes, Limit: s.MemoryLimit().Bytes, Available: status.AvailableBytes, Severity: status.Severity.String(), Parts: []partMetrics{},
+		Resident: report.ResidentBytes, Limit: s.MemoryLimit().Bytes, Available: status.AvailableBytes,
+		Severity: status.Severity.String(), Parts: []partMetrics{},
 	}
 	for _, p := range memoryParts(report) {
 		if p.inMemory {
@@ -236,7 +239,8 @@ func (f *metricsCache) sampleIO(metrics *nodeMetrics, open []*database.DB, secon
 		}
 		n := float64(t.Count - prev.Count)
 		metrics.IO = append(metrics.IO, ioMetricsSummary{
-			Type: kind.String(), PerSecond: n / seconds, BytesPerSecond: max(0, float64(t.Bytes-prev.Bytes)/seconds), AverageDuration: max(0, web.Milliseconds(t.Time-prev.Time)/n),
+			Type: kind.String(), PerSecond: n / seconds, BytesPerSecond: max(0, float64(t.Bytes-prev.Bytes)/seconds),
+			AverageDuration: max(0, web.Milliseconds(t.Time-prev.Time)/n),
 		})
 	}
 	slices.SortFunc(metrics.IO, func(a, b ioMetricsSummary) int { return strings.Compare(a.Type, b.Type) })
@@ -319,12 +323,14 @@ func databaseProgress(db *database.DB) (progressMetrics, error) {
 		return progressMetrics{}, err
 	}
 	p := progressMetrics{
-		CountOfDocuments: s.Documents.Documents, LastEtag: s.Documents.LastEtag, Indexed: db.Indexes().Mapped(), WritesQueued: s.WritesQueued, Indexes: []indexProgress{},
+		CountOfDocuments: s.Documents.Documents, LastEtag: s.Documents.LastEtag, Indexed: db.Indexes().Mapped(),
+		WritesQueued: s.WritesQueued, Indexes: []indexProgress{},
 	}
 	for _, x := range db.Indexes().All() {
 		s, err := x.DetailedStats()
 		entry := indexProgress{
-			Name: s.Name, State: string(s.State), Paused: s.Paused, Stale: s.Stale, Entries: s.Entries, Errors: s.StoredFailures, MappedPerSecond: s.MappedPerSecond,
+			Name: s.Name, State: string(s.State), Paused: s.Paused, Stale: s.Stale, Entries: s.Entries,
+			Errors: s.StoredFailures, MappedPerSecond: s.MappedPerSecond,
 		}
 		if s.Err != nil {
 			err = s.Err

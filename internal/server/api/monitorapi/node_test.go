@@ -22,7 +22,9 @@ func TestTrafficWatch_ReportsEveryRequest(t *testing.T) {
 	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users"}`)
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=none", "")
 	text := apitest.ReadUntil(next, `/databases/db1/docs?id=a"`)
-	for _, part := range []string{`"HttpMethod":"PUT"`, `"ResponseStatusCode":201`, `"DatabaseName":"db1"`, `"RequestSizeInBytes":7`, `"ClientIP":"127.0.0.1"`} {
+	for _, part := range []string{
+		`"HttpMethod":"PUT"`, `"ResponseStatusCode":201`, `"DatabaseName":"db1"`, `"RequestSizeInBytes":7`, `"ClientIP":"127.0.0.1"`,
+	} {
 		if !strings.Contains(text, part) {
 			t.Errorf("no %s in %s", part, text)
 		}
@@ -185,7 +187,9 @@ func TestInfoPackage_OmitsDocumentsAndSecrets(t *testing.T) {
 	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users where Name = 'x'","WaitForNonStaleResults":true}`)
 	n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/settings", `{"Etl.Sql.Password":"hidden"}`)
 	for path, want := range map[string][]string{
-		"/admin/debug/info-package":               {"version.json", "settings.json", "goroutines.txt", "log.txt", "databases/db1/index-stats.json", "databases/db1/storage.json"},
+		"/admin/debug/info-package": {
+			"version.json", "settings.json", "goroutines.txt", "log.txt", "databases/db1/index-stats.json", "databases/db1/storage.json",
+		},
 		"/databases/db1/debug/info-package":       {"stats.json", "indexes.json", "io.ndjson"},
 		"/admin/debug/info-package?database=none": {"version.json", "databases/none/stats.json"},
 	} {

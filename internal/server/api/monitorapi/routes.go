@@ -103,7 +103,10 @@ func (h *handler) nodeRoutes() []web.Route {
 			Method: "GET", Path: "/admin/traffic-history", Permission: access.Operate,
 			Handler: h.getTrafficHistory,
 			Summary: "Returns the number of HTTP requests in each second of the last five minutes.",
-			Query:   []openapi.Param{{"resourceName", "string", "the name of a database, to count only its requests"}, {"seconds", "int = 300", "how far to go back; 300 at most"}},
+			Query: []openapi.Param{
+				{"resourceName", "string", "the name of a database, to count only its requests"},
+				{"seconds", "int = 300", "how far to go back; 300 at most"},
+			},
 			Responses: []string{`200 {From: time, To: time, LastRequestId: int, Results: {Time: time, DatabaseName: string, HttpMethod: string, Route: string, ResponseStatusCode: int,
 				Count: int, RequestSizeInBytes: int, ResponseSizeInBytes: int, ElapsedMilliseconds: number}[]}`},
 		},
@@ -115,22 +118,28 @@ func (h *handler) nodeRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/admin/logs/download", Permission: access.Operate,
-			Handler:   h.getLogDownload,
-			Summary:   "Returns recent log messages as a ZIP file.",
-			Query:     []openapi.Param{{"from", "string", "a time; what was logged before is left out"}, {"to", "string", "the same for what was logged after"}},
+			Handler: h.getLogDownload,
+			Summary: "Returns recent log messages as a ZIP file.",
+			Query: []openapi.Param{
+				{"from", "string", "a time; what was logged before is left out"}, {"to", "string", "the same for what was logged after"},
+			},
 			Responses: []string{"200 application/zip"},
 		},
 		{
 			Method: "GET", Path: "/admin/logs/configuration", Permission: access.Operate,
-			Handler:   h.getLogConfiguration,
-			Summary:   "Returns the log configuration.",
-			Responses: []string{"200 {CurrentMode: LogMode, Mode: LogMode, Path: string, UseUtcTime: bool, RetentionTime: string, RetentionSize: int | null, Compress: bool}"},
+			Handler: h.getLogConfiguration,
+			Summary: "Returns the log configuration.",
+			Responses: []string{
+				"200 {CurrentMode: LogMode, Mode: LogMode, Path: string, UseUtcTime: bool, RetentionTime: string, RetentionSize: int | null, Compress: bool}",
+			},
 		},
 		{
 			Method: "POST", Path: "/admin/logs/configuration", Permission: access.Operate,
-			Handler:   h.postLogConfiguration,
-			Summary:   "Changes the log configuration until the server restarts.",
-			Bodies:    []string{"{Mode: LogMode, RetentionTime?: string | null, RetentionSize?: int | null, Compress?: bool, Persist?: bool}"},
+			Handler: h.postLogConfiguration,
+			Summary: "Changes the log configuration until the server restarts.",
+			Bodies: []string{
+				"{Mode: LogMode, RetentionTime?: string | null, RetentionSize?: int | null, Compress?: bool, Persist?: bool}",
+			},
 			Responses: []string{"204"},
 		},
 		{
@@ -219,9 +228,11 @@ func (h *handler) diagnosticRoutes() []web.Route {
 	return web.InGroup("Database diagnostics", []web.Route{
 		{
 			Method: "GET", Path: "/databases/{db}/debug/io-metrics", Permission: access.ReadDatabase,
-			Handler:   h.getIOMetrics,
-			Summary:   "Returns disk I/O metrics.",
-			Query:     []openapi.Param{{"pageSize", "int", "how many events at most"}, {"format", "'json' | 'file'", "file: an export to keep"}},
+			Handler: h.getIOMetrics,
+			Summary: "Returns disk I/O metrics.",
+			Query: []openapi.Param{
+				{"pageSize", "int", "how many events at most"}, {"format", "'json' | 'file'", "file: an export to keep"},
+			},
 			Responses: []string{"200 {Database: string, Node: string, Environments: Environment[]}", "200 application/x-ndjson"},
 		},
 		{
@@ -240,9 +251,11 @@ func (h *handler) diagnosticRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/debug/performance-hints", Permission: access.ReadDatabase,
-			Handler:   h.getPerformanceHints,
-			Summary:   "Lists performance hints.",
-			Responses: []string{`200 {Results: {Type: string, Title: string, Message: string, Database: string, Environment: string, Count: int, Running: object[], Recent: Event[]}[], TotalResults: int}`},
+			Handler: h.getPerformanceHints,
+			Summary: "Lists performance hints.",
+			Responses: []string{
+				`200 {Results: {Type: string, Title: string, Message: string, Database: string, Environment: string, Count: int, Running: object[], Recent: Event[]}[], TotalResults: int}`,
+			},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/debug/txinfo", Permission: access.AdminDatabase,
@@ -254,9 +267,11 @@ func (h *handler) diagnosticRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/debug/jobs", Permission: access.ReadDatabase,
-			Handler:   h.getJobs,
-			Summary:   "Lists background jobs with their last and next runs.",
-			Responses: []string{`200 {Jobs: {Name: string, RunsOn: 'EachNode' | 'OneNode', Enabled: bool, NextRun: time | null, LastRun: JobRun | null, LastFailure: JobRun | null}[]}`},
+			Handler: h.getJobs,
+			Summary: "Lists background jobs with their last and next runs.",
+			Responses: []string{
+				`200 {Jobs: {Name: string, RunsOn: 'EachNode' | 'OneNode', Enabled: bool, NextRun: time | null, LastRun: JobRun | null, LastFailure: JobRun | null}[]}`,
+			},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/debug/change-feed", Permission: access.ReadDatabase,
@@ -273,16 +288,22 @@ func (h *handler) diagnosticRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/debug/storage/report", Permission: access.ReadDatabase,
-			Handler:   h.getStorageReport,
-			Summary:   "Returns the storage report of the database.",
-			Query:     []openapi.Param{{"details", "bool", "read all pages to measure how full they are"}, {"name", "string", "only the environments of this name: documents, or an index"}},
+			Handler: h.getStorageReport,
+			Summary: "Returns the storage report of the database.",
+			Query: []openapi.Param{
+				{"details", "bool", "read all pages to measure how full they are"},
+				{"name", "string", "only the environments of this name: documents, or an index"},
+			},
 			Responses: []string{"200 StorageReport"},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/debug/storage/all-environments/report", Permission: access.ReadDatabase,
-			Handler:   h.getStorageReport,
-			Summary:   "The same, by another name.",
-			Query:     []openapi.Param{{"details", "bool", "read all pages to measure how full they are"}, {"name", "string", "only the environments of this name: documents, or an index"}},
+			Handler: h.getStorageReport,
+			Summary: "The same, by another name.",
+			Query: []openapi.Param{
+				{"details", "bool", "read all pages to measure how full they are"},
+				{"name", "string", "only the environments of this name: documents, or an index"},
+			},
 			Responses: []string{"200 StorageReport"},
 		},
 	})

@@ -59,13 +59,15 @@ const sourceRecord = "DatabaseRecord"
 
 func effectiveSettings(c config.Config) []effectiveSetting {
 	sources := [...]string{
-		config.Default: "Default", config.Environment: "Environment", config.File: "File", config.CommandLine: "CommandLine", config.DatabaseRecord: sourceRecord,
+		config.Default: "Default", config.Environment: "Environment", config.File: "File",
+		config.CommandLine: "CommandLine", config.DatabaseRecord: sourceRecord,
 		config.EmbeddingProgram: "CommandLine", // set by the embedding program, which starts the node
 	}
 	var list []effectiveSetting
 	for e := range c.Entries() {
 		list = append(list, effectiveSetting{
-			Key: e.Key, Value: config.Redact(e.Key, e.Value), Default: e.Default, Source: sources[e.Origin.Source], Name: e.Origin.Name, Description: e.Doc, Acts: e.Effect == config.Active, OfDatabases: e.PerDatabase,
+			Key: e.Key, Value: config.Redact(e.Key, e.Value), Default: e.Default, Source: sources[e.Origin.Source],
+			Name: e.Origin.Name, Description: e.Doc, Acts: e.Effect == config.Active, OfDatabases: e.PerDatabase,
 			Class: e.Class.String(),
 		})
 	}

@@ -80,8 +80,10 @@ func (t *Traffic) End(r *web.Request, start time.Time, completed bool) {
 		uri += "?" + redactQuery(r.RawQuery)
 	}
 	t.recent.Add(requestRecord{
-		TimeStamp: start.UTC(), RequestID: id, HTTPMethod: r.Method, ElapsedMilliseconds: float64(elapsed) / float64(time.Millisecond), ResponseStatusCode: r.SentStatus(),
-		RequestURI: truncateUTF8(uri, watchedTextBytes), DatabaseName: r.DBName, CustomInfo: truncateUTF8(r.QueryText, watchedTextBytes), ClientIP: r.ClientIP(),
+		TimeStamp: start.UTC(), RequestID: id, HTTPMethod: r.Method,
+		ElapsedMilliseconds: float64(elapsed) / float64(time.Millisecond), ResponseStatusCode: r.SentStatus(),
+		RequestURI: truncateUTF8(uri, watchedTextBytes), DatabaseName: r.DBName,
+		CustomInfo: truncateUTF8(r.QueryText, watchedTextBytes), ClientIP: r.ClientIP(),
 		IsCut:              max(len(uri), len(r.QueryText)) > watchedTextBytes,
 		RequestSizeInBytes: max(0, r.ContentLength), ResponseSizeInBytes: r.SentBytes,
 	})

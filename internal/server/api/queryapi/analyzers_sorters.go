@@ -62,7 +62,9 @@ func (h *handler) postAnalyzerTest(r *web.Request) error {
 		return &web.InvalidError{What: "property Code", Want: `a recipe such as {"Tokenizer": "Standard", "Filters": ["LowerCase"]}`}
 	}
 	if len(in.Text) > analyzedBytesMax {
-		return &web.InvalidError{What: "property Text", Value: web.Truncate(in.Text), Want: fmt.Sprintf("at most %d KiB", analyzedBytesMax>>10)}
+		return &web.InvalidError{
+			What: "property Text", Value: web.Truncate(in.Text), Want: fmt.Sprintf("at most %d KiB", analyzedBytesMax>>10),
+		}
 	}
 	terms, truncated, err := index.DryRunAnalyzer(in.Name, in.Code, in.Text, analyzedTermsMax)
 	if err != nil {

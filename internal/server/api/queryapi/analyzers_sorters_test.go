@@ -58,8 +58,10 @@ func TestSorters(t *testing.T) {
 	wantRejected("x => {\n  return (x;\n}", "line 2")
 	wantRejected("5", "this is not a function")
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/sorters", `{"Sorters":[{"Name":"X","Code":"x => x.a.b"},{"Name":"Y","Code":"x => ({})"}]}`)
-	n.Want(http.StatusInternalServerError, "POST", apitest.QueriesPath, `{"Query":"from Shirts order by custom(Size, 'X')"}`).WantError(t, "SorterCompilationException", "script, line 1, column 9")
-	n.Want(http.StatusInternalServerError, "POST", apitest.QueriesPath, `{"Query":"from Shirts order by custom(Size, 'Y')"}`).WantError(t, "SorterCompilationException", "it returned an object")
+	n.Want(http.StatusInternalServerError, "POST", apitest.QueriesPath,
+		`{"Query":"from Shirts order by custom(Size, 'X')"}`).WantError(t, "SorterCompilationException", "script, line 1, column 9")
+	n.Want(http.StatusInternalServerError, "POST", apitest.QueriesPath,
+		`{"Query":"from Shirts order by custom(Size, 'Y')"}`).WantError(t, "SorterCompilationException", "it returned an object")
 }
 
 func TestAnalyzers(t *testing.T) {
@@ -70,16 +72,19 @@ func TestAnalyzers(t *testing.T) {
 	const put = `{"Indexes":[{"Name":"I","Maps":["from u in docs.Users select new { u.name }"],"Fields":{"name":{"Indexing":"Search","Analyzer":"Folded"}}}]}`
 	wantMatches := func(want float64, words string) {
 		t.Helper()
-		n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from index 'I' where search(name, '`+words+`')","WaitForNonStaleResults":true}`).WantField(t, want, "TotalResults")
+		n.Want(http.StatusOK, "POST", apitest.QueriesPath,
+			`{"Query":"from index 'I' where search(name, '`+words+`')","WaitForNonStaleResults":true}`).WantField(t, want, "TotalResults")
 	}
 	apitest.PutUsers(n, "Zoë Ångström", "Zoe")
-	n.Want(http.StatusBadRequest, "PUT", "/databases/db1/admin/indexes", put).WantError(t, "IndexCompilationException", "Cannot find analyzer type 'Folded' for field: name")
+	n.Want(http.StatusBadRequest, "PUT", "/databases/db1/admin/indexes", put).WantError(t, "IndexCompilationException",
+		"Cannot find analyzer type 'Folded' for field: name")
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"Folded","Code":"`+class+`"}]}`)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", put)
 	wantMatches(2, "ZOE")
 	wantMatches(1, "angst*")
 	// The index is rebuilt when its analyzer is replaced.
-	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"folded","Code":"{\"Tokenizer\":\"Whitespace\",\"Filters\":[\"LowerCase\"]}"}]}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/analyzers",
+		`{"Analyzers":[{"Name":"folded","Code":"{\"Tokenizer\":\"Whitespace\",\"Filters\":[\"LowerCase\"]}"}]}`)
 	waitForReplacement(n)
 	wantMatches(1, "ZOE")
 	n.Want(http.StatusOK, "GET", "/databases/db1/analyzers", "").WantField(t, "folded", "Analyzers", 0, "Name")

@@ -26,7 +26,8 @@ func TestQueries_HostileQueriesTerminateWithoutBlockingOthers(t *testing.T) {
 	go func() {
 		answered := 0
 		for ; !ended.Load(); answered++ {
-			if a := n.Do("POST", apitest.QueriesPath, `{"Query":"from Words where N = 7"}`); a.Status != http.StatusOK || !strings.Contains(a.Body, `"TotalResults":1,`) {
+			if a := n.Do("POST", apitest.QueriesPath, `{"Query":"from Words where N = 7"}`); a.Status != http.StatusOK ||
+				!strings.Contains(a.Body, `"TotalResults":1,`) {
 				t.Errorf("concurrently with hostile queries: status %d: %s", a.Status, a.Body)
 				break
 			}
@@ -58,8 +59,9 @@ func fillWords(t *testing.T, n *apitest.Node) {
 	for start := 0; start < documents; start += batch {
 		var commands []string
 		for i := start; i < start+batch; i++ {
-			commands = append(commands, fmt.Sprintf(`{"Id":"words/%d","ChangeVector":null,"Type":"PUT","Document":{"N":%d,"Name":"%s%d","Notes":"%s fox%d","@metadata":{"@collection":"Words"}}}`,
-				i, i, strings.Repeat("a", 30), i, strings.Repeat("a ", 50), i))
+			commands = append(commands,
+				fmt.Sprintf(`{"Id":"words/%d","ChangeVector":null,"Type":"PUT","Document":{"N":%d,"Name":"%s%d","Notes":"%s fox%d","@metadata":{"@collection":"Words"}}}`,
+					i, i, strings.Repeat("a", 30), i, strings.Repeat("a ", 50), i))
 		}
 		n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+`]}`)
 	}
@@ -101,18 +103,37 @@ func hostileQueries() []hostileQuery {
 		{name: "string suffixes", text: "from Words where endsWith(Name, '1') or endsWith(Name, '2') or regex(Name, '3$')"},
 		{name: "nested repetition", text: "from Words where regex(Name, '^(a+a+)+(a+)+b$')"},
 		{name: "counted repetition", text: "from Words where regex(Name, '(a{1,30}){1,30}b')"},
-		{name: "nested counts", text: "from Words where regex(Name, '((a{1,100}){1,100}){1,100}')", status: http.StatusBadRequest, wantError: "invalid pattern"},
+		{
+			name: "nested counts", text: "from Words where regex(Name, '((a{1,100}){1,100}){1,100}')",
+			status: http.StatusBadRequest, wantError: "invalid pattern",
+		},
 		{name: "a hundred thousand words", text: "from Words where search(Notes, $p)", params: map[string]any{"p": words}},
 		{name: "all of these words", text: "from Words where search(Notes, $p, and)", params: map[string]any{"p": words}},
 		{name: "a long phrase", text: "from Words where search(Notes, $p)", params: map[string]any{"p": `"` + strings.Repeat("a ", 100_000) + `"`}},
-		{name: "words near each other", text: "from Words where proximity(search(Notes, $p), 1000000)", params: map[string]any{"p": words}, status: http.StatusBadRequest, wantError: "it can have 1000"},
-		{name: "fuzzy match of a long string", text: "from Words where fuzzy(Name = $p, 0.01)", params: map[string]any{"p": strings.Repeat("a", 1_000_000)}, status: http.StatusBadRequest, wantError: "it can have 255"},
+		{
+			name: "words near each other", text: "from Words where proximity(search(Notes, $p), 1000000)",
+			params: map[string]any{"p": words}, status: http.StatusBadRequest, wantError: "it can have 1000",
+		},
+		{
+			name: "fuzzy match of a long string", text: "from Words where fuzzy(Name = $p, 0.01)",
+			params: map[string]any{"p": strings.Repeat("a", 1_000_000)}, status: http.StatusBadRequest,
+			wantError: "it can have 255",
+		},
 		{name: "a long chain", text: "from Words where " + chain(100_000, "N=%", " or ")},
 		{name: "a deep page", text: "from Words where N >= 0 order by Name desc, N as long", start: 2_000_000_000},
 		{name: "deep nesting", text: "from Words where " + strings.Repeat("not (", 120) + "N = 1" + strings.Repeat(")", 120)},
-		{name: "deeper nesting", text: "from Words where " + strings.Repeat("(", 100_000) + "N = 1", status: http.StatusRequestEntityTooLarge, wantError: "nesting exceeds the limit of 128"},
-		{name: "thousands of fields", text: "from Words where " + chain(5000, "F%=1", " or "), status: http.StatusRequestEntityTooLarge, wantError: "more than 200 fields"},
+		{
+			name: "deeper nesting", text: "from Words where " + strings.Repeat("(", 100_000) + "N = 1",
+			status: http.StatusRequestEntityTooLarge, wantError: "nesting exceeds the limit of 128",
+		},
+		{
+			name: "thousands of fields", text: "from Words where " + chain(5000, "F%=1", " or "),
+			status: http.StatusRequestEntityTooLarge, wantError: "more than 200 fields",
+		},
 		{name: "thousands of orderings", text: "from Words order by " + chain(5000, "N as long", ", ")},
-		{name: "a long field", text: "from Words where " + strings.Repeat("F", 10_000) + " = 1", status: http.StatusRequestEntityTooLarge, wantError: "a field whose name has 10000 bytes"},
+		{
+			name: "a long field", text: "from Words where " + strings.Repeat("F", 10_000) + " = 1",
+			status: http.StatusRequestEntityTooLarge, wantError: "a field whose name has 10000 bytes",
+		},
 	}
 }

@@ -68,7 +68,9 @@ func (h *handler) readDryRunRequest(r *web.Request) (in dryRunRequest, err error
 		return in, err
 	}
 	if in.query, err = PlanQuery(h.env, r, req); err == nil && !strings.EqualFold(in.query.Plan.Index(), in.definition.Name) {
-		err = &web.InvalidError{What: "property Query", Value: req.Text, Want: "a query of the index that is tested: from index '" + in.definition.Name + "'"}
+		err = &web.InvalidError{
+			What: "property Query", Value: req.Text, Want: "a query of the index that is tested: from index '" + in.definition.Name + "'",
+		}
 	}
 	return in, err
 }

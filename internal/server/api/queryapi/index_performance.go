@@ -50,7 +50,8 @@ func performanceAfter(x index.Listed, after uint64, limit int) indexPerformance 
 func newBatchPerformance(id uint64, s *index.BatchStats) batchPerformance {
 	elapsed := web.Milliseconds(s.Ended.Sub(s.Started))
 	perf := batchPerformance{
-		ID: id, Batches: s.Batches, Started: s.Started.UTC(), Completed: s.Ended.UTC(), DurationInMs: elapsed, InputCount: s.Mapped, SuccessCount: s.Mapped - s.Failed, FailedCount: s.Failed + s.FailedGroups,
+		ID: id, Batches: s.Batches, Started: s.Started.UTC(), Completed: s.Ended.UTC(), DurationInMs: elapsed,
+		InputCount: s.Mapped, SuccessCount: s.Mapped - s.Failed, FailedCount: s.Failed + s.FailedGroups,
 		OutputCount: s.Entries, RemovedCount: s.Removed, ChangedResults: s.Groups, Size: s.Bytes, EndedBy: s.End.String(),
 		Details: stepPerformance{Name: "Indexing", DurationInMs: elapsed, Operations: []stepPerformance{}},
 	}
@@ -60,7 +61,9 @@ func newBatchPerformance(id uint64, s *index.BatchStats) batchPerformance {
 	}
 	for step, elapsed := range s.Steps {
 		if elapsed > 0 {
-			perf.Details.Operations = append(perf.Details.Operations, stepPerformance{index.Step(step).String(), web.Milliseconds(elapsed), []stepPerformance{}})
+			perf.Details.Operations = append(perf.Details.Operations, stepPerformance{
+				index.Step(step).String(), web.Milliseconds(elapsed), []stepPerformance{},
+			})
 		}
 	}
 	return perf

@@ -13,7 +13,8 @@ func TestIndexPerformance_IsReportedAndStreamed(t *testing.T) {
 	n := apitest.StartWithFastFeeds(t)
 	next := n.OpenSocket("/databases/db1/indexes/performance/live?name=users/byname")
 	apitest.PutUsers(n, "Ada", "Bob")
-	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`,{"Name":"Other","Maps":["from u in docs.Users select new { u.age }"]}]}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes",
+		`{"Indexes":[`+apitest.UsersByName+`,{"Name":"Other","Maps":["from u in docs.Users select new { u.age }"]}]}`)
 	apitest.WaitForIndex(n, "Users/ByName")
 	rows := 0.0
 	for rows < 2 {

@@ -46,9 +46,12 @@ func (h *handler) indexRoutes() []web.Route {
 		},
 		{
 			Method: "RESET", Path: "/databases/{db}/indexes", Permission: access.AdminDatabase,
-			Handler:   h.resetIndex,
-			Summary:   "Resets an index.",
-			Query:     []openapi.Param{name, {"mode", "'InPlace' | 'SideBySide'", "SideBySide keeps the old index until the new one is up to date"}, web.RequestIDParam},
+			Handler: h.resetIndex,
+			Summary: "Resets an index.",
+			Query: []openapi.Param{
+				name, {"mode", "'InPlace' | 'SideBySide'", "SideBySide keeps the old index until the new one is up to date"},
+				web.RequestIDParam,
+			},
 			Responses: []string{"200 {Index: string}"},
 		},
 		{
@@ -60,9 +63,11 @@ func (h *handler) indexRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/indexes/test", Permission: access.ReadDatabase,
-			Handler:   h.postIndexTest,
-			Summary:   "Tests an index definition on some documents, without saving anything.",
-			Bodies:    []string{"{Definition: IndexDefinition, Documents?: int | null, Ids?: string[] | null, Query?: string | null, QueryParameters?: object | null, Start?: int | null, PageSize?: int | null}"},
+			Handler: h.postIndexTest,
+			Summary: "Tests an index definition on some documents, without saving anything.",
+			Bodies: []string{
+				"{Definition: IndexDefinition, Documents?: int | null, Ids?: string[] | null, Query?: string | null, QueryParameters?: object | null, Start?: int | null, PageSize?: int | null}",
+			},
 			Responses: []string{"200 IndexTest"},
 		},
 		{
@@ -168,7 +173,8 @@ func (h *handler) indexRoutes() []web.Route {
 			Handler: h.getIndexTerms,
 			Summary: "Lists the terms of an index field.",
 			Query: []openapi.Param{
-				name, {"field!", "string", "the name of a field"}, {"fromValue", "string", "start after this term"}, {"pageSize", "int | ''", "how many at most"},
+				name, {"field!", "string", "the name of a field"}, {"fromValue", "string", "start after this term"},
+				{"pageSize", "int | ''", "how many at most"},
 			},
 			Responses: []string{"200 {Terms: string[], ResultEtag: int, IndexName: string}", "404"},
 		},

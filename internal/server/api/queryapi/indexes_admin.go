@@ -64,7 +64,9 @@ func (h *handler) setIndexState(r *web.Request, state index.State) error {
 // changeDefinitions modifies the definitions of the named indexes in one cluster command. It calls
 // change for static indexes and changeAutomatic for auto-indexes. The configuration lock serializes
 // such requests on this node.
-func (h *handler) changeDefinitions(r *web.Request, names []string, change func(*index.Definition), changeAutomatic func(*index.AutoDefinition) error) error {
+func (h *handler) changeDefinitions(
+	r *web.Request, names []string, change func(*index.Definition), changeAutomatic func(*index.AutoDefinition) error,
+) error {
 	if len(names) == 0 {
 		return &web.InvalidError{What: "property IndexNames", Want: "at least one name"}
 	}

@@ -82,7 +82,8 @@ func TestIndexes_RejectQueriesOnUnknownFields(t *testing.T) {
 func TestIndexes_States(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`,`+strings.Replace(apitest.UsersByName, "ByName", "Other", 1)+`]}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes",
+		`{"Indexes":[`+apitest.UsersByName+`,`+strings.Replace(apitest.UsersByName, "ByName", "Other", 1)+`]}`)
 	wantStatus := func(all, byName, other string) {
 		t.Helper()
 		a := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/status", "")
@@ -192,7 +193,8 @@ func TestIndexes_RejectInvalidDefinitions(t *testing.T) {
 	}
 	f(`{"Name":"I","Maps":["from u in docs.Users select { A = u.A }"]}`, `cannot create index \"I\"`)
 	f(`{"Name":"I","Maps":["from u in docs.Users select new { u.A }"],"Fields":{"A":{"Analyzer":"Mine"}}}`, "Cannot find analyzer type 'Mine' for field: A")
-	f(`{"Name":"I","Maps":["from u in docs.Users select new { u.A }"],"AdditionalAssemblies":[{"PackageName":"P","PackageVersion":"1"}]}`, "Cannot load NuGet package 'P'")
+	f(`{"Name":"I","Maps":["from u in docs.Users select new { u.A }"],"AdditionalAssemblies":[{"PackageName":"P","PackageVersion":"1"}]}`,
+		"Cannot load NuGet package 'P'")
 	f(`{"Name":"Auto/I","Maps":["from u in docs.Users select new { u.A }"]}`, "reserved for auto-indexes")
 }
 
@@ -209,7 +211,8 @@ func TestIndexes_SelectExactDecimals(t *testing.T) {
 			"Reduce":"from r in results group r by r.Company into g select new { Company = g.Key, Total = g.Sum(x => x.Total) }"}]}`)
 	f := func(query, want string) {
 		t.Helper()
-		if got := n.Want(http.StatusOK, "POST", "/databases/db1/queries", fmt.Sprintf(`{"Query":%q,"WaitForNonStaleResults":true}`, query)); !strings.Contains(got.Body, want) {
+		if got := n.Want(http.StatusOK, "POST", "/databases/db1/queries",
+			fmt.Sprintf(`{"Query":%q,"WaitForNonStaleResults":true}`, query)); !strings.Contains(got.Body, want) {
 			t.Errorf("%s: got %s, want %s", query, got.Body, want)
 		}
 	}

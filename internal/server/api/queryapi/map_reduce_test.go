@@ -12,7 +12,8 @@ func TestMapReduce_ReturnsReduceTreePaths(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	apitest.PutUsers(n, "Ada", "Bob", "Ada")
-	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`,{"Name":"Names","Maps":["map('Users', u => ({ name: u.name, n: 1 }))"],
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes",
+		`{"Indexes":[`+apitest.UsersByName+`,{"Name":"Names","Maps":["map('Users', u => ({ name: u.name, n: 1 }))"],
 		"Reduce":"groupBy(r => r.name).aggregate(g => ({ name: g.key, n: g.values.reduce((sum, r) => sum + r.n, 0) }))"}]}`)
 	apitest.WaitForIndex(n, "Names")
 	const path = "/databases/db1/indexes/map-reduce?name="

@@ -61,7 +61,10 @@ func readQuery(body jsondoc.Value) (in executor.Request, err error) {
 	}
 	behavior, err := web.StringField(body, "ProjectionBehavior")
 	if err == nil && in.Page.Fields.UnmarshalText([]byte(behavior)) != nil {
-		err = &web.InvalidError{What: "property ProjectionBehavior of the body", Value: behavior, Want: "Default, FromIndex, FromIndexOrThrow, FromDocument or FromDocumentOrThrow"}
+		err = &web.InvalidError{
+			What: "property ProjectionBehavior of the body", Value: behavior,
+			Want: "Default, FromIndex, FromIndexOrThrow, FromDocument or FromDocumentOrThrow",
+		}
 	}
 	return in, err
 }
@@ -82,7 +85,9 @@ func ReadQueryFromURL(r *web.Request) (in executor.Request, err error) {
 	}
 	if text := r.Params.Get("parameters"); text != "" {
 		if in.Parameters, err = jsondoc.Parse([]byte(text)); err != nil || in.Parameters.Root().Kind() != jsondoc.Object {
-			return in, &web.InvalidError{What: "parameter parameters", Value: web.Truncate(text), Want: "a JSON object from names to values"}
+			return in, &web.InvalidError{
+				What: "parameter parameters", Value: web.Truncate(text), Want: "a JSON object from names to values",
+			}
 		}
 	}
 	if in.Page.Start, err = r.IntParam("start", 0); err != nil {
@@ -135,7 +140,9 @@ func (h *handler) runQuery(r *web.Request, in executor.Request) error {
 		return writeExplanation(r, q)
 	case "entries":
 		if !q.Plan.NeedsIndex() {
-			return &web.InvalidError{What: "parameter debug", Value: debug, Want: "a query that uses an index; this one reads the documents directly"}
+			return &web.InvalidError{
+				What: "parameter debug", Value: debug, Want: "a query that uses an index; this one reads the documents directly",
+			}
 		}
 		q.Page.Entries, q.Page.KeepDuplicates = true, true
 	default:

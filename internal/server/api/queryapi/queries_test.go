@@ -12,7 +12,8 @@ import (
 func TestQueries_CreateAutoIndexes(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
-	a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shops where City = $c order by Size as long include Owner","QueryParameters":{"c":"ULM"}}`)
+	a := n.Want(http.StatusOK, "POST", apitest.QueriesPath,
+		`{"Query":"from Shops where City = $c order by Size as long include Owner","QueryParameters":{"c":"ULM"}}`)
 	a.WantField(t, "shops/1", "Results", 0, "@metadata", "@id")
 	a.WantField(t, "shops/3", "Results", 1, "@metadata", "@id")
 	a.WantField(t, 2.0, "TotalResults")
@@ -90,7 +91,8 @@ func TestQueries_ExplainCreatesNoIndex(t *testing.T) {
 	entries.WantField(t, "b", "Results", 0, "Tags", 1)
 	n.Want(http.StatusBadRequest, "POST", apitest.QueriesPath+"?debug=entries", `{"Query":"from Shops"}`)
 	// The filter clause reads the documents, even if the query returns index entries.
-	n.Want(http.StatusOK, "POST", apitest.QueriesPath+"?debug=entries", `{"Query":"from Shops as s where City = 'Ulm' load s.Owner as o filter o.Name = 'ada'"}`).WantField(t, 1.0, "TotalResults")
+	n.Want(http.StatusOK, "POST", apitest.QueriesPath+"?debug=entries",
+		`{"Query":"from Shops as s where City = 'Ulm' load s.Owner as o filter o.Name = 'ada'"}`).WantField(t, 1.0, "TotalResults")
 }
 
 // Documents without a location must sort last, not as if they were at distance zero.
@@ -98,7 +100,8 @@ func TestQueries_NearestFirst(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=shops/4", `{"Lat":48.4,"Lng":10,"@metadata":{"@collection":"Shops"}}`)
-	a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shops order by spatial.distance(spatial.point(Lat, Lng), spatial.point(48.4, 10))"}`)
+	a := n.Want(http.StatusOK, "POST", apitest.QueriesPath,
+		`{"Query":"from Shops order by spatial.distance(spatial.point(Lat, Lng), spatial.point(48.4, 10))"}`)
 	a.WantField(t, "shops/4", "Results", 0, "@metadata", "@id")
 	a.WantField(t, 0.0, "Results", 0, "@metadata", "@spatial", "Distance")
 	for i := 1; i < 4; i++ {
@@ -119,7 +122,9 @@ func TestQueries_IndexQueryErrors(t *testing.T) {
 	f(http.StatusNotFound, "from index 'Shops/ByCity'", "IndexDoesNotExistException", "Shops/ByCity")
 	f(http.StatusBadRequest, "from Shops where City = Owner", "InvalidQueryException", "line 1, column 25")
 	f(http.StatusBadRequest, "from Shops select City as c, Owner as c", "InvalidQueryException", "line 1, column 30")
-	f(http.StatusBadRequest, `from Shops where moreLikeThis(id() = 'shops/1', '{\"Fields\":[\"City\"],\"StopWordsDocumentId\":\"none\"}')`, "InvalidQueryException",
+	f(http.StatusBadRequest,
+		`from Shops where moreLikeThis(id() = 'shops/1', '{\"Fields\":[\"City\"],\"StopWordsDocumentId\":\"none\"}')`,
+		"InvalidQueryException",
 		`line 1, column 18: the stop words document "none" does not exist`)
 	f(http.StatusInternalServerError, "from Shops order by custom(City, 'Mine')", "SorterDoesNotExistException", "Mine")
 	lazy := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[
@@ -162,7 +167,9 @@ func TestQueries_LeasedSnapshot(t *testing.T) {
 		a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"`+query+`"}`, "Rookery-Snapshot", token)
 		a.WantField(t, float64(len(want)), "TotalResults")
 		a.WantField(t, false, "IsStale")
-		multiGet := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"/databases/db1/queries","Method":"POST","Content":{"Query":"`+query+`"}}]}`, "Rookery-Snapshot", token)
+		multiGet := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get",
+			`{"Requests":[{"Url":"/databases/db1/queries","Method":"POST","Content":{"Query":"`+query+`"}}]}`,
+			"Rookery-Snapshot", token)
 		for i, id := range want {
 			a.WantField(t, id, "Results", i, "@metadata", "@id")
 			multiGet.WantField(t, id, "Results", 0, "Result", "Results", i, "@metadata", "@id")
@@ -182,9 +189,11 @@ func TestQueries_LeasedSnapshot(t *testing.T) {
 func TestQueries_EtagIsStableWithoutWrites(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[{"Name":"I","Maps":["map('Shops', s => { if (s.Size > 19) throw 'large'; return {Size: s.Size}; })"]}]}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes",
+		`{"Indexes":[{"Name":"I","Maps":["map('Shops', s => { if (s.Size > 19) throw 'large'; return {Size: s.Size}; })"]}]}`)
 	put := func(size int) {
-		n.Want(http.StatusCreated, "PUT", fmt.Sprintf("%s?id=s%d", apitest.DocsPath, size), fmt.Sprintf(`{"Size":%d,"@metadata":{"@collection":"Shops"}}`, size))
+		n.Want(http.StatusCreated, "PUT", fmt.Sprintf("%s?id=s%d", apitest.DocsPath, size),
+			fmt.Sprintf(`{"Size":%d,"@metadata":{"@collection":"Shops"}}`, size))
 	}
 	for size := range 21 {
 		put(size)
@@ -216,12 +225,14 @@ func TestPatchByQuery(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=shops/3", "").WantField(t, nil, "Results", 0, "Owned")
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=shops/2", "").WantField(t, 30.0, "Results", 0, "Size")
 
-	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, `{"Query":{"Query":"from Shops where City = 'Bonn' load $who as o, $all as p[] update { this.Owned = o.Name + p.length; }",
+	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath,
+		`{"Query":{"Query":"from Shops where City = 'Bonn' load $who as o, $all as p[] update { this.Owned = o.Name + p.length; }",
 		"QueryParameters":{"who":"people/1","all":["people/1","shops/1"]}}}`)).WantField(t, "Completed", "Status")
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=shops/2", "").WantField(t, "Ada2", "Results", 0, "Owned")
 
 	// A patch can cover a whole collection, or a page of it.
-	b := n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, `{"Query":{"Query":"from Shops order by id() limit 1 update { put('copies/', this); }"}}`))
+	b := n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath,
+		`{"Query":{"Query":"from Shops order by id() limit 1 update { put('copies/', this); }"}}`))
 	b.WantField(t, 1.0, "Result", "Total")
 
 	// A long-running script is stopped, unless the request lifts the step limit.
@@ -259,8 +270,9 @@ func TestPatchByQuery_DryRunWritesNothing(t *testing.T) {
 	const test = apitest.QueriesPath + "/test"
 	f := func(text, parameters string, total float64, id any) apitest.Response {
 		t.Helper()
-		a := n.Want(http.StatusOK, "PATCH", text, `{"Query":{"Query":"from Shops as s where s.Size < $most order by s.Size as long load s.Owner as o update { output(o?.Name); put('x/1', {}); s.Size += $most }",`+
-			`"QueryParameters":`+parameters+`,"WaitForNonStaleResults":true}}`)
+		a := n.Want(http.StatusOK, "PATCH", text,
+			`{"Query":{"Query":"from Shops as s where s.Size < $most order by s.Size as long load s.Owner as o update { output(o?.Name); put('x/1', {}); s.Size += $most }",`+
+				`"QueryParameters":`+parameters+`,"WaitForNonStaleResults":true}}`)
 		a.WantField(t, total, "TotalResults")
 		a.WantField(t, id, "Id")
 		a.WantField(t, false, "IsStale")
@@ -296,7 +308,8 @@ func TestPatchByQuery_LimitsTransactionSize(t *testing.T) {
 		return count
 	}
 	before := commands()
-	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, `{"Query":{"Query":"from @all_docs update { this.n += 1 }"}}`)).WantField(t, 4.0, "Result", "Total")
+	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath,
+		`{"Query":{"Query":"from @all_docs update { this.n += 1 }"}}`)).WantField(t, 4.0, "Result", "Total")
 	if got := commands() - before; got != 2 {
 		t.Errorf("4 documents of 1 MiB were written by %v commands, want 2", got)
 	}
@@ -311,7 +324,8 @@ func TestChangesByQuery_FailAsClientsExpect(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=shops/4", `{"City":"Ulm","@metadata":{"@collection":"Shops"}}`)
 	a := n.AwaitStarted(n.Want(http.StatusAccepted, "DELETE", apitest.QueriesPath+"?staleTimeout=1", `{"Query":"from Shops where City = 'Ulm'"}`))
 	a.WantField(t, "Raven.Client.Exceptions.RavenTimeoutException", "Result", "Type")
-	a.WantField(t, `index "Auto/Shops/ByCity" is still stale after 1ms: raise staleTimeout, or set allowStale=true to use the stale results`, "Result", "Message")
+	a.WantField(t, `index "Auto/Shops/ByCity" is still stale after 1ms: raise staleTimeout, or set allowStale=true to use the stale results`,
+		"Result", "Message")
 }
 
 func TestDeleteByQuery(t *testing.T) {

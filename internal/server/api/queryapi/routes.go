@@ -76,9 +76,11 @@ func (h *handler) diagnosticRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/debug/queries/kill", Permission: access.WriteDatabase,
-			Handler:   h.killQuery,
-			Summary:   "Kills a running query.",
-			Query:     []openapi.Param{{"id!", "int", "its QueryId"}, {"indexName", "string", "the index that answers it: another one is an error"}},
+			Handler: h.killQuery,
+			Summary: "Kills a running query.",
+			Query: []openapi.Param{
+				{"id!", "int", "its QueryId"}, {"indexName", "string", "the index that answers it: another one is an error"},
+			},
 			Responses: []string{"204"},
 		},
 	})
@@ -87,10 +89,19 @@ func (h *handler) diagnosticRoutes() []web.Route {
 func (h *handler) queryRoutes() []web.Route {
 	text := openapi.Param{"query!", "string", "the query"}
 	values := openapi.Param{"parameters", "string", "query parameters as a JSON object"}
-	format := openapi.Param{"format", "'json' | 'jsonl' | 'csv' | 'array' | 'lines'", "jsonl: a line for each row, as its member Item; csv: a table; array and lines: the rows alone, as an array or one a line"}
+	format := openapi.Param{
+		"format", "'json' | 'jsonl' | 'csv' | 'array' | 'lines'",
+		"jsonl: a line for each row, as its member Item; csv: a table; array and lines: the rows alone, as an array or one a line",
+	}
 	field := openapi.Param{"field", "string", "a column of the table, given once for each; all that the rows have unless given"}
-	stream := []string{"200 {Results: Document[], ResultEtag: int, IsStale: bool, IndexName: string, TotalResults: int, IndexTimestamp: string, Includes?: {[id]: Document}, ...} | Document[]", "200 application/x-ndjson", "200 text/csv"}
-	debug := openapi.Param{"debug", "'explain' | 'entries'", "explain: show which index would be used, and why; entries: return index entries instead of documents"}
+	stream := []string{
+		"200 {Results: Document[], ResultEtag: int, IsStale: bool, IndexName: string, TotalResults: int, IndexTimestamp: string, Includes?: {[id]: Document}, ...} | Document[]",
+		"200 application/x-ndjson", "200 text/csv",
+	}
+	debug := openapi.Param{
+		"debug", "'explain' | 'entries'",
+		"explain: show which index would be used, and why; entries: return index entries instead of documents",
+	}
 	byQuery := []openapi.Param{
 		{"allowStale", "bool", "accept stale results"},
 		{"staleTimeout", "string", "how long to wait for the index: milliseconds or a time span such as 00:00:15"},
@@ -109,9 +120,11 @@ func (h *handler) queryRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/queries", Permission: access.ReadDatabase,
-			Handler:   h.postQuery,
-			Summary:   "Runs a query.",
-			Query:     []openapi.Param{queryHashParam, web.MetadataOnlyParam, {"addTimeSeriesNames", "bool", "accepted and ignored"}, debug},
+			Handler: h.postQuery,
+			Summary: "Runs a query.",
+			Query: []openapi.Param{
+				queryHashParam, web.MetadataOnlyParam, {"addTimeSeriesNames", "bool", "accepted and ignored"}, debug,
+			},
 			Headers:   []string{"If-None-Match", "Rookery-Snapshot"},
 			Bodies:    []string{"Query"},
 			Responses: []string{"200 Rows | Explained", "304"},
@@ -126,11 +139,13 @@ func (h *handler) queryRoutes() []web.Route {
 		},
 		{
 			Method: "PATCH", Path: "/databases/{db}/queries/test", Permission: access.WriteDatabase,
-			Handler:   h.testByQuery,
-			Summary:   "Tests a patch by query on one document, without saving anything.",
-			Query:     []openapi.Param{{"id", "string", "ID of the document to test on (default: the first match)"}, ignoreMaxSteps},
-			Bodies:    []string{"{Query: Query}"},
-			Responses: []string{"200 {TotalResults: int, IndexName: string, IsStale: bool, Hints?: Hint[], Id: string | null, Patched: Patched | null}"},
+			Handler: h.testByQuery,
+			Summary: "Tests a patch by query on one document, without saving anything.",
+			Query:   []openapi.Param{{"id", "string", "ID of the document to test on (default: the first match)"}, ignoreMaxSteps},
+			Bodies:  []string{"{Query: Query}"},
+			Responses: []string{
+				"200 {TotalResults: int, IndexName: string, IsStale: bool, Hints?: Hint[], Id: string | null, Patched: Patched | null}",
+			},
 		},
 		{
 			Method: "DELETE", Path: "/databases/{db}/queries", Permission: access.WriteDatabase,
@@ -142,9 +157,11 @@ func (h *handler) queryRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/streams/queries", Permission: access.ReadDatabase,
-			Handler:   h.getQueryStream,
-			Summary:   "The same with the query in the URL.",
-			Query:     []openapi.Param{text, values, web.StartParam, web.PageSizeAllParam, format, field, render.SpreadsheetParam, render.DecimalParam},
+			Handler: h.getQueryStream,
+			Summary: "The same with the query in the URL.",
+			Query: []openapi.Param{
+				text, values, web.StartParam, web.PageSizeAllParam, format, field, render.SpreadsheetParam, render.DecimalParam,
+			},
 			Headers:   []string{"Rookery-Snapshot"},
 			Responses: stream,
 		},
@@ -172,7 +189,10 @@ func (h *handler) documentRoutes() []web.Route {
 				{"exclude", "string", "patterns of IDs to exclude"},
 				{"startAfter", "string", "start after this ID"},
 				{"fromEtag", "int", "all that were written from this etag on, in that order"},
-				{"format", "'json' | 'jsonl' | 'csv' | 'array' | 'lines'", "jsonl, lines: a document a line; csv: a table; array: the documents alone"},
+				{
+					"format", "'json' | 'jsonl' | 'csv' | 'array' | 'lines'",
+					"jsonl, lines: a document a line; csv: a table; array: the documents alone",
+				},
 				{"field", "string", "a column of the table, given once for each; all that the documents have unless given"},
 				render.SpreadsheetParam, render.DecimalParam, web.StartParam, web.PageSizeAllParam,
 			},

@@ -75,7 +75,9 @@ func openShopNode(t rapid.TB, disk vfs.FS) (n *apitest.Node, stop func()) {
 		t.Fatal(err)
 	}
 	logger := slog.New(slog.DiscardHandler)
-	s, err := server.Open(server.Options{Config: cfg, FS: disk, Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)), Logger: logger, Version: "test", URL: "http://shop"})
+	s, err := server.Open(server.Options{
+		Config: cfg, FS: disk, Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)), Logger: logger, Version: "test", URL: "http://shop",
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

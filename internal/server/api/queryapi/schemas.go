@@ -6,7 +6,10 @@ import "github.com/rookerydb/rookery/internal/server/openapi"
 func IndexTypes() []openapi.Type {
 	return []openapi.Type{
 		{Name: "Code", Definition: `{Name: string, Code: string, ServerWide?: bool, ...}`},
-		{Name: "IndexDefinition", Definition: `{Name: string, Maps: string[], Reduce?: string | null, Fields?: {[field]: object | null} | null, Configuration?: {[key]: string | null} | null, ...}`},
+		{
+			Name:       "IndexDefinition",
+			Definition: `{Name: string, Maps: string[], Reduce?: string | null, Fields?: {[field]: object | null} | null, Configuration?: {[key]: string | null} | null, ...}`,
+		},
 		{Name: "IndexStats", Definition: `{Name: string, MapAttempts: int, MapSuccesses: int, MapErrors: int, MapReferenceAttempts: int | null, MapReferenceSuccesses: int | null,
 			MapReferenceErrors: int | null, ReduceAttempts: int | null, ReduceSuccesses: int | null, ReduceErrors: int | null, ReduceOutputCollection: string | null,
 			ReduceOutputReferencePattern: string | null, PatternReferencesCollectionName: string | null, MappedPerSecondRate: number, ReducedPerSecondRate: number,

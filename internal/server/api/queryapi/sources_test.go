@@ -15,9 +15,11 @@ func TestQueries_CounterAndTimeSeriesIndexesReturnEntries(t *testing.T) {
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=cats/1", `{"x":1,"@metadata":{"@collection":"Cats"}}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=dogs/1", `{"@metadata":{"@collection":"Dogs"}}`)
-	n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("cats/1", `{"Type":"Increment","CounterName":"A","Delta":7},{"Type":"Increment","CounterName":"B","Delta":9}`))
+	n.Want(http.StatusOK, "POST", apitest.CountersPath,
+		apitest.CounterOps("cats/1", `{"Type":"Increment","CounterName":"A","Delta":7},{"Type":"Increment","CounterName":"B","Delta":9}`))
 	n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("dogs/1", `{"Type":"Increment","CounterName":"A","Delta":1}`))
-	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=cats/1", `{"Name":"H","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[3]},{"Timestamp":"2024-01-01T00:01:00Z","Values":[4]}]}`)
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=cats/1",
+		`{"Name":"H","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[3]},{"Timestamp":"2024-01-01T00:01:00Z","Values":[4]}]}`)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[
 		{"Name":"Counters","Maps":["counters.map(c => ({v: c.Value, name: c.Name}))"]},
 		{"Name":"Entries","Maps":["from s in timeSeries from e in s.Entries select new { e.Value }"]}]}`)
@@ -44,7 +46,8 @@ func TestQueries_CounterAndTimeSeriesIndexesReturnEntries(t *testing.T) {
 	f("from index 'Counters' as c where v > 5 order by v as long select c", `{"name":"A","v":7}`, `{"name":"B","v":9}`)
 	f("from index 'Entries' order by Value as long", `{"Value":3}`, `{"Value":4}`)
 
-	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, `{"Query":{"Query":"from index 'Counters' where v > 5 update { this.seen = (this.seen || 0) + 1 }"}}`)).
+	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath,
+		`{"Query":{"Query":"from index 'Counters' where v > 5 update { this.seen = (this.seen || 0) + 1 }"}}`)).
 		WantField(t, 1.0, "Result", "Total")
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=cats/1", "").WantField(t, 1.0, "Results", 0, "seen")
 }
@@ -52,7 +55,8 @@ func TestQueries_CounterAndTimeSeriesIndexesReturnEntries(t *testing.T) {
 func TestIndexTerms_ReportArrayFields(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[{"Name":"I","Maps":["map('Cats', c => ({names: c.names, one: c.one, few: c.few}))"]}]}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes",
+		`{"Indexes":[{"Name":"I","Maps":["map('Cats', c => ({names: c.names, one: c.one, few: c.few}))"]}]}`)
 	f := func(field, want string) {
 		t.Helper()
 		apitest.WaitForIndex(n, "I")

@@ -84,15 +84,21 @@ func TestStreams_CSV(t *testing.T) {
 	f("from Users order by Name", "@id,@collection,Name,Of.City,Age\nusers/a,Users,\"Ann, the first\",Bern,\nusers/b,Users,Bob,,7\n")
 	f("from Users order by Name desc select Name as Who limit 1", "@id,@collection,Who\nusers/b,Users,Bob\n")
 	f("from Nobody", "")
-	if got := n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=csv&field=Of.City&field=Name&query="+url.QueryEscape("from Users order by Name"), "").Body; got != "Of.City,Name\nBern,\"Ann, the first\"\n,Bob\n" {
+	if got := n.Want(http.StatusOK, "GET",
+		streamsPath+"/queries?format=csv&field=Of.City&field=Name&query="+url.QueryEscape("from Users order by Name"),
+		"").Body; got != "Of.City,Name\nBern,\"Ann, the first\"\n,Bob\n" {
 		t.Errorf("chosen columns: got %q", got)
 	}
-	if got := n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=csv&spreadsheet=true&field=@id&field=Of&query="+url.QueryEscape("from Users order by Name limit 1"), "").Body; !strings.HasPrefix(got, "\ufeff'@id,Of\r\nusers/a,\"{\"\"City") {
+	if got := n.Want(http.StatusOK, "GET",
+		streamsPath+"/queries?format=csv&spreadsheet=true&field=@id&field=Of&query="+url.QueryEscape("from Users order by Name limit 1"),
+		"").Body; !strings.HasPrefix(got, "\ufeff'@id,Of\r\nusers/a,\"{\"\"City") {
 		t.Errorf("for a spreadsheet: got %q", got)
 	}
 	// Without quotes around the strings, 7 would be imported as a string, like the other cell of
 	// its column.
-	if got := n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=csv&field=V&query="+url.QueryEscape("from Users as u order by u.Name select { V: u.Name == 'Bob' ? 7 : 'x' }"), "").Body; got != "\"V\"\n\"x\"\n7\n" {
+	if got := n.Want(http.StatusOK, "GET",
+		streamsPath+"/queries?format=csv&field=V&query="+url.QueryEscape("from Users as u order by u.Name select { V: u.Name == 'Bob' ? 7 : 'x' }"),
+		"").Body; got != "\"V\"\n\"x\"\n7\n" {
 		t.Errorf("a column of two types: got %q", got)
 	}
 	n.Want(http.StatusBadRequest, "GET", streamsPath+"/queries?format=csv&query="+url.QueryEscape("from Users where"), "")
@@ -117,7 +123,8 @@ func TestStreams_Queries(t *testing.T) {
 		t.Errorf("no stats: %s", a.Body)
 	}
 	// The formats for files have no envelope around the results.
-	lines, array := n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=lines&query=from+Users", ""), n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=array&query=from+Users", "")
+	lines, array := n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=lines&query=from+Users", ""), n.Want(http.StatusOK,
+		"GET", streamsPath+"/queries?format=array&query=from+Users", "")
 	if diff := cmp.Diff([]string{"users/2", "users/1"}, lineIDs(lines, t, "")); diff != "" {
 		t.Error(diff)
 	}

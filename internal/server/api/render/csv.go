@@ -8,8 +8,12 @@ import (
 
 // Descriptions of the parameters that ReadCSVOptions reads.
 var (
-	SpreadsheetParam = openapi.Param{"spreadsheet", "bool", "write CSV for Excel and other spreadsheets instead of the exact form: text never becomes a formula, number or date"}
-	DecimalParam     = openapi.Param{"decimal", "'.' | ','", "decimal separator for spreadsheets; a comma makes the semicolon the default delimiter"}
+	SpreadsheetParam = openapi.Param{
+		"spreadsheet", "bool", "write CSV for Excel and other spreadsheets instead of the exact form: text never becomes a formula, number or date",
+	}
+	DecimalParam = openapi.Param{
+		"decimal", "'.' | ','", "decimal separator for spreadsheets; a comma makes the semicolon the default delimiter",
+	}
 )
 
 // ReadCSVOptions reads the options for writing CSV for a spreadsheet. It returns nil if the request
@@ -23,7 +27,9 @@ func ReadCSVOptions(r *web.Request, isCSV bool) (*dump.SpreadsheetOptions, error
 	case !forSpreadsheet:
 		return nil, nil
 	case !isCSV:
-		return nil, &web.InvalidError{What: "parameter format", Value: r.Params.Get("format"), Want: "csv, as the file is for a spreadsheet"}
+		return nil, &web.InvalidError{
+			What: "parameter format", Value: r.Params.Get("format"), Want: "csv, as the file is for a spreadsheet",
+		}
 	case separator == "":
 		return &dump.SpreadsheetOptions{}, nil
 	case separator != "." && separator != ",":

@@ -84,7 +84,9 @@ func (h *handler) postAPIKey(r *web.Request) error {
 	if in.NotAfter != "" && (err != nil || notAfter.IsZero() || notAfter.UTC().Year() > 9999) {
 		return &web.InvalidError{What: "property NotAfter", Value: web.Truncate(in.NotAfter), Want: "a time such as 2030-01-31T00:00:00Z"}
 	}
-	created, text, err := keys.Create(r.HTTP.Context(), security.APIKey{Grant: in.grant(), Account: in.Account, Name: in.Name, NotAfter: notAfter.UTC()})
+	created, text, err := keys.Create(r.HTTP.Context(), security.APIKey{
+		Grant: in.grant(), Account: in.Account, Name: in.Name, NotAfter: notAfter.UTC(),
+	})
 	if err != nil {
 		return err
 	}

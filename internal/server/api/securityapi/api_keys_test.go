@@ -116,7 +116,10 @@ func testUniformRejection(t *testing.T, n *apitest.Node) { //nolint:thelper // t
 	path, body, open := client.LoginRequest(key)
 	token := open([]byte(client.Want(200, "POST", path, body).Body))
 	replayed := client.WantRefused("Authentication", errcode.KeyRefused, "POST", path, body)
-	for _, a := range []apitest.Response{client.WantLoginFailure(errcode.KeyRefused, forgeKey(id)), client.WantLoginFailure(errcode.KeyRefused, login.NewKey().Text()), client.Want(403, "POST", path, "short")} {
+	for _, a := range []apitest.Response{
+		client.WantLoginFailure(errcode.KeyRefused, forgeKey(id)),
+		client.WantLoginFailure(errcode.KeyRefused, login.NewKey().Text()), client.Want(403, "POST", path, "short"),
+	} {
 		if a.Body != replayed.Body {
 			t.Errorf("refusals differ:\n%s\n%s", a.Body, replayed.Body)
 		}

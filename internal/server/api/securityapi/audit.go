@@ -26,7 +26,10 @@ func (h *handler) auditLog() (*audit.Log, error) {
 	if log := h.server.AuditLog(); log != nil {
 		return log, nil
 	}
-	return nil, &web.UnsupportedError{What: "an audit log on an unsecured server without a directory for it", Hint: "start the server with --secure, or set Security.AuditLog.FolderPath"}
+	return nil, &web.UnsupportedError{
+		What: "an audit log on an unsecured server without a directory for it",
+		Hint: "start the server with --secure, or set Security.AuditLog.FolderPath",
+	}
 }
 
 // getAudit lists this node's audit log, newest first.
@@ -44,7 +47,8 @@ func (h *handler) getAudit(r *web.Request) error {
 	results := make([]auditResult, len(list))
 	for i, e := range list {
 		results[i] = auditResult{
-			Number: e.Number, Time: string(timestamp.Append(nil, e.Time)), Caller: e.Caller, Credential: e.Credential, Via: e.Via, From: e.From,
+			Number: e.Number, Time: string(timestamp.Append(nil, e.Time)), Caller: e.Caller, Credential: e.Credential,
+			Via: e.Via, From: e.From,
 			Action: e.Action, Target: e.Target, Outcome: e.Outcome, Status: e.Status, Reason: e.Reason, Count: max(e.Count, 1),
 		}
 	}
@@ -62,7 +66,8 @@ func (h *handler) getAuditVerification(r *web.Request) error {
 		return err
 	}
 	return r.JSON(map[string]any{
-		"Valid": len(report.Problems) == 0, "Entries": report.Entries, "Anchored": report.Anchored, "Problems": append([]string{}, report.Problems...),
+		"Valid": len(report.Problems) == 0, "Entries": report.Entries, "Anchored": report.Anchored,
+		"Problems": append([]string{}, report.Problems...),
 	})
 }
 

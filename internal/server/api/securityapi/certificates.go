@@ -190,8 +190,10 @@ func (h *handler) getCertificates(r *web.Request) error {
 		}
 		pin := sha256.Sum256(c.RawSubjectPublicKeyInfo)
 		results[i] = certificateDefinition{
-			Name: list[i].Name, Thumbprint: list[i].Thumbprint, SecurityClearance: list[i].Clearance, Permissions: permissionsOf(list[i].Grant),
-			NotBefore: string(timestamp.Append(nil, c.NotBefore)), NotAfter: string(timestamp.Append(nil, c.NotAfter)), PublicKeyPinningHash: pin[:],
+			Name: list[i].Name, Thumbprint: list[i].Thumbprint, SecurityClearance: list[i].Clearance,
+			Permissions: permissionsOf(list[i].Grant),
+			NotBefore:   string(timestamp.Append(nil, c.NotBefore)), NotAfter: string(timestamp.Append(nil, c.NotAfter)),
+			PublicKeyPinningHash: pin[:],
 		}
 		if !metadataOnly {
 			results[i].Certificate = c.Raw
@@ -219,7 +221,8 @@ func (h *handler) getWhoAmI(r *web.Request) error {
 		}
 	}
 	return r.JSON(map[string]any{
-		"Name": c.Name, "Thumbprint": c.ID, "SecurityClearance": c.Clearance, "Permissions": permissionsOf(c.Grant), "Via": c.Via, "UnsecuredUrls": unsecuredURLs,
+		"Name": c.Name, "Thumbprint": c.ID, "SecurityClearance": c.Clearance, "Permissions": permissionsOf(c.Grant),
+		"Via": c.Via, "UnsecuredUrls": unsecuredURLs,
 		"Secured": h.server.Security() != nil,
 	})
 }

@@ -23,7 +23,8 @@ func describeToken(t security.JoinToken) map[string]any {
 		role = watcherRole
 	}
 	return map[string]any{
-		"Id": t.ID, "Name": t.Name, "Role": role, "CreatedBy": t.CreatedBy, "NotAfter": string(timestamp.Append(nil, t.NotAfter)), "MaxUses": t.MaxUses, "Uses": len(t.UsedBy),
+		"Id": t.ID, "Name": t.Name, "Role": role, "CreatedBy": t.CreatedBy,
+		"NotAfter": string(timestamp.Append(nil, t.NotAfter)), "MaxUses": t.MaxUses, "Uses": len(t.UsedBy),
 	}
 }
 
@@ -88,7 +89,10 @@ func (h *handler) getAuthority(r *web.Request) error {
 	}
 	authorities, nodes := []any{}, []any{}
 	for _, a := range sec.Authorities() {
-		authorities = append(authorities, map[string]any{"Id": a.ID, "State": a.State, "NotAfter": string(timestamp.Append(nil, a.Certificate.NotAfter)), "Certificate": a.Certificate.Raw})
+		authorities = append(authorities, map[string]any{
+			"Id": a.ID, "State": a.State, "NotAfter": string(timestamp.Append(nil, a.Certificate.NotAfter)),
+			"Certificate": a.Certificate.Raw,
+		})
 	}
 	for _, n := range sec.Nodes() {
 		node := map[string]any{"NodeTag": n.Tag, "Authority": n.Authority, "NotAfter": nil, "Current": n.Current}

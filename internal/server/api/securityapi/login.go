@@ -15,7 +15,9 @@ const credentialBytesMax = 1 << 10
 // checkKeysSupported returns an error on an unsecured server, which has no API keys.
 func (h *handler) checkKeysSupported() error {
 	if h.server.Security() == nil {
-		return &web.UnsupportedError{What: "the use of API keys on an unsecured server", Hint: "start the server with --secure, or connect without a key"}
+		return &web.UnsupportedError{
+			What: "the use of API keys on an unsecured server", Hint: "start the server with --secure, or connect without a key",
+		}
 	}
 	return nil
 }

@@ -24,7 +24,8 @@ func TestDescriptions_OfServerCertificates(t *testing.T) {
 	n := apitest.StartFullNode(t, "--Security.Certificate.Path="+file)
 	apitest.WantAsAdmin(t, n, http.StatusOK, "GET", "/admin/certificates/server", "").WantField(t, "Settings", "Results", 0, "Source")
 	apitest.WantAsAdmin(t, n, http.StatusNoContent, "POST", "/admin/certificates/refresh", "")
-	apitest.WantAsAdmin(t, n, http.StatusNoContent, "POST", "/admin/certificates/replace-cluster-cert", fmt.Sprintf(`{"Certificate":%q}`, base64.StdEncoding.EncodeToString(serverPFX(t))))
+	apitest.WantAsAdmin(t, n, http.StatusNoContent, "POST", "/admin/certificates/replace-cluster-cert",
+		fmt.Sprintf(`{"Certificate":%q}`, base64.StdEncoding.EncodeToString(serverPFX(t))))
 }
 
 // serverPFX returns a certificate for an address other than the one that the tests connect to, so
@@ -42,7 +43,8 @@ func serverPFX(t *testing.T) []byte {
 	key, err := cert.NewKey()
 	must(err)
 	leaf, err := ca.Sign(&x509.Certificate{
-		DNSNames: []string{"db.test"}, IPAddresses: []net.IP{net.IPv4(192, 0, 2, 1)}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(0, 1, 0),
+		DNSNames: []string{"db.test"}, IPAddresses: []net.IP{net.IPv4(192, 0, 2, 1)},
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(0, 1, 0),
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}, key.Public())
 	must(err)

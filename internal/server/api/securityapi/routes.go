@@ -51,7 +51,11 @@ func (h *handler) certificateRoutes() []web.Route {
 				{"start", "int = 0", "number of results to skip"},
 				{"pageSize", "int", "maximum number of results"},
 			},
-			Responses: []string{"200 {Results: {" + grant + ", Thumbprint: string, NotBefore: string, NotAfter: string, PublicKeyPinningHash: string, Certificate?: string}[]}", "404"},
+			Responses: []string{
+				"200 {Results: {" + grant +
+					", Thumbprint: string, NotBefore: string, NotAfter: string, PublicKeyPinningHash: string, Certificate?: string}[]}",
+				"404",
+			},
 		},
 		{
 			Method: "POST", Path: "/admin/certificates", Permission: access.Operate,
@@ -92,9 +96,11 @@ func (h *handler) certificateRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/admin/certificates/authority/rotate", Permission: access.AdminCluster,
-			Handler:   h.rotateAuthority,
-			Summary:   "Replaces the cluster's certificate authority.",
-			Query:     []openapi.Param{{"now", "bool", "revoke all join tokens, and retire the old authority without waiting for nodes that are down"}},
+			Handler: h.rotateAuthority,
+			Summary: "Replaces the cluster's certificate authority.",
+			Query: []openapi.Param{
+				{"now", "bool", "revoke all join tokens, and retire the old authority without waiting for nodes that are down"},
+			},
 			Responses: []string{authority},
 		},
 		{
@@ -130,9 +136,11 @@ func (h *handler) serverCertificateRoutes() []web.Route {
 	return web.InGroup("Server certificates", []web.Route{
 		{
 			Method: "GET", Path: "/admin/certificates/server", Permission: access.Operate,
-			Handler:   h.getServerCertificates,
-			Summary:   "Lists the certificates that this node shows to clients, in the order of preference.",
-			Responses: []string{"200 {Results: {Source: string, Thumbprint: string, Names: string[], Issuer: string, NotBefore: string, NotAfter: string, RenewAt: string | null}[], AcmeError: string | null}"},
+			Handler: h.getServerCertificates,
+			Summary: "Lists the certificates that this node shows to clients, in the order of preference.",
+			Responses: []string{
+				"200 {Results: {Source: string, Thumbprint: string, Names: string[], Issuer: string, NotBefore: string, NotAfter: string, RenewAt: string | null}[], AcmeError: string | null}",
+			},
 		},
 		{
 			Method: "POST", Path: "/admin/certificates/replace-cluster-cert", Permission: access.AdminCluster,
@@ -223,7 +231,9 @@ func (h *handler) auditRoutes() []web.Route {
 			Method: "GET", Path: "/admin/audit", Permission: access.Operate,
 			Handler: h.getAudit,
 			Summary: "Lists this node's audit log, newest first.",
-			Query:   []openapi.Param{{"pageSize", "int = 100", "maximum number of results, up to 1,000"}, {"before", "int", "only entries with a lower number"}},
+			Query: []openapi.Param{
+				{"pageSize", "int = 100", "maximum number of results, up to 1,000"}, {"before", "int", "only entries with a lower number"},
+			},
 			Responses: []string{`200 {Results: {Number: int, Time: string, Caller: string, Credential: string, Via: string, From: string, Action: string, Target: string,
 				Outcome: string, Status: int, Reason: string, Count: int}[]}`},
 		},

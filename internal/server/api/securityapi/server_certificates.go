@@ -16,7 +16,9 @@ func (h *handler) requireTLS() (*security.Service, error) {
 	if sec := h.server.Security(); sec != nil {
 		return sec, nil
 	}
-	return nil, &web.UnsupportedError{What: "the use of a server certificate on an unsecured server", Hint: "start the server with --secure"}
+	return nil, &web.UnsupportedError{
+		What: "the use of a server certificate on an unsecured server", Hint: "start the server with --secure",
+	}
 }
 
 func (h *handler) replaceServerCertificate(r *web.Request) error {

@@ -15,9 +15,11 @@ func (h *handler) restoreRoutes() []web.Route {
 	return web.InGroup("Restore", []web.Route{
 		{
 			Method: "POST", Path: "/admin/restore/points", Permission: access.Operate,
-			Handler:   h.postRestorePoints,
-			Summary:   "Lists the restore points in a backup location.",
-			Query:     []openapi.Param{{"type", "string", "Local, S3, Azure or Sftp: the body is then the settings of such a target, as in RavenDB's API"}},
+			Handler: h.postRestorePoints,
+			Summary: "Lists the restore points in a backup location.",
+			Query: []openapi.Param{
+				{"type", "string", "Local, S3, Azure or Sftp: the body is then the settings of such a target, as in RavenDB's API"},
+			},
 			Bodies:    []string{"BackupSource"},
 			Responses: []string{"200 RestorePoints"},
 		},
@@ -49,7 +51,9 @@ func (h *handler) backupRoutes() []web.Route {
 	task, database := openapi.Param{"taskId!", "int", "the ID of the backup task"}, openapi.Param{"name!", "string", "the name of the database"}
 	kind, name := openapi.Param{"type", "string", "Backup (the default) or Replication"}, openapi.Param{"name!", "string", "the name of the server-wide task"}
 	const changed = "{Name: string, TaskId: int, RaftCommandIndex: int}"
-	definitionBody, started := []string{"BackupDefinition"}, []string{"200 {ResponsibleNode: string, OperationNodeTag: string, OperationId: int}"}
+	definitionBody, started := []string{"BackupDefinition"}, []string{
+		"200 {ResponsibleNode: string, OperationNodeTag: string, OperationId: int}",
+	}
 	return web.InGroup("Backups", []web.Route{
 		{
 			// Using a folder, a program or a secret of the server needs a higher permission.
@@ -68,9 +72,11 @@ func (h *handler) backupRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/admin/backups", Permission: access.AdminDatabase,
-			Handler:   h.getBackups,
-			Summary:   "Returns the state of all backup tasks of a database, and its warnings.",
-			Responses: []string{"200 {Now: time, LastProven: time | null, Warnings: {Kind: string, TaskId: int, Text: string}[], Tasks: BackupTask[]}"},
+			Handler: h.getBackups,
+			Summary: "Returns the state of all backup tasks of a database, and its warnings.",
+			Responses: []string{
+				"200 {Now: time, LastProven: time | null, Warnings: {Kind: string, TaskId: int, Text: string}[], Tasks: BackupTask[]}",
+			},
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/backups/test", Permission: access.AdminDatabase,

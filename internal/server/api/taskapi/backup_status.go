@@ -42,9 +42,12 @@ func (h *handler) getBackups(r *web.Request) error {
 	for i, t := range all.Tasks {
 		s, def := &t.Status, backups.RedactedBackup(all.Record, t.Backup)
 		tasks[i] = backupMetrics{
-			TaskID: t.ID, Name: t.Name, ServerWide: t.ServerWide, Disabled: def.Disabled, Live: t.Live, State: t.Task.State, Owner: web.NilIfEmpty(t.Task.Owner.Tag), Why: t.Task.Owner.Why,
-			Definition: def, LastFull: web.NilIfZero(s.LastFull()), LastIncremental: web.NilIfZero(s.LastIncremental()), LastProven: web.NilIfZero(s.LastProven()),
-			LastError: s.Failure(h.now()), Running: s.Running, Targets: s.Report(), Drills: append([]schedule.DrillResult{}, s.Drills...), Verification: s.Verification,
+			TaskID: t.ID, Name: t.Name, ServerWide: t.ServerWide, Disabled: def.Disabled, Live: t.Live,
+			State: t.Task.State, Owner: web.NilIfEmpty(t.Task.Owner.Tag), Why: t.Task.Owner.Why,
+			Definition: def, LastFull: web.NilIfZero(s.LastFull()), LastIncremental: web.NilIfZero(s.LastIncremental()),
+			LastProven: web.NilIfZero(s.LastProven()),
+			LastError:  s.Failure(h.now()), Running: s.Running, Targets: s.Report(),
+			Drills: append([]schedule.DrillResult{}, s.Drills...), Verification: s.Verification,
 		}
 		m := &tasks[i]
 		if timetable, err := def.Timetable(); err == nil && !def.Disabled {
@@ -84,13 +87,15 @@ func periodicBackupStatus(d *state.Database, t backups.Task) map[string]any {
 	s, def := &t.Status, backups.RedactedBackup(d, t.Backup)
 	last := cmp.Or(s.Last, &schedule.Run{})
 	status := map[string]any{
-		"TaskId": t.ID, "BackupType": def.BackupType, "IsFull": last.Kind == schedule.Full, "IsEncrypted": isEncrypted(d, def), "NodeTag": web.NilIfEmpty(last.Node),
+		"TaskId": t.ID, "BackupType": def.BackupType, "IsFull": last.Kind == schedule.Full,
+		"IsEncrypted": isEncrypted(d, def), "NodeTag": web.NilIfEmpty(last.Node),
 		"DelayUntil": clientTime(s.DelayUntil), "OriginalBackupTime": clientTime(s.DelayedFrom),
 		"LastFullBackup": clientTime(s.LastFull()), "LastIncrementalBackup": clientTime(s.LastIncremental()),
 		"LastFullBackupInternal": clientTime(s.LastFull()), "LastIncrementalBackupInternal": clientTime(s.LastIncremental()),
 		"LocalBackup": nil, "UploadToS3": nil, "UploadToAzure": nil, "UploadToGlacier": nil, "UploadToFtp": nil, "UploadToGoogleCloud": nil,
 		"LastEtag": nil, "LastDatabaseChangeVector": nil, "LastRaftIndex": map[string]any{"LastEtag": nil}, "FolderName": nil,
-		"DurationInMs": last.Duration.Milliseconds(), "LocalRetentionDurationInMs": nil, "Version": t.Task.Progress.Processed, "Error": nil, "LastOperationId": last.OperationID,
+		"DurationInMs": last.Duration.Milliseconds(), "LocalRetentionDurationInMs": nil,
+		"Version": t.Task.Progress.Processed, "Error": nil, "LastOperationId": last.OperationID,
 	}
 	if s.Error != nil {
 		status["Error"] = map[string]any{"Exception": s.Error.Message, "At": clientTime(s.Error.At)}
@@ -127,7 +132,8 @@ func periodicTargetStatus(t schedule.Target) map[string]any {
 	case last != nil:
 		status["Skipped"], status["UploadProgress"] = false, map[string]any{
 			"UploadType": "Chunked", "UploadState": "Done", "UploadedInBytes": last.SentBytes, "TotalInBytes": last.SentBytes,
-			"BytesPutsPerSec": int64(float64(last.SentBytes) / max(last.Duration, time.Millisecond).Seconds()), "UploadTimeInMs": last.Duration.Milliseconds(),
+			"BytesPutsPerSec": int64(float64(last.SentBytes) / max(last.Duration, time.Millisecond).Seconds()),
+			"UploadTimeInMs":  last.Duration.Milliseconds(),
 		}
 	}
 	return status
@@ -143,10 +149,13 @@ func (h *handler) backupAsOngoingTask(d *state.Database, t backups.Task) map[str
 	owner, _ := h.server.Cluster().State().Node(t.Task.Owner.Tag)
 	info := map[string]any{
 		"TaskId": t.ID, "TaskType": state.BackupKind, "TaskName": t.Name, "TaskState": "Enabled", "TaskConnectionStatus": "NotActive",
-		"ResponsibleNode": responsibleNode{NodeTag: web.NilIfEmpty(owner.Tag), NodeURL: web.NilIfEmpty(owner.URL), ResponsibleNode: web.NilIfEmpty(owner.Tag)},
-		"MentorNode":      def.MentorNode, "PinToMentorNode": def.PinToMentorNode, "Error": nil,
+		"ResponsibleNode": responsibleNode{
+			NodeTag: web.NilIfEmpty(owner.Tag), NodeURL: web.NilIfEmpty(owner.URL), ResponsibleNode: web.NilIfEmpty(owner.Tag),
+		},
+		"MentorNode": def.MentorNode, "PinToMentorNode": def.PinToMentorNode, "Error": nil,
 		"BackupType": def.BackupType, "BackupUploadMode": cmp.Or(def.BackupUploadMode, "Default"), "BackupDestinations": def.TargetKinds(),
-		"RetentionPolicy": def.RetentionPolicy, "IsEncrypted": isEncrypted(d, def), "LastFullBackup": clientTime(s.LastFull()), "LastIncrementalBackup": clientTime(s.LastIncremental()),
+		"RetentionPolicy": def.RetentionPolicy, "IsEncrypted": isEncrypted(d, def),
+		"LastFullBackup": clientTime(s.LastFull()), "LastIncrementalBackup": clientTime(s.LastIncremental()),
 		"LastExecutingNodeTag": web.NilIfEmpty(cmp.Or(s.Last, &schedule.Run{}).Node), "OnGoingBackup": nil, "NextBackup": nil,
 	}
 	switch {
@@ -163,12 +172,16 @@ func (h *handler) backupAsOngoingTask(d *state.Database, t backups.Task) map[str
 		info["Error"] = f.Message
 	}
 	if run := s.Running; run != nil && (run.Kind == schedule.Full || run.Kind == schedule.Incremental) {
-		info["OnGoingBackup"] = map[string]any{"StartTime": clientTime(run.Started), "IsFull": run.Kind == schedule.Full, "RunningBackupTaskId": cmp.Or(uint64(run.OperationID), t.ID)}
+		info["OnGoingBackup"] = map[string]any{
+			"StartTime": clientTime(run.Started), "IsFull": run.Kind == schedule.Full,
+			"RunningBackupTaskId": cmp.Or(uint64(run.OperationID), t.ID),
+		}
 	}
 	if timetable, err := def.Timetable(); err == nil && !def.Disabled {
 		if kind, at := s.AfterRunning().Next(timetable, now); !at.IsZero() {
 			info["NextBackup"] = map[string]any{
-				"TimeSpan": timespan.Span(at.Sub(now)), "DateTime": clientTime(at), "IsFull": kind == schedule.Full, "OriginalBackupTime": clientTime(s.DelayedFrom),
+				"TimeSpan": timespan.Span(at.Sub(now)), "DateTime": clientTime(at), "IsFull": kind == schedule.Full,
+				"OriginalBackupTime": clientTime(s.DelayedFrom),
 			}
 		}
 	}

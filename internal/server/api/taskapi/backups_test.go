@@ -45,7 +45,8 @@ func TestBackups_AreDefinedRunAndDeleted(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
 	n.Want(http.StatusOK, "GET", backupsPath, "").WantField(t, "NoSchedule", "Warnings", 0, "Kind")
-	id := n.Want(http.StatusCreated, "POST", putBackupPath, `{"Name":"<b> 😀/%",`+rareSchedule+`,"BackupType":"Snapshot","SkipDrill":true,"BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`).Get(t, "TaskId")
+	id := n.Want(http.StatusCreated, "POST", putBackupPath,
+		`{"Name":"<b> 😀/%",`+rareSchedule+`,"BackupType":"Snapshot","SkipDrill":true,"BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`).Get(t, "TaskId")
 	task, status := fmt.Sprint("taskId=", id), fmt.Sprint("/periodic-backup/status?name=db1&taskId=", id)
 	n.Want(http.StatusOK, "GET", status, "").WantField(t, nil, "Status")
 	runBackup(n, "/databases/db1/admin/backup/database?isFullBackup=true&"+task, "").WantField(t, "Full", "Result", "Kind")
@@ -66,7 +67,8 @@ func TestBackups_AreDefinedRunAndDeleted(t *testing.T) {
 	runBackup(n, "/databases/db1/admin/backup/database?isFullBackup=false&"+task, "").WantField(t, "Incremental", "Result", "Kind")
 
 	for _, path := range []string{
-		backupsPath, status, "/databases", "/admin/stats", "/databases/db1/tasks", "/databases/db1/tasks/status", "/databases/db1/admin/record", "/databases/db1/admin/periodic-backup/config",
+		backupsPath, status, "/databases", "/admin/stats", "/databases/db1/tasks", "/databases/db1/tasks/status",
+		"/databases/db1/admin/record", "/databases/db1/admin/periodic-backup/config",
 		fmt.Sprint("/databases/db1/task?type=Backup&key=", id),
 	} {
 		if a := n.Want(http.StatusOK, "GET", path, ""); strings.Contains(a.Body, backupKey) {
@@ -135,7 +137,8 @@ func TestBackups_ServerWide(t *testing.T) {
 	n.Want(http.StatusBadRequest, "POST", serverWide+"state?type=Backup&disable=false&name=Backup+w/o+destinations", "")
 	n.Want(http.StatusOK, "DELETE", serverWide+"task?type=Backup&name=Backup+w/o+destinations", "")
 	n.Want(http.StatusOK, "DELETE", serverWide+"backup?name=Backup+w/o+destinations+%232", "")
-	id := n.Want(http.StatusOK, "PUT", serverWide+"backup", `{"Name":"all",`+rareSchedule+`,"S3Settings":{"Disabled":true,"AwsAccessKey":"canary","AwsSecretKey":"canary"}}`).Get(t, "TaskId")
+	id := n.Want(http.StatusOK, "PUT", serverWide+"backup",
+		`{"Name":"all",`+rareSchedule+`,"S3Settings":{"Disabled":true,"AwsAccessKey":"canary","AwsSecretKey":"canary"}}`).Get(t, "TaskId")
 	n.Want(http.StatusOK, "POST", "/admin/backups/test", fmt.Sprintf(`{"TaskId":%v,"S3Settings":{"Disabled":true,"AwsSecretKey":"***"}}`, id))
 	resp := n.Want(http.StatusOK, "GET", backupsPath, "")
 	resp.WantField(t, "backups/db1", "Tasks", 0, "Definition", "LocalSettings", "FolderPath")

@@ -29,7 +29,8 @@ func readConnectionString(r *web.Request) (*connection.String, error) {
 		return nil, err
 	}
 	if r.Audit != nil && c.Validate() == nil { // the audit log must show where the data goes
-		r.Audit.Target = strings.TrimSpace(r.Audit.Target + " Type=" + string(c.Type) + " Target=" + strconv.Quote(web.Truncate(c.Location())))
+		r.Audit.Target = strings.TrimSpace(r.Audit.Target + " Type=" + string(c.Type) + " Target=" +
+			strconv.Quote(web.Truncate(c.Location())))
 	}
 	return &c, nil
 }
@@ -62,7 +63,9 @@ func (h *handler) namedConnection(r *web.Request, param string) (name state.Conn
 			continue
 		}
 		if name.Type != "" {
-			return name, &web.InvalidError{What: "parameter type", Want: name.Type + " or " + c.Type + ", as both have a connection string with that name"}
+			return name, &web.InvalidError{
+				What: "parameter type", Want: name.Type + " or " + c.Type + ", as both have a connection string with that name",
+			}
 		}
 		name.Type = c.Type
 	}
@@ -119,7 +122,10 @@ func (h *handler) getConnectionStrings(r *web.Request) error {
 		if !excluded(c.Type, c.Name) {
 			redacted := ongoing.RedactedConnection(d, c)
 			driver, _ := redacted.Driver() // it is stored, and so listed, even without a known driver
-			uses = append(uses, connectionUsage{c.Name, c.Type, taskTarget{web.NilIfEmpty(driver), redacted.Location()}, append([]string{}, d.UsersOf(c.ConnectionName)...), c.ServerWide})
+			uses = append(uses, connectionUsage{
+				c.Name, c.Type, taskTarget{web.NilIfEmpty(driver), redacted.Location()},
+				append([]string{}, d.UsersOf(c.ConnectionName)...), c.ServerWide,
+			})
 		}
 	}
 	resp["Results"] = uses

@@ -33,7 +33,10 @@ type leakyDestination struct {
 
 func (d leakyDestination) Check(context.Context) load.Report {
 	text := d.o.Connection.ConnectionString
-	return load.Report{Reachable: strings.HasSuffix(text, "=hunter2"), Error: text, Missing: []string{text}, Note: fmt.Sprint("own certificate ", d.o.Certificate != nil, ", TLS ", d.o.RequireTLS)}
+	return load.Report{
+		Reachable: strings.HasSuffix(text, "=hunter2"), Error: text, Missing: []string{text},
+		Note: fmt.Sprint("own certificate ", d.o.Certificate != nil, ", TLS ", d.o.RequireTLS),
+	}
 }
 
 func (d leakyDestination) Begin(context.Context, uint64) (load.Resume, error) {
@@ -70,12 +73,14 @@ func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
 	t.Parallel()
 	n, _ := startWithLeakyDestination(t)
 	n.Want(http.StatusBadRequest, "DELETE", connectionStringsPath+"?connectionString=dw&type=Sql", "")
-	wantNoSecret(n.Want(http.StatusBadRequest, "PUT", connectionStringsPath, strings.Replace(warehouse, "=hunter2", "=a;hunter2", 1)), t).WantError(t, "BadRequestException", "at byte 32")
+	wantNoSecret(n.Want(http.StatusBadRequest, "PUT", connectionStringsPath, strings.Replace(warehouse, "=hunter2", "=a;hunter2", 1)),
+		t).WantError(t, "BadRequestException", "at byte 32")
 	if v := n.Server.Cluster().State().ClusterVersion(); v != state.FirstVersion {
 		t.Errorf("rejected requests raised the cluster version to %d", v)
 	}
 	n.Want(http.StatusOK, "PUT", connectionStringsPath, warehouse)
-	n.Want(http.StatusOK, "GET", connectionStringsPath+"?connectionStringName=dw&type=Sql", "").WantField(t, "Host=db;Database=dw;Password=***", "SqlConnectionStrings", "dw", "ConnectionString")
+	n.Want(http.StatusOK, "GET", connectionStringsPath+"?connectionStringName=dw&type=Sql", "").WantField(t,
+		"Host=db;Database=dw;Password=***", "SqlConnectionStrings", "dw", "ConnectionString")
 	n.Want(http.StatusOK, "GET", connectionStringsPath+"?connectionStringName=dw&type=Raven", "").WantField(t, nil, "SqlConnectionStrings", "dw")
 
 	masked := strings.Replace(warehouse, "hunter2", "***", 1)
@@ -85,8 +90,10 @@ func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
 	elsewhere := strings.Replace(masked, "=db", "=elsewhere", 1)
 	n.Want(http.StatusBadRequest, "PUT", connectionStringsPath, elsewhere).WantError(t, "BadRequestException", "send the secret itself")
 	n.Want(http.StatusBadRequest, "POST", connectionStringsPath+"/test", elsewhere)
-	n.Want(http.StatusBadRequest, "POST", connectionStringsPath+"/test", strings.Replace(warehouse, "Npgsql", "System.Data.SqlClient", 1)).WantError(t, "BadRequestException", "does not include")
-	n.Want(http.StatusBadRequest, "POST", connectionStringsPath+"/test?name=d&type=Sql", "").WantError(t, "BadRequestException", `no connection string "d" of type Sql; there is "dw"`)
+	n.Want(http.StatusBadRequest, "POST", connectionStringsPath+"/test",
+		strings.Replace(warehouse, "Npgsql", "System.Data.SqlClient", 1)).WantError(t, "BadRequestException", "does not include")
+	n.Want(http.StatusBadRequest, "POST", connectionStringsPath+"/test?name=d&type=Sql", "").WantError(t,
+		"BadRequestException", `no connection string "d" of type Sql; there is "dw"`)
 	n.Want(http.StatusOK, "DELETE", connectionStringsPath+"?connectionString=dw", "")
 }
 
@@ -136,7 +143,9 @@ func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 	t.Parallel()
 	const record = "/admin/databases?name=db1"
 	n, _ := startWithLeakyDestination(t)
-	legacy := state.PutRecordFields{Name: "db1", Fields: []byte(`{"SqlEtls":[{"Name":"old"}],"SqlConnectionStrings":{"old":{"FactoryName":"Npgsql","ConnectionString":"Password=of old"}}}`)}
+	legacy := state.PutRecordFields{
+		Name: "db1", Fields: []byte(`{"SqlEtls":[{"Name":"old"}],"SqlConnectionStrings":{"old":{"FactoryName":"Npgsql","ConnectionString":"Password=of old"}}}`),
+	}
 	if _, err := n.Server.PutRecordFields(t.Context(), "", legacy); err != nil { // as an earlier release stored them
 		t.Fatal(err)
 	}
@@ -198,7 +207,8 @@ func TestConnectionStrings_UsingNodeResourcesRequiresOperator(t *testing.T) {
 	if testing.Short() {
 		t.Skip("securing a node takes long")
 	}
-	n, _ := startWithLeakyDestination(t, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0", "--Security.UnsecuredAccessAllowed=Local", "--Security.AllowedHosts=h;node;other",
+	n, _ := startWithLeakyDestination(t, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0",
+		"--Security.UnsecuredAccessAllowed=Local", "--Security.AllowedHosts=h;node;other",
 		"--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
 	callers := map[string]func(*http.Request){}
 	for _, c := range n.CallerKinds(t) {

@@ -30,7 +30,8 @@ func (h *handler) definitionKinds(r *web.Request) ([]*deploy.Kind, error) {
 		return nil, err
 	}
 	d := deployment{h, r, record}
-	return slices.Concat([]*deploy.Kind{d.policies(), d.analyzers(), d.sorters(), d.indexes(), d.subscriptionKind(), d.backupKind()}, d.ongoingKinds()), nil
+	return slices.Concat([]*deploy.Kind{d.policies(), d.analyzers(), d.sorters(), d.indexes(), d.subscriptionKind(), d.backupKind()},
+		d.ongoingKinds()), nil
 }
 
 func (h *handler) getDefinitions(r *web.Request) error {
@@ -60,9 +61,13 @@ func (h *handler) postDefinitions(r *web.Request) error {
 		// The error does not quote the body, because a file may contain a secret by mistake.
 		return &web.InvalidError{What: "the request body", Want: "an object with Definitions, an array of objects with File and Definition"}
 	case len(in.Definitions) > deploy.FilesMax:
-		return &web.InvalidError{What: "the length of Definitions", Value: strconv.Itoa(len(in.Definitions)), Want: "at most " + strconv.Itoa(deploy.FilesMax)}
+		return &web.InvalidError{
+			What: "the length of Definitions", Value: strconv.Itoa(len(in.Definitions)), Want: "at most " + strconv.Itoa(deploy.FilesMax),
+		}
 	case prune && len(in.Definitions) == 0:
-		return &web.InvalidError{What: "the length of Definitions", Value: "0", Want: "at least one with prune, which would delete all others"}
+		return &web.InvalidError{
+			What: "the length of Definitions", Value: "0", Want: "at least one with prune, which would delete all others",
+		}
 	}
 	kinds, err := h.definitionKinds(r)
 	if err != nil {

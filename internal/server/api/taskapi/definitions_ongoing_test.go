@@ -14,8 +14,10 @@ func TestDefinitions_OngoingTasksRoundTrip(t *testing.T) {
 	t.Parallel()
 	from, to := startBackupNode(t), startBackupNode(t)
 	for _, n := range []*apitest.Node{from, to} {
-		n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings", `{"Name":"far","Type":"Raven","Database":"b","TopologyDiscoveryUrls":["https://far.invalid"]}`)
-		n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings", `{"Name":"mq","Type":"Queue","BrokerType":"Kafka","KafkaConnectionSettings":{"BootstrapServers":"k.invalid"}}`)
+		n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings",
+			`{"Name":"far","Type":"Raven","Database":"b","TopologyDiscoveryUrls":["https://far.invalid"]}`)
+		n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings",
+			`{"Name":"mq","Type":"Queue","BrokerType":"Kafka","KafkaConnectionSettings":{"BootstrapServers":"k.invalid"}}`)
 	}
 	const orders = `"Transforms":[{"Collections":["Orders"],"Script":null}]`
 	files := definitionsBody(

@@ -108,7 +108,8 @@ func (d deployment) code(kind state.CodeKind, check func(state.Code) error) *dep
 func (d deployment) indexes() *deploy.Kind {
 	set := d.r.DB.Indexes()
 	return &deploy.Kind{
-		Name: "Index", Folder: "indexes", OmitZero: true, Local: []string{"LockMode", "State", "Type", "SourceType"}, Initial: []string{"LockMode"},
+		Name: "Index", Folder: "indexes", OmitZero: true, Local: []string{"LockMode", "State", "Type", "SourceType"},
+		Initial:  []string{"LockMode"},
 		Defaults: map[string]string{"Priority": string(index.PriorityNormal), "DeploymentMode": string(index.DeployParallel)},
 		List: func() (list []deploy.Stored, _ error) {
 			var all map[string]json.RawMessage
@@ -166,7 +167,9 @@ func (d deployment) prepareIndex(c *deploy.Change, all []*deploy.Change) error {
 	}
 	// An analyzer that the same plan creates does not exist yet, so validate with a built-in one.
 	for name, field := range def.Fields {
-		if slices.ContainsFunc(all, func(o *deploy.Change) bool { return o.Kind == "Analyzer" && strings.EqualFold(o.Name, field.Analyzer) }) {
+		if slices.ContainsFunc(all, func(o *deploy.Change) bool {
+			return o.Kind == "Analyzer" && strings.EqualFold(o.Name, field.Analyzer)
+		}) {
 			field.Analyzer = "StandardAnalyzer"
 			def.Fields[name] = field
 		}

@@ -73,7 +73,9 @@ func (d deployment) parseSubscription(name string, text []byte) (state.Subscript
 	old, exists := d.record.Subscription(name)
 	if address, _ := doc.Root().Path("Webhook.Url"); strings.HasSuffix(address.Str(), redactedPath) {
 		if old.Webhook == nil || web.OriginOfWebhook(old.Webhook.URL)+redactedPath != address.Str() {
-			return old, &state.InvalidCommandError{Field: "Webhook.Url", Why: "has *** in the place of its path, which may be a credential: create the subscription here once, with the whole address"}
+			return old, &state.InvalidCommandError{
+				Field: "Webhook.Url", Why: "has *** in the place of its path, which may be a credential: create the subscription here once, with the whole address",
+			}
 		}
 		if doc, err = jsondoc.Set(doc, []string{"Webhook", "Url"}, jsondoc.AppendString(nil, old.Webhook.URL)); err != nil {
 			return old, err
@@ -88,7 +90,8 @@ func (d deployment) parseSubscription(name string, text []byte) (state.Subscript
 func (d deployment) subscriptionKind() *deploy.Kind {
 	ctx := d.r.HTTP.Context()
 	return &deploy.Kind{
-		Name: "Subscription", Folder: "subscriptions", OmitZero: true, Local: taskLocalProperties, Initial: taskInitialProperties, Redact: redactWebhook,
+		Name: "Subscription", Folder: "subscriptions", OmitZero: true, Local: taskLocalProperties,
+		Initial: taskInitialProperties, Redact: redactWebhook,
 		List: func() (list []deploy.Stored, _ error) {
 			for _, def := range d.record.Subscriptions {
 				list = append(list, deploy.Stored{Name: def.Name, Text: d.encodeSubscription(def)})
@@ -170,7 +173,8 @@ func (d deployment) backupKind() *deploy.Kind {
 
 func (d deployment) ongoingKinds() []*deploy.Kind {
 	return []*deploy.Kind{
-		d.ongoingKind("Etl", "etl", state.RavenEtlKind, state.SQLEtlKind, state.OlapEtlKind, state.ElasticSearchEtlKind, state.QueueEtlKind),
+		d.ongoingKind("Etl", "etl", state.RavenEtlKind, state.SQLEtlKind, state.OlapEtlKind, state.ElasticSearchEtlKind,
+			state.QueueEtlKind),
 		d.ongoingKind("QueueSink", "queue-sinks", state.QueueSinkKind), d.ongoingKind("Replication", "replications", state.ReplicationKind),
 		d.ongoingKind("Hub", "hubs", state.HubKind), d.ongoingKind("Sink", "sinks", state.SinkKind),
 	}
@@ -210,7 +214,9 @@ func (d deployment) ongoingKind(name, folder string, types ...string) *deploy.Ki
 				return nil
 			}
 			if other, taken := d.record.OngoingByName(c.Name); taken && c.Old == nil {
-				return &state.OngoingConflictError{Name: other.Name, Why: "exists with the type " + other.Kind + ": delete it first, or choose another name"}
+				return &state.OngoingConflictError{
+					Name: other.Name, Why: "exists with the type " + other.Kind + ": delete it first, or choose another name",
+				}
 			}
 			change, _ := read(c.Text()) // Normal has already parsed this text
 			return d.ongoing.Check(d.record, change)

@@ -64,7 +64,8 @@ func TestDefinitions_RoundTrip(t *testing.T) {
 		"settings/conflict-resolution.json", `{"ResolveToLatest":false}`,
 		"settings/time-series.json", `{"Collections":{"Orders":{"RawPolicy":{"RetentionTime":{"Value":60,"Unit":"Second"}}}}}`,
 	)
-	deploy(from, "", files, true, "Create settings/Revisions.json", "Create settings/conflict", "Create settings/time", "Create analyzers/b", "Create sorters/c", "Create indexes/a",
+	deploy(from, "", files, true, "Create settings/Revisions.json", "Create settings/conflict", "Create settings/time",
+		"Create analyzers/b", "Create sorters/c", "Create indexes/a",
 		"Create subscriptions/d", "Create subscriptions/e.json it starts disabled", "Create backups/f.json it starts disabled")
 	deploy(from, "?prune=true", files, true)
 
@@ -73,12 +74,16 @@ func TestDefinitions_RoundTrip(t *testing.T) {
 	if diff := cmp.Diff(exported, to.Want(http.StatusOK, "GET", definitionsPath, "").Body); diff != "" {
 		t.Error(diff)
 	}
-	for task, state := range map[string]string{"Backup&taskName=rare": "Disabled", "Subscription&taskName=hook": "Disabled", "Subscription&taskName=new": "Enabled"} {
+	for task, state := range map[string]string{
+		"Backup&taskName=rare": "Disabled", "Subscription&taskName=hook": "Disabled", "Subscription&taskName=new": "Enabled",
+	} {
 		to.Want(http.StatusOK, "GET", "/databases/db1/task?type="+task, "").WantField(t, state, "TaskState")
 	}
 
-	deploy(to, "?prune=true", definitionsBody("settings/expiration.json", `{}`), true, "Create settings/expiration", "Delete backups/rare", "Delete subscriptions/hook", "Delete subscriptions/new",
-		"Delete indexes/Orders_ByName.json", "Delete sorters/Sizes", "Delete analyzers/Folded", "Delete settings/conflict", "Delete settings/revisions", "Delete settings/time")
+	deploy(to, "?prune=true", definitionsBody("settings/expiration.json", `{}`), true, "Create settings/expiration",
+		"Delete backups/rare", "Delete subscriptions/hook", "Delete subscriptions/new",
+		"Delete indexes/Orders_ByName.json", "Delete sorters/Sizes", "Delete analyzers/Folded",
+		"Delete settings/conflict", "Delete settings/revisions", "Delete settings/time")
 	deploy(to, "", definitionsBody("settings/expiration.json", `{}`), true)
 	to.Want(http.StatusBadRequest, "POST", definitionsPath+"?prune=true", definitionsBody())
 }
@@ -87,10 +92,13 @@ func TestDefinitions_OneInvalidFileChangesNothing(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
 	deploy(n, "", definitionsBody(
-		"settings/expiry.json", `{}`, "indexes/good.json", ordersIndex, "indexes/map.json", `{"Name":"a","Maps":["from"]}`, "indexes/typo.json", `{"Name":"b","Maps":["from o in docs.Orders select new { o.A }"],"Feilds":{"A":{}}}`,
+		"settings/expiry.json", `{}`, "indexes/good.json", ordersIndex, "indexes/map.json",
+		`{"Name":"a","Maps":["from"]}`, "indexes/typo.json",
+		`{"Name":"b","Maps":["from o in docs.Orders select new { o.A }"],"Feilds":{"A":{}}}`,
 		"subscriptions/query.json", `{"Name":"a","Query":"form Orders"}`, "backups/key.json", `{"Name":"a","BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`,
 		"etl/string.json", `{"Name":"a","EtlType":"Raven","ConnectionStringName":"dw","Transforms":[{"Name":"t","Collections":["Orders"]}]}`,
-	), false, "Refused settings/expiry.json there is no such setting", "Create indexes/good", "Refused indexes/map", `Refused indexes/typo.json the property "Feilds" is unknown`,
+	), false, "Refused settings/expiry.json there is no such setting", "Create indexes/good", "Refused indexes/map",
+		`Refused indexes/typo.json the property "Feilds" is unknown`,
 		"Refused subscriptions/query", "Refused backups/key.json BackupEncryptionSettings.Key is a secret", `Refused etl/string.json no connection string "dw"`)
 	deploy(n, "", definitionsBody(), true)
 }
@@ -119,15 +127,18 @@ func TestDefinitions_RespectLocksAndApprovedPlan(t *testing.T) {
 func TestDefinitions_SecretsAreNeitherExportedNorLost(t *testing.T) {
 	t.Parallel()
 	n, other := startBackupNode(t), startBackupNode(t)
-	n.Want(http.StatusCreated, "POST", putBackupPath, `{"Name":"rare",`+rareSchedule+`,"BackupEncryptionSettings":{"EncryptionMode":"UseProvidedKey","Key":"`+backupKey+`"}}`)
-	n.Want(http.StatusCreated, "PUT", "/databases/db1/subscriptions", `{"Name":"hook","Query":"from Orders","Disabled":true,"Webhook":{"Url":"https://example.invalid/canary"}}`)
+	n.Want(http.StatusCreated, "POST", putBackupPath,
+		`{"Name":"rare",`+rareSchedule+`,"BackupEncryptionSettings":{"EncryptionMode":"UseProvidedKey","Key":"`+backupKey+`"}}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/subscriptions",
+		`{"Name":"hook","Query":"from Orders","Disabled":true,"Webhook":{"Url":"https://example.invalid/canary"}}`)
 	exported := n.Want(http.StatusOK, "GET", definitionsPath, "").Body
 	if strings.Contains(exported, "canary") || strings.Contains(exported, backupKey) {
 		t.Errorf("the export has a secret: %s", exported)
 	}
 	deploy(other, "", exported, false, "Refused subscriptions/hook.json", "Refused backups/rare.json")
 
-	deploy(n, "", strings.NewReplacer("from Orders", "from Users", "0 0 29", "0 1 29").Replace(exported), true, "Update subscriptions/hook", "Update backups/rare")
+	deploy(n, "", strings.NewReplacer("from Orders", "from Users", "0 0 29", "0 1 29").Replace(exported), true,
+		"Update subscriptions/hook", "Update backups/rare")
 	n.Want(http.StatusOK, "GET", "/databases/db1/subscriptions/state?name=hook", "").WantField(t, "https://example.invalid/canary", "Webhook", "Url")
 	task := n.Want(http.StatusOK, "GET", "/databases/db1/task?type=Backup&taskName=rare", "")
 	task.WantField(t, "Enabled", "TaskState")

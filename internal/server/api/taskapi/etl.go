@@ -35,7 +35,8 @@ func (h *handler) resetETL(r *web.Request) error {
 	if name == "" {
 		return &web.InvalidError{What: "parameter configurationName", Want: "the name of an ETL task"}
 	}
-	result, err := h.ongoing.ResetETL(r.HTTP.Context(), r.RaftRequestID(), r.DBName, name, r.Params.Get("transformationName"), r.Params.Get("from"))
+	result, err := h.ongoing.ResetETL(r.HTTP.Context(), r.RaftRequestID(), r.DBName, name,
+		r.Params.Get("transformationName"), r.Params.Get("from"))
 	if err != nil {
 		return err
 	}
@@ -59,13 +60,17 @@ func (h *handler) dryRunETL(r *web.Request) error {
 		body.Configuration = nil
 	}
 	if len(body.Configuration) == 0 && name == "" {
-		return &web.InvalidError{What: "property Configuration", Want: "a task as it is put, or the name of a stored one in the parameter name"}
+		return &web.InvalidError{
+			What: "property Configuration", Want: "a task as it is put, or the name of a stored one in the parameter name",
+		}
 	}
 	runner, task, err := h.ongoing.ETLTask(r.HTTP.Context(), r.DBName, name, body.Configuration)
 	if err != nil {
 		return err
 	}
-	results, err := runner.DryRun(r.HTTP.Context(), task, etl.DryRun{Transform: body.Transform, IDs: body.DocumentIDs, Documents: body.Documents, Deleted: body.Deleted})
+	results, err := runner.DryRun(r.HTTP.Context(), task, etl.DryRun{
+		Transform: body.Transform, IDs: body.DocumentIDs, Documents: body.Documents, Deleted: body.Deleted,
+	})
 	if err != nil {
 		return err
 	}
@@ -80,7 +85,9 @@ func (h *handler) checkETL(r *web.Request) (err error) {
 			return err
 		}
 		if len(text) == 0 {
-			return &web.InvalidError{What: "the request body", Want: "a task as it is put, or the name of a stored one in the parameter name"}
+			return &web.InvalidError{
+				What: "the request body", Want: "a task as it is put, or the name of a stored one in the parameter name",
+			}
 		}
 	}
 	runner, task, err := h.ongoing.ETLTask(r.HTTP.Context(), r.DBName, name, text)
@@ -133,7 +140,8 @@ func (h *handler) getETLStats(r *web.Request) error {
 	results := make([]etlMetrics, len(list))
 	for i, t := range list {
 		results[i] = etlMetrics{
-			TaskName: t.Name, TaskID: t.ID, TaskType: t.Kind, ConnectionStringName: t.ConnectionString.Name, Owner: web.NilIfEmpty(t.Owner), Status: t.Aggregate.State, Reason: web.NilIfEmpty(t.Aggregate.Reason),
+			TaskName: t.Name, TaskID: t.ID, TaskType: t.Kind, ConnectionStringName: t.ConnectionString.Name,
+			Owner: web.NilIfEmpty(t.Owner), Status: t.Aggregate.State, Reason: web.NilIfEmpty(t.Aggregate.Reason),
 			Transforms: []transformMetrics{},
 		}
 		for _, s := range t.Transforms {
@@ -146,7 +154,8 @@ func (h *handler) getETLStats(r *web.Request) error {
 func newTransformMetrics(s etl.Status) transformMetrics {
 	m := transformMetrics{
 		Name: s.Name, Status: s.State, Reason: web.NilIfEmpty(s.Reason), NextTry: web.NilIfZero(s.NextTry), Processed: s.Processed,
-		Lag: taskLag{Items: s.Lag.Documents, More: s.Lag.AtLeast, Since: web.NilIfZero(s.Lag.Oldest)}, DeadLetters: s.DeadLetters, HeldTombstones: s.HeldTombstones,
+		Lag:         taskLag{Items: s.Lag.Documents, More: s.Lag.AtLeast, Since: web.NilIfZero(s.Lag.Oldest)},
+		DeadLetters: s.DeadLetters, HeldTombstones: s.HeldTombstones,
 		Guarantee: web.NilIfEmpty(string(s.Guarantee)), Note: web.NilIfEmpty(s.Note), Batches: []batchMetrics{},
 	}
 	if s.BatchSize > 0 {

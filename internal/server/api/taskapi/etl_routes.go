@@ -23,16 +23,20 @@ func (h *handler) connectionStringRoutes() []web.Route {
 			Method: "GET", Path: "/databases/{db}/admin/connection-strings", Permission: access.AdminDatabase,
 			Handler: h.getConnectionStrings,
 			Summary: "Returns connection strings, with masks in place of their secrets.",
-			Query:   []openapi.Param{{"connectionStringName", "string", "only the one with this name"}, {"name", "string", "the same"}, kind},
+			Query: []openapi.Param{
+				{"connectionStringName", "string", "only the one with this name"}, {"name", "string", "the same"}, kind,
+			},
 			Responses: []string{`200 {RavenConnectionStrings: {[name]: ConnectionString}, SqlConnectionStrings: {[name]: ConnectionString}, OlapConnectionStrings: {[name]: ConnectionString},
 				ElasticSearchConnectionStrings: {[name]: ConnectionString}, QueueConnectionStrings: {[name]: ConnectionString},
 				Results: {Name: string, Type: string, Target: {Driver: string | null, Location: string}, UsedBy: string[], ServerWide: bool}[]}`},
 		},
 		{
 			Method: "DELETE", Path: "/databases/{db}/admin/connection-strings", Permission: access.AdminDatabase,
-			Handler:   h.deleteConnectionString,
-			Summary:   "Deletes a connection string that no task uses.",
-			Query:     []openapi.Param{{"connectionString", "string", "its name"}, {"name", "string", "the same"}, kind, web.RequestIDParam},
+			Handler: h.deleteConnectionString,
+			Summary: "Deletes a connection string that no task uses.",
+			Query: []openapi.Param{
+				{"connectionString", "string", "its name"}, {"name", "string", "the same"}, kind, web.RequestIDParam,
+			},
 			Responses: changed,
 		},
 		{
@@ -81,19 +85,24 @@ func (h *handler) etlRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/etl/test", Permission: access.AdminDatabase,
-			Handler:   h.dryRunETL,
-			Summary:   "Shows what an ETL task would send for some documents, and sends nothing.",
-			Query:     []openapi.Param{stored},
-			Bodies:    []string{"{Configuration?: EtlDefinition | null, Transform?: string | null, DocumentIds?: string[] | null, Documents?: object[] | null, Deleted?: bool | null}"},
+			Handler: h.dryRunETL,
+			Summary: "Shows what an ETL task would send for some documents, and sends nothing.",
+			Query:   []openapi.Param{stored},
+			Bodies: []string{
+				"{Configuration?: EtlDefinition | null, Transform?: string | null, DocumentIds?: string[] | null, Documents?: object[] | null, Deleted?: bool | null}",
+			},
 			Responses: []string{"200 {Results: EtlTrial[]}", missing},
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/etl/check", Permission: access.AdminDatabase,
-			Handler:   h.checkETL,
-			Summary:   "Checks that the destination of an ETL task answers, and has the rights and tables that the task needs.",
-			Query:     []openapi.Param{stored},
-			Bodies:    []string{"EtlDefinition"},
-			Responses: []string{"200 {Results: {Transform: string, Reachable: bool, Server: string, Error: string, Missing: string[], Guarantee: string, Note: string}[]}", missing},
+			Handler: h.checkETL,
+			Summary: "Checks that the destination of an ETL task answers, and has the rights and tables that the task needs.",
+			Query:   []openapi.Param{stored},
+			Bodies:  []string{"EtlDefinition"},
+			Responses: []string{
+				"200 {Results: {Transform: string, Reachable: bool, Server: string, Error: string, Missing: string[], Guarantee: string, Note: string}[]}",
+				missing,
+			},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/etl/stats", Permission: access.ReadDatabase,
@@ -149,11 +158,16 @@ func (h *handler) queueSinkRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/queue-sink/test", Permission: access.AdminDatabase,
-			Handler:   h.dryRunQueueSink,
-			Summary:   "Shows what a script of a queue sink would write for a message, and writes nothing.",
-			Query:     []openapi.Param{{"name", "string", "the name of a stored sink, in the place of a Configuration"}},
-			Bodies:    []string{"{Configuration?: object | null, Script?: string | null, Message?: any, Queue?: string, Id?: string, Key?: string, Headers?: object | null, Tombstone?: bool}"},
-			Responses: []string{"200 {Commands: {Type: string, Id: string, Document?: object, Args?: any[]}[], Output: string[], Error: {Message: string, Line: int, Column: int} | null}", missing},
+			Handler: h.dryRunQueueSink,
+			Summary: "Shows what a script of a queue sink would write for a message, and writes nothing.",
+			Query:   []openapi.Param{{"name", "string", "the name of a stored sink, in the place of a Configuration"}},
+			Bodies: []string{
+				"{Configuration?: object | null, Script?: string | null, Message?: any, Queue?: string, Id?: string, Key?: string, Headers?: object | null, Tombstone?: bool}",
+			},
+			Responses: []string{
+				"200 {Commands: {Type: string, Id: string, Document?: object, Args?: any[]}[], Output: string[], Error: {Message: string, Line: int, Column: int} | null}",
+				missing,
+			},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/queue-sink/dead-letters", Permission: access.ReadDatabase,

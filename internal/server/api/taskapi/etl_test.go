@@ -34,8 +34,11 @@ func startETLNode(t *testing.T) (*apitest.Node, *loadtest.Store) {
 		t.Fatal(err)
 	}
 	store := &loadtest.Store{}
-	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Drivers: load.Drivers{load.Rookery: store.Driver}})
-	n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings", `{"Name":"dw","Type":"Raven","Database":"dw","TopologyDiscoveryUrls":["https://dw.invalid"]}`)
+	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{
+		Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Drivers: load.Drivers{load.Rookery: store.Driver},
+	})
+	n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings",
+		`{"Name":"dw","Type":"Raven","Database":"dw","TopologyDiscoveryUrls":["https://dw.invalid"]}`)
 	return n, store
 }
 

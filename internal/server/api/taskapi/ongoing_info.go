@@ -41,7 +41,8 @@ type taskDetails struct {
 func newOngoingMetrics(t ongoing.Status) *ongoingMetrics {
 	d := t.Details
 	m := &ongoingMetrics{TaskID: t.ID, ConnectionString: web.NilIfEmpty(t.ConnectionString.Name), Details: taskDetails{
-		Status: d.Status, Reason: web.NilIfEmpty(d.Reason), NextTry: web.NilIfZero(d.NextTry), Guarantee: web.NilIfEmpty(string(d.Guarantee)), Note: web.NilIfEmpty(d.Note),
+		Status: d.Status, Reason: web.NilIfEmpty(d.Reason), NextTry: web.NilIfZero(d.NextTry),
+		Guarantee: web.NilIfEmpty(string(d.Guarantee)), Note: web.NilIfEmpty(d.Note),
 		DeadLetters: d.DeadLetters, HeldTombstones: d.HeldTombstones,
 	}}
 	if t.Driver != "" || t.Location != "" {
@@ -65,8 +66,11 @@ func (h *handler) ongoingInfo(r *web.Request, d *state.Database, def state.Ongoi
 	}
 	info := map[string]any{
 		"TaskId": t.ID, "TaskType": t.Kind, "TaskName": t.Name, "TaskState": "Enabled", "TaskConnectionStatus": "Active",
-		"ResponsibleNode": responsibleNode{NodeTag: web.NilIfEmpty(owner.Tag), NodeURL: web.NilIfEmpty(owner.URL), ResponsibleNode: web.NilIfEmpty(owner.Tag)},
-		"MentorNode":      web.NilIfEmpty(t.Status.Task.Mentor), "PinToMentorNode": t.Status.Task.Pinned, "Error": web.NilIfEmpty(t.Details.Reason), "Configuration": configuration,
+		"ResponsibleNode": responsibleNode{
+			NodeTag: web.NilIfEmpty(owner.Tag), NodeURL: web.NilIfEmpty(owner.URL), ResponsibleNode: web.NilIfEmpty(owner.Tag),
+		},
+		"MentorNode": web.NilIfEmpty(t.Status.Task.Mentor), "PinToMentorNode": t.Status.Task.Pinned,
+		"Error": web.NilIfEmpty(t.Details.Reason), "Configuration": configuration,
 	}
 	switch {
 	case t.Status.Task.Paused:

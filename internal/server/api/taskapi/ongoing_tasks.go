@@ -150,8 +150,11 @@ func (h *handler) subscriptionTasks(r *web.Request, ref taskconfig.Ref) ([]subsc
 	for i, s := range list {
 		owner, _ := clusterState.Node(s.Status.Owner.Tag)
 		t := subscriptionTask{
-			TaskID: s.ID, TaskType: state.SubscriptionKind, TaskName: s.Name, TaskState: "Enabled", TaskConnectionStatus: "NotActive", subscriptionState: newSubscriptionState(r, s),
-			ResponsibleNode: responsibleNode{NodeTag: web.NilIfEmpty(owner.Tag), NodeURL: web.NilIfEmpty(owner.URL), ResponsibleNode: web.NilIfEmpty(owner.Tag)},
+			TaskID: s.ID, TaskType: state.SubscriptionKind, TaskName: s.Name, TaskState: "Enabled",
+			TaskConnectionStatus: "NotActive", subscriptionState: newSubscriptionState(r, s),
+			ResponsibleNode: responsibleNode{
+				NodeTag: web.NilIfEmpty(owner.Tag), NodeURL: web.NilIfEmpty(owner.URL), ResponsibleNode: web.NilIfEmpty(owner.Tag),
+			},
 		}
 		switch {
 		case t.Disabled:
@@ -199,7 +202,8 @@ func (h *handler) toggleOngoingTask(r *web.Request) error {
 		ref.Name = "" // together with an ID, a name would rename the subscription
 	}
 	unchanged := func(old state.Subscription) (state.Subscription, error) { return old, nil }
-	changed, err := h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, subscriptions.Change{Ref: ref, Define: unchanged, Disabled: &disable}, false)
+	changed, err := h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName,
+		subscriptions.Change{Ref: ref, Define: unchanged, Disabled: &disable}, false)
 	if err != nil {
 		return err
 	}

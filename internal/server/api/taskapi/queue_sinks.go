@@ -59,7 +59,9 @@ func (h *handler) dryRunQueueSink(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	m := consume.Message{Queue: body.Queue, ID: body.ID, Key: body.Key, Headers: body.Headers, Time: h.now(), Body: body.Message, Tombstone: body.Tombstone}
+	m := consume.Message{
+		Queue: body.Queue, ID: body.ID, Key: body.Key, Headers: body.Headers, Time: h.now(), Body: body.Message, Tombstone: body.Tombstone,
+	}
 	// a JSON string holds the message text; any other JSON value is the message itself
 	if text := ""; json.Unmarshal(body.Message, &text) == nil {
 		m.Body = []byte(text)

@@ -51,7 +51,8 @@ func TestQueueSink_Routes(t *testing.T) {
 		return `{"Name":"in","ConnectionStringName":"mq",` + more + `"Scripts":[{"Queues":["q"],"Script":"put('users/' + this.N, this)"}]}`
 	}
 	n.Want(http.StatusBadRequest, "PUT", sinkPath, sink("")).WantError(t, "BadRequestException", `"mq"`)
-	n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings", `{"Name":"mq","Type":"Queue","BrokerType":"RabbitMq","RabbitMqConnectionSettings":{"ConnectionString":"amqp://u:p@mq/"}}`)
+	n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings",
+		`{"Name":"mq","Type":"Queue","BrokerType":"RabbitMq","RabbitMqConnectionSettings":{"ConnectionString":"amqp://u:p@mq/"}}`)
 	n.Want(http.StatusBadRequest, "PUT", sinkPath, sink(`"BrokerType":"Kafka",`)).WantError(t, "BadRequestException", "is for RabbitMq")
 	id := n.Want(http.StatusOK, "PUT", sinkPath, sink(`"MentorName":"A",`)).Get(t, "TaskId")
 	info := n.Want(http.StatusOK, "GET", "/databases/db1/task?type=QueueSink&taskName=in", "")

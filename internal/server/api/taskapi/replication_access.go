@@ -41,14 +41,18 @@ func (h *handler) putHubAccess(r *web.Request) error {
 		repldef.Paths
 	}
 	if json.Unmarshal(text, &in) != nil || len(in.Certificate) == 0 {
-		return &web.InvalidError{What: "the request body", Want: "an object with Name, a certificate in CertificateBase64, and lists of paths"}
+		return &web.InvalidError{
+			What: "the request body", Want: "an object with Name, a certificate in CertificateBase64, and lists of paths",
+		}
 	}
 	c, err := cert.Parse(in.Certificate, "", "the property CertificateBase64")
 	if err != nil {
 		return err
 	}
 	if r.Audit != nil {
-		r.Audit.Target += " Thumbprint=" + cert.Thumbprint(c) + " HubToSink=" + web.Truncate(fmt.Sprintf("%q", in.HubToSink)) + " SinkToHub=" + web.Truncate(fmt.Sprintf("%q", in.SinkToHub))
+		r.Audit.Target += " Thumbprint=" + cert.Thumbprint(c) + " HubToSink=" +
+			web.Truncate(fmt.Sprintf("%q", in.HubToSink)) + " SinkToHub=" +
+			web.Truncate(fmt.Sprintf("%q", in.SinkToHub))
 	}
 	r.NoContent()
 	return h.ongoing.PutHubAccess(r.HTTP.Context(), r.RaftRequestID(), r.DBName, hub, in.Name, c, in.Paths)
@@ -101,7 +105,10 @@ func (h *handler) getHubAccesses(r *web.Request) error {
 func (h *handler) generateSinkCertificate(r *web.Request) error {
 	days, err := r.IntParam("validDays", 0)
 	if err != nil || days > sinkCertificateDaysMax {
-		return &web.InvalidError{What: "parameter validDays", Value: r.Params.Get("validDays"), Want: "a number of days up to " + strconv.Itoa(sinkCertificateDaysMax)}
+		return &web.InvalidError{
+			What: "parameter validDays", Value: r.Params.Get("validDays"),
+			Want: "a number of days up to " + strconv.Itoa(sinkCertificateDaysMax),
+		}
 	}
 	pair, err := h.ongoing.NewSinkCertificate(cmp.Or(r.Params.Get("name"), "Replication sink"), time.Duration(days)*24*time.Hour)
 	if err != nil {
@@ -113,6 +120,7 @@ func (h *handler) generateSinkCertificate(r *web.Request) error {
 	}
 	r.SetHeader("Cache-Control", "no-store")
 	return r.JSON(map[string]string{
-		"PublicKey": base64.StdEncoding.EncodeToString(pair.Leaf.Raw), "Certificate": base64.StdEncoding.EncodeToString(pfx), "Thumbprint": cert.Thumbprint(pair.Leaf),
+		"PublicKey":   base64.StdEncoding.EncodeToString(pair.Leaf.Raw),
+		"Certificate": base64.StdEncoding.EncodeToString(pfx), "Thumbprint": cert.Thumbprint(pair.Leaf),
 	})
 }

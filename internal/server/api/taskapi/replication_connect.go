@@ -54,7 +54,10 @@ func (h *handler) connectReplication(r *web.Request) error {
 }
 
 func (h *handler) readInboundPeer(r *web.Request) (peer ongoing.InboundPeer, err error) {
-	peer = ongoing.InboundPeer{Database: r.Params.Get("database"), DatabaseID: r.Params.Get("databaseId"), Hub: r.Params.Get("hub"), Address: r.ClientIP(), TLS: r.HTTP.TLS != nil}
+	peer = ongoing.InboundPeer{
+		Database: r.Params.Get("database"), DatabaseID: r.Params.Get("databaseId"), Hub: r.Params.Get("hub"),
+		Address: r.ClientIP(), TLS: r.HTTP.TLS != nil,
+	}
 	if peer.Database == "" {
 		return peer, &web.InvalidError{What: "parameter database", Want: "the database's name"}
 	}

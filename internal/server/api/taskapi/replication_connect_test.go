@@ -52,7 +52,8 @@ func TestHub_EndsItsConnectionsWhenDisabled(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2&replicationFactor=1", `{"DatabaseName":"db2"}`)
 	n.Want(http.StatusOK, "PUT", hubTaskPath, `{"Name":"h"}`)
 	putRavenConnectionString(n, "db2", "hub", n.URL, "db1")
-	n.Want(http.StatusOK, "POST", "/databases/db2/admin/tasks/sink-pull-replication", `{"PullReplicationAsSink":{"ConnectionStringName":"hub","HubName":"h","Mode":"HubToSink,SinkToHub"}}`)
+	n.Want(http.StatusOK, "POST", "/databases/db2/admin/tasks/sink-pull-replication",
+		`{"PullReplicationAsSink":{"ConnectionStringName":"hub","HubName":"h","Mode":"HubToSink,SinkToHub"}}`)
 	const hub = "/databases/db1/tasks/pull-replication/hub?name=h"
 	awaitResponse(n, hub, `"DestinationDatabase":"db2"`).WantField(t, "HubToSink", "OngoingTasks", 0, "Mode")
 	awaitResponse(n, "/databases/db2/tasks/status", "The hub allows only HubToSink")

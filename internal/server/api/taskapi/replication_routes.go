@@ -7,7 +7,9 @@ import (
 )
 
 func (h *handler) replicationRoutes() []web.Route {
-	changed, requestID := []string{"200 {TaskId: int, RaftCommandIndex: int, ResponsibleNode: string | null}", "404 Failure"}, []openapi.Param{web.RequestIDParam}
+	changed, requestID := []string{
+		"200 {TaskId: int, RaftCommandIndex: int, ResponsibleNode: string | null}", "404 Failure",
+	}, []openapi.Param{web.RequestIDParam}
 	hub, noContent := openapi.Param{"name!", "string", "the name of the hub"}, []string{"204"}
 	const paths = "AllowedHubToSinkPaths?: string[] | null, AllowedSinkToHubPaths?: string[] | null"
 	return web.InGroup("Replication between clusters", []web.Route{
@@ -48,7 +50,8 @@ func (h *handler) replicationRoutes() []web.Route {
 			Summary: "Lists the certificates that a hub lets in.",
 			Query:   []openapi.Param{hub, {"start", "int", "how many to skip"}, {"pageSize", "int", "how many to return; default: all"}},
 			Responses: []string{
-				"200 {Results: {Name: string, Thumbprint: string, Certificate: string, NotBefore: time, NotAfter: time, Subject: string, Issuer: string, " + paths + "}[], TotalResults: int}",
+				"200 {Results: {Name: string, Thumbprint: string, Certificate: string, NotBefore: time, NotAfter: time, Subject: string, Issuer: string, " +
+					paths + "}[], TotalResults: int}",
 			},
 		},
 		{
@@ -68,9 +71,11 @@ func (h *handler) replicationRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/pull-replication/generate-certificate", Permission: access.AdminDatabase,
-			Handler:   h.generateSinkCertificate,
-			Summary:   "Creates a certificate for a sink. It is not registered, and the server does not keep its key.",
-			Query:     []openapi.Param{{"name", "string", "its common name"}, {"validDays", "int", "how long it lasts; default: five years"}},
+			Handler: h.generateSinkCertificate,
+			Summary: "Creates a certificate for a sink. It is not registered, and the server does not keep its key.",
+			Query: []openapi.Param{
+				{"name", "string", "its common name"}, {"validDays", "int", "how long it lasts; default: five years"},
+			},
 			Responses: []string{"200 {PublicKey: string, Certificate: string, Thumbprint: string}"},
 		},
 		{

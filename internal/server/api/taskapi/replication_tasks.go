@@ -100,7 +100,9 @@ type connectedSink struct {
 func (h *handler) getHub(r *web.Request) error {
 	ref := taskconfig.Ref{Kind: state.HubKind, Name: r.Params.Get("name")}
 	if ref.ID, _ = strconv.ParseUint(r.Params.Get("key"), 10, 63); ref.ID == 0 && ref.Name == "" {
-		return &web.InvalidError{What: "parameter key", Value: r.Params.Get("key"), Want: "the ID of a hub, or its name in the parameter name"}
+		return &web.InvalidError{
+			What: "parameter key", Value: r.Params.Get("key"), Want: "the ID of a hub, or its name in the parameter name",
+		}
 	}
 	d, def, err := h.ongoing.Find(r.HTTP.Context(), r.DBName, ref)
 	if err != nil {
@@ -115,9 +117,13 @@ func (h *handler) getHub(r *web.Request) error {
 		node, _ := clusterState.Node(s.Node)
 		sinks = append(sinks, connectedSink{
 			TaskID: def.ID, TaskType: def.Kind, TaskName: def.Name, TaskState: "Enabled", TaskConnectionStatus: "Active",
-			ResponsibleNode: responsibleNode{NodeTag: web.NilIfEmpty(s.Node), NodeURL: web.NilIfEmpty(node.URL), ResponsibleNode: web.NilIfEmpty(s.Node)},
-			DestinationURL:  s.Address, DestinationDatabase: s.Database, DelayReplicationFor: timespan.Span(hub.Delay.Duration()), Mode: s.Mode,
-			AccessName: web.NilIfEmpty(s.Access), From: s.Address, Since: string(timestamp.Append(nil, s.Since)), Lag: s.Lag, HeldTombstones: s.HeldTombstones,
+			ResponsibleNode: responsibleNode{
+				NodeTag: web.NilIfEmpty(s.Node), NodeURL: web.NilIfEmpty(node.URL), ResponsibleNode: web.NilIfEmpty(s.Node),
+			},
+			DestinationURL: s.Address, DestinationDatabase: s.Database,
+			DelayReplicationFor: timespan.Span(hub.Delay.Duration()), Mode: s.Mode,
+			AccessName: web.NilIfEmpty(s.Access), From: s.Address, Since: string(timestamp.Append(nil, s.Since)),
+			Lag: s.Lag, HeldTombstones: s.HeldTombstones,
 		})
 	}
 	return r.JSON(struct {

@@ -35,7 +35,8 @@ func TestReplicationTasks_RejectInvalidDefinitions(t *testing.T) {
 	putRavenConnectionString(n, "db1", "other", n.URL, "db2")
 	f := func(method, path, body, part string) {
 		t.Helper()
-		if a := n.DoTLS(n.Handler, func(*http.Request) {}, method, path, body); a.Status < 400 || a.Status >= 500 || !strings.Contains(a.Body, part) || strings.Contains(a.Body, "c2VjcmV0") {
+		if a := n.DoTLS(n.Handler, func(*http.Request) {}, method, path, body); a.Status < 400 || a.Status >= 500 ||
+			!strings.Contains(a.Body, part) || strings.Contains(a.Body, "c2VjcmV0") {
 			t.Errorf("%s: status %d, want a refusal with %q: %s", body, a.Status, part, a.Body)
 		}
 	}
@@ -69,12 +70,14 @@ func TestSink_KeepsItsKeyAndNeverShowsIt(t *testing.T) {
 	var id any = 0
 	f := func(properties string, want any) {
 		t.Helper()
-		body := fmt.Sprintf(`{"PullReplicationAsSink":{"TaskId":%v,"Name":"s","Disabled":true,"ConnectionStringName":"other","HubDefinitionName":"h"%s}}`, id, properties)
+		body := fmt.Sprintf(`{"PullReplicationAsSink":{"TaskId":%v,"Name":"s","Disabled":true,"ConnectionStringName":"other","HubDefinitionName":"h"%s}}`,
+			id, properties)
 		id = n.Want(http.StatusOK, "POST", sinkTaskPath, body).Get(t, "TaskId")
 		info := n.Want(http.StatusOK, "GET", "/databases/db1/task?type=PullReplicationAsSink&taskName=s", "")
 		info.WantField(t, want, "CertificatePublicKey")
 		info.WantField(t, "h", "HubName")
-		if all := info.Body + n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").Body; strings.Contains(all, key[100:140]) || strings.Contains(all, "sesame") {
+		if all := info.Body + n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").Body; strings.Contains(all, key[100:140]) ||
+			strings.Contains(all, "sesame") {
 			t.Errorf("a secret is shown: %s", all)
 		}
 	}
@@ -98,7 +101,8 @@ func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
 	}
 	grant := func(c *x509.Certificate) {
 		t.Helper()
-		n.Want(http.StatusNoContent, "PUT", hubAccessPath+"?name=stores", fmt.Sprintf(`{"Name":"one","CertificateBase64":%q,"AllowedHubToSinkPaths":["a/*"]}`, base64.StdEncoding.EncodeToString(c.Raw)))
+		n.Want(http.StatusNoContent, "PUT", hubAccessPath+"?name=stores",
+			fmt.Sprintf(`{"Name":"one","CertificateBase64":%q,"AllowedHubToSinkPaths":["a/*"]}`, base64.StdEncoding.EncodeToString(c.Raw)))
 	}
 	// An admitted request still fails in the next step, because it has no WebSocket key.
 	f := func(clientCert *x509.Certificate, query, refusal string) {
@@ -157,7 +161,8 @@ func TestServerWideReplication_ReachesEachDatabase(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const serverWide, selector = "/admin/configuration/server-wide/", "?type=Replication&name=all"
-	n.Want(http.StatusOK, "PUT", serverWide+"external-replication", `{"Name":"all","Disabled":true,"DelayReplicationFor":"00:03:00","TopologyDiscoveryUrls":["`+n.URL+`"]}`).WantField(t, "all", "Name")
+	n.Want(http.StatusOK, "PUT", serverWide+"external-replication",
+		`{"Name":"all","Disabled":true,"DelayReplicationFor":"00:03:00","TopologyDiscoveryUrls":["`+n.URL+`"]}`).WantField(t, "all", "Name")
 	n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").WantField(t, "00:03:00", "ExternalReplications", 0, "DelayReplicationFor")
 	n.Want(http.StatusNoContent, "POST", serverWide+"state"+selector+"&disable=false", "")
 	n.Want(http.StatusOK, "GET", serverWide+"tasks"+selector, "").WantField(t, false, "Results", 0, "Disabled")

@@ -13,17 +13,20 @@ func TestDescriptions_OfBackupChecks(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"Name":"Ada"}`)
-	task := fmt.Sprint("taskId=", n.Want(http.StatusCreated, "POST", putBackupPath, `{"Name":"quick","BackupType":"Snapshot","SkipDrill":true,`+rareSchedule+`}`).Get(t, "TaskId"))
+	task := fmt.Sprint("taskId=",
+		n.Want(http.StatusCreated, "POST", putBackupPath, `{"Name":"quick","BackupType":"Snapshot","SkipDrill":true,`+rareSchedule+`}`).Get(t, "TaskId"))
 	for _, path := range []string{"/databases/db1/admin/backup/database?isFullBackup=true&", backupsPath + "/verify?", backupsPath + "/drill?"} {
 		runBackup(n, path+task, "")
 	}
-	n.Want(http.StatusOK, "POST", "/admin/restore/documents", `{"BackupLocation":"backups","Ids":["users/1"],"Preview":true}`).WantField(t, "Ada", "Documents", 0, "Backup", "Name")
+	n.Want(http.StatusOK, "POST", "/admin/restore/documents",
+		`{"BackupLocation":"backups","Ids":["users/1"],"Preview":true}`).WantField(t, "Ada", "Documents", 0, "Backup", "Name")
 }
 
 func TestDescriptions_OfADelayedBackup(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
-	slow := fmt.Sprint("taskId=", n.Want(http.StatusCreated, "POST", putBackupPath, `{"Name":"slow","BackupType":"Snapshot","MaxBytesPerSec":1,`+rareSchedule+`}`).Get(t, "TaskId"))
+	slow := fmt.Sprint("taskId=",
+		n.Want(http.StatusCreated, "POST", putBackupPath, `{"Name":"slow","BackupType":"Snapshot","MaxBytesPerSec":1,`+rareSchedule+`}`).Get(t, "TaskId"))
 	id := n.Want(http.StatusOK, "POST", "/databases/db1/admin/backup/database?isFullBackup=true&"+slow, "").Get(t, "OperationId")
 	awaitResponse(n, backupsPath, `"Running":{`)
 	n.Want(http.StatusNoContent, "POST", "/admin/backup-task/delay?database=db1&duration=01:00:00&"+slow, "")

@@ -16,7 +16,8 @@ func TestRestore_ListsPointsRestoresAndResumes(t *testing.T) {
 	const source = `"BackupLocation":"backups","BackupEncryptionSettings":{"Key":"` + backupKey + `"}`
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"Name":"Ada"}`)
 	n.Want(http.StatusOK, "POST", "/databases/db1/admin/expiration/config", `{}`)
-	runBackup(n, "/databases/db1/admin/backup", `{"BackupType":"Snapshot","SkipDrill":true,"LocalSettings":{"FolderPath":"backups"},"BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`)
+	runBackup(n, "/databases/db1/admin/backup",
+		`{"BackupType":"Snapshot","SkipDrill":true,"LocalSettings":{"FolderPath":"backups"},"BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`)
 	n.Want(http.StatusOK, "POST", "/admin/restore/points", `{"BackupLocation":"backups"}`).WantField(t, true, "NeedsKey")
 	point := n.Want(http.StatusOK, "POST", "/admin/restore/points", `{`+source+`}`).Get(t, "Databases", 0, "Spans", 0, "To", "Transaction")
 
@@ -30,7 +31,8 @@ func TestRestore_ListsPointsRestoresAndResumes(t *testing.T) {
 
 	for _, body := range []string{
 		`["` + backupKey + `"]`, `{"EncryptionKey":"` + backupKey, `{"DatabaseName":"b","EncryptionKey":"` + backupKey + `x"}`,
-		`{"DatabaseName":"b","BackupEncryptionSettings":"` + backupKey + `"}`, `{"DatabaseName":"b","Type":"S3","Settings":{"AwsSecretKey":["` + backupKey + `"]}}`,
+		`{"DatabaseName":"b","BackupEncryptionSettings":"` + backupKey + `"}`,
+		`{"DatabaseName":"b","Type":"S3","Settings":{"AwsSecretKey":["` + backupKey + `"]}}`,
 	} {
 		if a := n.Want(http.StatusBadRequest, "POST", "/admin/restore/database", body); strings.Contains(a.Body, backupKey[:12]) {
 			t.Errorf("the error quotes a secret: %s", a.Body)

@@ -88,16 +88,21 @@ func (h *handler) taskRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/tasks/restart", Permission: access.AdminDatabase,
-			Handler:   h.restartTask,
-			Summary:   "Restarts a task from the beginning or from a position.",
-			Query:     []openapi.Param{name, {"from", "string", "beginning (the default), or a position if the task is Seekable"}, web.RequestIDParam},
+			Handler: h.restartTask,
+			Summary: "Restarts a task from the beginning or from a position.",
+			Query: []openapi.Param{
+				name, {"from", "string", "beginning (the default), or a position if the task is Seekable"}, web.RequestIDParam,
+			},
 			Responses: changed,
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/tasks/assign", Permission: access.AdminDatabase,
-			Handler:   h.assignTask,
-			Summary:   "Sets or removes the preferred node of a task.",
-			Query:     []openapi.Param{name, {"node", "string", "tag of the preferred node; without it, any member"}, {"pin", "bool", "never run the task on another node"}, web.RequestIDParam},
+			Handler: h.assignTask,
+			Summary: "Sets or removes the preferred node of a task.",
+			Query: []openapi.Param{
+				name, {"node", "string", "tag of the preferred node; without it, any member"},
+				{"pin", "bool", "never run the task on another node"}, web.RequestIDParam,
+			},
 			Responses: changed,
 		},
 		{
@@ -117,9 +122,11 @@ func (h *handler) ongoingTaskRoutes() []web.Route {
 	return web.InGroup("Tasks", []web.Route{
 		{
 			Method: "GET", Path: "/databases/{db}/tasks", Permission: access.ReadDatabase,
-			Handler:   h.getOngoingTasks,
-			Summary:   "Lists subscriptions, backups, ETL, queue sinks and external replication as ongoing tasks, for RavenDB clients.",
-			Responses: []string{"200 {OngoingTasks: OngoingTask[], OngoingTasksList: OngoingTask[], SubscriptionsCount: int, PullReplications: any[]}"},
+			Handler: h.getOngoingTasks,
+			Summary: "Lists subscriptions, backups, ETL, queue sinks and external replication as ongoing tasks, for RavenDB clients.",
+			Responses: []string{
+				"200 {OngoingTasks: OngoingTask[], OngoingTasksList: OngoingTask[], SubscriptionsCount: int, PullReplications: any[]}",
+			},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/task", Permission: access.ReadDatabase,
@@ -163,8 +170,11 @@ func (h *handler) definitionRoutes() []web.Route {
 				{"prune", "bool", "delete the definitions that have no file"},
 				{"plan", "string", "the Plan of a dry run: apply nothing if the differences are no longer those"},
 			},
-			Bodies:    []string{"{Definitions: {Kind?: string, Name?: string, File: string, Definition: any}[]}"},
-			Responses: []string{"200 {Changes: {Kind: string, Name: string, File: string, Action: string, Note: string, Diff: string}[], Plan: string, Applied: bool}", "409 Failure"},
+			Bodies: []string{"{Definitions: {Kind?: string, Name?: string, File: string, Definition: any}[]}"},
+			Responses: []string{
+				"200 {Changes: {Kind: string, Name: string, File: string, Action: string, Note: string, Diff: string}[], Plan: string, Applied: bool}",
+				"409 Failure",
+			},
 		},
 	})
 }
@@ -173,9 +183,11 @@ func (h *handler) diagnosticRoutes() []web.Route {
 	return web.InGroup("Database diagnostics", []web.Route{
 		{
 			Method: "GET", Path: "/databases/{db}/debug/replication", Permission: access.ReadDatabase,
-			Handler:   h.getReplication,
-			Summary:   "Lists the links to the other members of the database group, with their lag.",
-			Responses: []string{"200 {Links: {Node: string, Connected: bool, ConfirmedEtag: int, Pending: int, PendingBytes: int, LagInMs: int, TombstonesHeldBack: int, Overdue: bool, Error: string | null}[]}"},
+			Handler: h.getReplication,
+			Summary: "Lists the links to the other members of the database group, with their lag.",
+			Responses: []string{
+				"200 {Links: {Node: string, Connected: bool, ConfirmedEtag: int, Pending: int, PendingBytes: int, LagInMs: int, TombstonesHeldBack: int, Overdue: bool, Error: string | null}[]}",
+			},
 		},
 	})
 }
@@ -205,23 +217,32 @@ func (h *handler) databaseRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/studio/sample-data", Permission: access.WriteDatabase,
-			Handler:   h.postSampleData,
-			Summary:   "Adds sample data to an empty database.",
-			Query:     []openapi.Param{{"operateOnTypes", "string[]", "what to create: Documents with pictures are always, Indexes as long as nothing is said, RevisionDocuments"}},
+			Handler: h.postSampleData,
+			Summary: "Adds sample data to an empty database.",
+			Query: []openapi.Param{
+				{
+					"operateOnTypes", "string[]",
+					"what to create: Documents with pictures are always, Indexes as long as nothing is said, RevisionDocuments",
+				},
+			},
 			Responses: []string{"204"},
 		},
 	})
 }
 
 func (h *handler) transferRoutes() []web.Route {
-	operation := openapi.Param{"operationId", "int", "of operations/next-operation-id: its state is Completed when all was written, and says why when not"}
+	operation := openapi.Param{
+		"operationId", "int", "of operations/next-operation-id: its state is Completed when all was written, and says why when not",
+	}
 	kinds := openapi.Param{"operateOnTypes", "string", "comma-separated item types; overrides the property of the same name"}
 	collections := openapi.Param{"collections", "string[]", "only these, in place of the member of the same name"}
 	export := []openapi.Param{
 		operation, web.NodeTagParam,
 		{"format", "'dump' | 'lines' | 'csv'", "dump: all kinds of items; lines (JSON lines) and csv: documents alone"},
 		{"compression", "'none' | 'gzip' | 'zstd'", "dumps have gzip unless asked otherwise, the others none"},
-		{"columns", "string", "of csv: names with commas between them, as @id,Name,Address.City; without them there is one for all that documents have, and documents are read twice"},
+		{
+			"columns", "string", "of csv: names with commas between them, as @id,Name,Address.City; without them there is one for all that documents have, and documents are read twice",
+		},
 		{"delimiter", "string", "CSV delimiter"},
 		render.SpreadsheetParam, render.DecimalParam, collections, kinds,
 	}
@@ -251,9 +272,14 @@ func (h *handler) transferRoutes() []web.Route {
 				operation, web.NodeTagParam,
 				{"dryRun", "bool", "checks the whole file and writes nothing; the report has the first 20 documents as Preview"},
 				{"limit", "int", "number of items after which a dry run stops"},
-				{"source", "string", "name of the file; documents without an ID then get the same ID each time, so that a repeated import doubles nothing"},
+				{
+					"source", "string", "name of the file; documents without an ID then get the same ID each time, so that a repeated import doubles nothing",
+				},
 				{"format", "'dump' | 'lines' | 'array' | 'document' | 'csv'", "file format (default: detected)"},
-				{"from", "'json' | 'mongodb' | 'couchdb' | 'dynamodb' | 'elasticsearch' | 'postgresql' | 'postgresql-copy' | 'ravendb'", "the database that wrote the file (default: detected); json converts nothing"},
+				{
+					"from", "'json' | 'mongodb' | 'couchdb' | 'dynamodb' | 'elasticsearch' | 'postgresql' | 'postgresql-copy' | 'ravendb'",
+					"the database that wrote the file (default: detected); json converts nothing",
+				},
 				{"path", "string", "the property that holds the array of documents, such as data or hits.hits"},
 				{"key", "string[]", "the properties that make the ID, such as DynamoDB's partition key and sort key"},
 				{"encoding", "string", "text encoding, such as utf-8, utf-16 or windows-1252 (default: detected)"},
@@ -262,15 +288,21 @@ func (h *handler) transferRoutes() []web.Route {
 				{"decimal", "'.' | ','", "decimal separator of formatted numbers in CSV, such as 1.234,50 or 1,234.50"},
 				{"dateOrder", "'dmy' | 'mdy'", "order of day and month in CSV dates such as 01/02/2024"},
 				{"null", "string", "CSV cell that stands for null, such as NULL"},
-				{"column", "string[]", "HEADER=TYPE sets the type of a CSV column: text, number, boolean, date, json, array, mixed or skip; #3 is the third column"},
+				{
+					"column", "string[]", "HEADER=TYPE sets the type of a CSV column: text, number, boolean, date, json, array, mixed or skip; #3 is the third column",
+				},
 				{"rename", "string[]", "HEADER=NAME sets the field name of a CSV column"},
-				{"maxErrors", "int = 0", "number of invalid items to skip and report before the import stops; SkipCorruptedData skips all of them"},
+				{
+					"maxErrors", "int = 0", "number of invalid items to skip and report before the import stops; SkipCorruptedData skips all of them",
+				},
 				{"resume", "string", "the Mark of a stopped import of the same file, to resume it"},
 				{"size", "int", "of the file in bytes, for whoever watches the progress"},
 				collections, kinds,
 				{"collection", "string", "collection for documents without one"},
 				{"id", "string", "the property whose text or number is the id of documents that have no @metadata.@id"},
-				{"idPrefix", "string", "prefix for IDs taken from `id` or from another database's keys (default: none), or created by the server (default: the collection, such as users/)"},
+				{
+					"idPrefix", "string", "prefix for IDs taken from `id` or from another database's keys (default: none), or created by the server (default: the collection, such as users/)",
+				},
 			},
 			Bodies:    []string{"multipart/form-data", "*/*"},
 			Responses: []string{"200 {Message: string, Items: {[kind]: object}, ...}"},

@@ -37,7 +37,9 @@ func (h *handler) postSampleData(r *web.Request) error {
 		case "revisiondocuments":
 			withRevisions = true
 		default:
-			return &web.UnsupportedError{What: "sample data of type " + kind, Hint: "operateOnTypes=Documents, Attachments, Indexes and RevisionDocuments are there"}
+			return &web.UnsupportedError{
+				What: "sample data of type " + kind, Hint: "operateOnTypes=Documents, Attachments, Indexes and RevisionDocuments are there",
+			}
 		}
 	}
 	s, err := r.DB.Stats()

@@ -10,7 +10,9 @@ import (
 func TestSampleData_FillsAnEmptyDatabaseOnce(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	n.Want(http.StatusNoContent, "POST", "/databases/db1/studio/sample-data?operateOnTypes=Documents&operateOnTypes=Indexes&operateOnTypes=RevisionDocuments", "")
+	n.Want(http.StatusNoContent, "POST",
+		"/databases/db1/studio/sample-data?operateOnTypes=Documents&operateOnTypes=Indexes&operateOnTypes=RevisionDocuments",
+		"")
 	stats := n.Want(http.StatusOK, "GET", "/databases/db1/stats", "")
 	stats.WantField(t, 1059.0, "CountOfDocuments")
 	stats.WantField(t, 17.0, "CountOfUniqueAttachments")

@@ -59,8 +59,10 @@ func ETLTypes() []openapi.Type {
 		},
 		{
 			Name: "EtlStats", Description: "Only the owner tells BatchSize and Batches. NextTry is also the next run of a schedule.",
-			Definition: `{TaskName: string, TaskId: int, TaskType: string, ConnectionStringName: string, Owner: string | null, Status: ` + status + `, Reason: string | null,
-			Transforms: {Name: string, Status: ` + status + `, Reason: string | null, NextTry: time | null, Processed: int, Lag: {Items: int, More: bool, Since: time | null},
+			Definition: `{TaskName: string, TaskId: int, TaskType: string, ConnectionStringName: string, Owner: string | null, Status: ` +
+				status + `, Reason: string | null,
+			Transforms: {Name: string, Status: ` + status +
+				`, Reason: string | null, NextTry: time | null, Processed: int, Lag: {Items: int, More: bool, Since: time | null},
 				DeadLetters: int, HeldTombstones: int, BatchSize: int | null, Guarantee: 'ExactlyOnce' | 'Idempotent' | 'AtLeastOnce' | null, Note: string | null,
 				LastError: {At: time, Message: string} | null,
 				Batches: {Start: time, Documents: int, Rows: int, Bytes: int, Failed: int, TransformMs: number, LoadMs: number}[]}[]}`,
@@ -79,16 +81,21 @@ func ReplicationTypes() []openapi.Type {
 	return []openapi.Type{
 		{Name: "ExternalReplication", Definition: "{" + task + ", ConnectionStringName: string, " + delay + ", ...}"},
 		{
-			Name: "ServerWideReplication", Description: "Each database goes to the one of its name. ApiKey, Certificate and Authority are as in a connection string.",
-			Definition: "{" + task + ", TopologyDiscoveryUrls: string[], " + delay + ", ExcludedDatabases?: string[] | null, ApiKey?: string | null, Certificate?: string | null, Authority?: string | null, ...}",
+			Name:        "ServerWideReplication",
+			Description: "Each database goes to the one of its name. ApiKey, Certificate and Authority are as in a connection string.",
+			Definition: "{" + task + ", TopologyDiscoveryUrls: string[], " + delay +
+				", ExcludedDatabases?: string[] | null, ApiKey?: string | null, Certificate?: string | null, Authority?: string | null, ...}",
 		},
 		{
 			Name: "ReplicationHub", Description: "Mode is HubToSink (the default), SinkToHub, or both with a comma between them.",
-			Definition: "{" + task + ", Mode?: string | null, " + delay + ", WithFiltering?: bool | null, PreventDeletionsMode?: 'None' | 'PreventSinkToHubDeletions' | null, ...}",
+			Definition: "{" + task + ", Mode?: string | null, " + delay +
+				", WithFiltering?: bool | null, PreventDeletionsMode?: 'None' | 'PreventSinkToHubDeletions' | null, ...}",
 		},
 		{
-			Name: "ReplicationSink", Description: "CertificateWithPrivateKey is a PFX or PEM file in base64, and is shown as ***. That, or leaving it out, keeps it; null removes it.",
-			Definition: "{" + task + `, ConnectionStringName: string, HubName?: string | null, Mode?: string | null, AccessName?: string | null, CertificateWithPrivateKey?: string | null,
+			Name:        "ReplicationSink",
+			Description: "CertificateWithPrivateKey is a PFX or PEM file in base64, and is shown as ***. That, or leaving it out, keeps it; null removes it.",
+			Definition: "{" + task +
+				`, ConnectionStringName: string, HubName?: string | null, Mode?: string | null, AccessName?: string | null, CertificateWithPrivateKey?: string | null,
 			CertificatePassword?: string | null, AllowedHubToSinkPaths?: string[] | null, AllowedSinkToHubPaths?: string[] | null, ...}`,
 		},
 		{
@@ -102,18 +109,24 @@ func ReplicationTypes() []openapi.Type {
 // RestoreTypes returns the named OpenAPI types of the restore routes.
 func RestoreTypes() []openapi.Type {
 	return []openapi.Type{
-		{Name: "BackupSource", Description: "A backup location, its key, and a restore point in it. The default point is the newest.", Definition: "{" + backupSourceProperties + "}"},
+		{
+			Name: "BackupSource", Description: "A backup location, its key, and a restore point in it. The default point is the newest.",
+			Definition: "{" + backupSourceProperties + "}",
+		},
 		{
 			Name: "RestoreRequest", Description: "A BackupSource, and the database to create. EncryptionKey is the key of the new database.",
 			Definition: `{DatabaseName: string, ReplicationFactor?: int | null, SkipIndexes?: bool | null, Encrypted?: bool | null, EncryptionKey?: string | null, DisableOngoingTasks?: bool | null,
 			` + backupSourceProperties + "}",
 		},
 		{
-			Name: "DocumentsRestoreRequest", Description: "A BackupSource, either Ids or Collection, and the database Into. A preview needs no Into. With OnlyMissing, documents that exist stay as they are.",
-			Definition: `{Ids?: string[] | null, Collection?: string | null, Into?: string | null, Preview?: bool | null, OnlyMissing?: bool | null, ` + backupSourceProperties + "}",
+			Name:        "DocumentsRestoreRequest",
+			Description: "A BackupSource, either Ids or Collection, and the database Into. A preview needs no Into. With OnlyMissing, documents that exist stay as they are.",
+			Definition: `{Ids?: string[] | null, Collection?: string | null, Into?: string | null, Preview?: bool | null, OnlyMissing?: bool | null, ` +
+				backupSourceProperties + "}",
 		},
 		{
-			Name: "DocumentsPreview", Description: "Documents as the backup has them, and as they are now. Total is how many the backup has; of a collection, the first 25 are shown.",
+			Name:        "DocumentsPreview",
+			Description: "Documents as the backup has them, and as they are now. Total is how many the backup has; of a collection, the first 25 are shown.",
 			Definition: `{SourceDatabase: string, Kind: 'Snapshot' | 'Logical', Timeline: string, Transaction: int, Time: time, Notes: string[], Total: int,
 			Documents: {Id: string, Backup: object | null, Current: object | null, BackupInConflict?: bool, CurrentInConflict?: bool}[]}`,
 		},
@@ -124,7 +137,10 @@ func RestoreTypes() []openapi.Type {
 			TaskId: int, Bytes: int, Problem?: string}[], Timelines: {Id: string, NodeTag: string, Parent: {DatabaseId: string, Timeline: string, Transaction: int} | null}[]}[],
 			List: {DateTime: time, Location: string, FileName: string, DatabaseName: string, NodeTag: string, IsSnapshotRestore: bool, IsIncremental: bool, IsEncrypted: bool, FilesToRestore: int}[]}`,
 		},
-		{Name: "TransactionSpan", Definition: `{Timeline: string, From: {Transaction: int, Time: time}, To: {Transaction: int, Time: time}, Open?: bool}`},
+		{
+			Name:       "TransactionSpan",
+			Definition: `{Timeline: string, From: {Transaction: int, Time: time}, To: {Transaction: int, Time: time}, Open?: bool}`,
+		},
 		{
 			Name: "RestoredFrom", Description: "The restore point from which a database was restored.",
 			Definition: `{Database: string, DatabaseId: string, Timeline: string, Transaction: int, Time: time, RestoredAt: time, TasksOff: bool}`,
@@ -139,7 +155,8 @@ func SubscriptionTypes() []openapi.Type {
 		Deletes: bool, Delayed: bool, OrderBy: string | null, Retries: int, VisibilityTimeout: span | null, RetryAfter: span | null, RetryAfterMax: span | null, Webhook: Webhook | null`
 	return []openapi.Type{
 		{
-			Name: "SubscriptionDefinition", Description: "In an update, `Id` or `Name` selects the subscription, and what is missing or null stays. `ChangeVector` is where it starts.",
+			Name:        "SubscriptionDefinition",
+			Description: "In an update, `Id` or `Name` selects the subscription, and what is missing or null stays. `ChangeVector` is where it starts.",
 			Definition: `{Name?: string | null, Id?: int | null, CreateNew?: bool | null, Query?: string | null, ChangeVector?: string | null,
 			MentorNode?: string | null, PinToMentorNode?: bool | null, Disabled?: bool | null, Deletes?: bool | null, Delayed?: bool | null, OrderBy?: string | null, Retries?: int | null,
 			VisibilityTimeout?: span | null, RetryAfter?: span | null, RetryAfterMax?: span | null, Webhook?: Webhook | null, ...}`,

@@ -43,14 +43,21 @@ type webhookState struct {
 func newSubscriptionState(r *web.Request, s subscriptions.Subscription) subscriptionState {
 	t, p := s.Status.Task, s.Status.Progress
 	result := subscriptionState{
-		SubscriptionID: s.ID, SubscriptionName: s.Name, Query: s.Query, ChangeVectorForNextBatchStartingPoint: web.NilIfEmpty(s.Status.DisplayPosition()),
-		MentorNode: web.NilIfEmpty(t.Mentor), NodeTag: web.NilIfEmpty(s.Status.Owner.Tag), PinToMentorNode: t.Pinned, Disabled: t.Paused,
+		SubscriptionID: s.ID, SubscriptionName: s.Name, Query: s.Query,
+		ChangeVectorForNextBatchStartingPoint: web.NilIfEmpty(s.Status.DisplayPosition()),
+		MentorNode:                            web.NilIfEmpty(t.Mentor), NodeTag: web.NilIfEmpty(s.Status.Owner.Tag),
+		PinToMentorNode: t.Pinned, Disabled: t.Paused,
 		LastBatchAckTime: clientTime(p.At), LastClientConnectionTime: clientTime(p.ConnectedAt), RaftCommandIndex: s.Etag,
 		Deletes: s.Deletes, Delayed: s.Delayed, OrderBy: web.NilIfEmpty(s.OrderBy), Retries: s.Retries,
-		VisibilityTimeout: clientSpan(s.VisibilityTimeout), RetryAfter: clientSpan(s.RetryAfter), RetryAfterMax: clientSpan(s.RetryAfterMax),
+		VisibilityTimeout: clientSpan(s.VisibilityTimeout), RetryAfter: clientSpan(s.RetryAfter),
+		RetryAfterMax: clientSpan(s.RetryAfterMax),
 	}
 	if w := s.Webhook; w != nil {
-		result.Webhook = &webhookState{URL: w.URL, SecretName: web.NilIfEmpty(w.SecretName), PreviousSecretName: web.NilIfEmpty(w.PreviousSecretName), MaxDocs: w.MaxDocs, Timeout: clientSpan(w.Timeout)}
+		result.Webhook = &webhookState{
+			URL: w.URL, SecretName: web.NilIfEmpty(w.SecretName),
+			PreviousSecretName: web.NilIfEmpty(w.PreviousSecretName), MaxDocs: w.MaxDocs,
+			Timeout: clientSpan(w.Timeout),
+		}
 		if !r.Caller.May(access.AdminDatabase, r.DBName) {
 			result.Webhook.URL = web.OriginOfWebhook(w.URL) + redactedPath
 		}
@@ -172,7 +179,9 @@ func readWebhook(v jsondoc.Value) (*state.Webhook, error) {
 	case props.err != nil || fieldCount == 0:
 		return nil, props.err
 	case strings.HasSuffix(w.URL, redactedPath):
-		return nil, &state.InvalidCommandError{Field: "Webhook.Url", Why: "has *** in the place of its path: only database administrators see and export the whole address"}
+		return nil, &state.InvalidCommandError{
+			Field: "Webhook.Url", Why: "has *** in the place of its path: only database administrators see and export the whole address",
+		}
 	}
 	return &w, nil
 }

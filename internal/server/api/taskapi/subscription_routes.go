@@ -40,7 +40,8 @@ func (h *handler) subscriptionRoutes() []web.Route {
 			Handler: h.getSubscriptions,
 			Summary: "Lists subscriptions, sorted by name.",
 			Query: []openapi.Param{
-				{"start", "int", "how many to skip"}, {"pageSize", "int", "how many to return; all by default"}, name, id, {"running", "bool", "only those that have a worker"},
+				{"start", "int", "how many to skip"}, {"pageSize", "int", "how many to return; all by default"}, name,
+				id, {"running", "bool", "only those that have a worker"},
 			},
 			Responses: []string{"200 {Results: SubscriptionState[]}"},
 		},
@@ -60,17 +61,21 @@ func (h *handler) subscriptionRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/subscriptions/history", Permission: access.ReadDatabase,
-			Handler:   h.getSubscriptionHistory,
-			Summary:   "Returns the lag and the deliveries of a subscription in the last five minutes.",
-			Query:     []openapi.Param{name, id},
-			Responses: []string{"200 {Time: time, Owner: string | null, Results: {Time: time, Delivered: int, Lag: {Documents: int, AtLeast: bool, Seconds: number} | null}[]}"},
+			Handler: h.getSubscriptionHistory,
+			Summary: "Returns the lag and the deliveries of a subscription in the last five minutes.",
+			Query:   []openapi.Param{name, id},
+			Responses: []string{
+				"200 {Time: time, Owner: string | null, Results: {Time: time, Delivered: int, Lag: {Documents: int, AtLeast: bool, Seconds: number} | null}[]}",
+			},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/subscriptions/connection-details", Permission: access.ReadDatabase,
-			Handler:   h.getSubscriptionConnections,
-			Summary:   "Lists the connected workers of a subscription.",
-			Query:     []openapi.Param{name, id},
-			Responses: []string{"200 {Results: {ClientUri: string, WorkerId: string, Strategy: string}[], SubscriptionMode: 'None' | 'Single' | 'Concurrent'}"},
+			Handler: h.getSubscriptionConnections,
+			Summary: "Lists the connected workers of a subscription.",
+			Query:   []openapi.Param{name, id},
+			Responses: []string{
+				"200 {Results: {ClientUri: string, WorkerId: string, Strategy: string}[], SubscriptionMode: 'None' | 'Single' | 'Concurrent'}",
+			},
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/subscriptions/drop", Permission: access.WriteDatabase,
@@ -81,11 +86,13 @@ func (h *handler) subscriptionRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/subscriptions/try", Permission: access.WriteDatabase,
-			Handler:   h.dryRunSubscription,
-			Summary:   "Returns what a query would deliver, without creating a subscription.",
-			Query:     []openapi.Param{{"pageSize", "int", "how many items to return: 10 by default, at most 1,024"}},
-			Bodies:    []string{"{Query: string, ChangeVector?: string | null, Deletes?: bool | null, Ids?: string[] | null, ...}"},
-			Responses: []string{"200 {Results: object[], Includes: object, CounterIncludes?: object, IncludedCounterNames?: object, TimeSeriesIncludes?: object, Scanned: int, Complete: bool}"},
+			Handler: h.dryRunSubscription,
+			Summary: "Returns what a query would deliver, without creating a subscription.",
+			Query:   []openapi.Param{{"pageSize", "int", "how many items to return: 10 by default, at most 1,024"}},
+			Bodies:  []string{"{Query: string, ChangeVector?: string | null, Deletes?: bool | null, Ids?: string[] | null, ...}"},
+			Responses: []string{
+				"200 {Results: object[], Includes: object, CounterIncludes?: object, IncludedCounterNames?: object, TimeSeriesIncludes?: object, Scanned: int, Complete: bool}",
+			},
 		},
 	})
 }
@@ -103,7 +110,9 @@ func (h *handler) workerRoutes() []web.Route {
 		workerID = openapi.Param{"workerId", "string", "the worker's name in the status"}
 	)
 	withRefusals := func(responses ...string) []string { return append(responses, "307 Failure", "409 Failure") }
-	deadLetters := deadLetterHandler{find: h.subscriptionDeadLetters, state: deadLetterStateParam, write: writeSubscriptionDeadLetters, now: h.now}
+	deadLetters := deadLetterHandler{
+		find: h.subscriptionDeadLetters, state: deadLetterStateParam, write: writeSubscriptionDeadLetters, now: h.now,
+	}
 	return web.InGroup("Subscriptions", []web.Route{
 		{
 			Method: "POST", Path: "/databases/{db}/subscriptions/stream", Permission: access.WriteDatabase,
@@ -111,8 +120,14 @@ func (h *handler) workerRoutes() []web.Route {
 			Summary: "Connects a worker, and streams batches to it as lines of JSON.",
 			Query: []openapi.Param{
 				name, maxDocs, workerID,
-				{"strategy", "'OpenIfFree' | 'TakeOver' | 'WaitForFree' | 'Concurrent'", "what to do if another worker is connected; OpenIfFree by default"},
-				{"ack", "'sent' | 'explicit'", "sent (the default) acknowledges a batch once it is written to the connection; explicit waits for the ack route"},
+				{
+					"strategy", "'OpenIfFree' | 'TakeOver' | 'WaitForFree' | 'Concurrent'",
+					"what to do if another worker is connected; OpenIfFree by default",
+				},
+				{
+					"ack", "'sent' | 'explicit'",
+					"sent (the default) acknowledges a batch once it is written to the connection; explicit waits for the ack route",
+				},
 				{"closeWhenNoDocsLeft", "bool", "end the stream when the worker has caught up"},
 			},
 			Responses: withRefusals("200 application/x-ndjson"),
@@ -126,8 +141,9 @@ func (h *handler) workerRoutes() []web.Route {
 				{"ack", "string", "the ID of a batch to acknowledge first; the body may name its failed documents"},
 				{"wait", "string", "how long to wait for documents: seconds, or a time span such as 00:00:30; no wait by default"},
 			},
-			Bodies:    []string{failed},
-			Responses: withRefusals("200 {Batch: string, Items: {Item: object, Try: int, Exception?: string}[], Includes?: object, CounterIncludes?: object, IncludedCounterNames?: object, TimeSeriesIncludes?: object}", "204"),
+			Bodies: []string{failed},
+			Responses: withRefusals("200 {Batch: string, Items: {Item: object, Try: int, Exception?: string}[], Includes?: object, CounterIncludes?: object, IncludedCounterNames?: object, TimeSeriesIncludes?: object}",
+				"204"),
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/subscriptions/ack", Permission: access.WriteDatabase,
@@ -139,16 +155,23 @@ func (h *handler) workerRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/subscriptions/extend", Permission: access.WriteDatabase,
-			Handler:   h.extendBatch,
-			Summary:   "Extends the visibility timeout of a batch.",
-			Query:     []openapi.Param{name, batch, {"by", "string", "how long from now: seconds, or a time span such as 00:00:30; the visibility timeout by default"}},
+			Handler: h.extendBatch,
+			Summary: "Extends the visibility timeout of a batch.",
+			Query: []openapi.Param{
+				name, batch, {
+					"by", "string", "how long from now: seconds, or a time span such as 00:00:30; the visibility timeout by default",
+				},
+			},
 			Responses: withRefusals("204"),
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/subscriptions/dead-letters", Permission: access.ReadDatabase,
 			Handler: deadLetters.list,
 			Summary: "Lists the dead letters of a subscription, or the documents that wait for a retry, newest first.",
-			Query:   []openapi.Param{name, {"state", "'Dead' | 'Retrying'", "Dead by default"}, {"start", "int", "how many to skip"}, {"pageSize", "int", "how many to return, at most 10,000"}},
+			Query: []openapi.Param{
+				name, {"state", "'Dead' | 'Retrying'", "Dead by default"}, {"start", "int", "how many to skip"},
+				{"pageSize", "int", "how many to return, at most 10,000"},
+			},
 			Responses: []string{
 				"200 {TotalResults: int, Results: {Id: string, ChangeVector: string, State: 'Dead' | 'Retrying', Tries: int, Error: string, FailedAt: string | null, NextTry: string | null}[]}",
 			},

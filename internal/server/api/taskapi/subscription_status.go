@@ -63,21 +63,26 @@ func (h *handler) getSubscriptionStatus(r *web.Request) error {
 
 func newSubscriptionStatus(r *web.Request, s *subscriptions.LiveStatus, now time.Time) subscriptionStatus {
 	status := subscriptionStatus{
-		subscriptionState: newSubscriptionState(r, s.Subscription), Owner: web.NilIfEmpty(s.Status.Owner.Tag), OwnerReason: s.Status.Owner.Why, Delivered: s.Status.Progress.Processed,
-		InFlight: s.OwnerStatus.InFlight, Retrying: s.Failures.Retrying, DeadLetters: s.Failures.Dead, Workers: []workerStatus{}, Errors: []subscriptionFailure{},
+		subscriptionState: newSubscriptionState(r, s.Subscription), Owner: web.NilIfEmpty(s.Status.Owner.Tag),
+		OwnerReason: s.Status.Owner.Why, Delivered: s.Status.Progress.Processed,
+		InFlight: s.OwnerStatus.InFlight, Retrying: s.Failures.Retrying, DeadLetters: s.Failures.Dead,
+		Workers: []workerStatus{}, Errors: []subscriptionFailure{},
 	}
 	status.State, status.Reason = summarizeState(s)
 	if lag := s.Status.Lag; lag != nil {
 		status.Lag = lagAt(*lag, now)
 	}
 	for _, w := range s.OwnerStatus.Workers {
-		status.Workers = append(status.Workers, workerStatus{w.ID, w.Strategy, w.Protocol, w.Address, w.ConnectedAt.UTC(), w.InFlight, w.Delivered, w.Waiting})
+		status.Workers = append(status.Workers, workerStatus{
+			w.ID, w.Strategy, w.Protocol, w.Address, w.ConnectedAt.UTC(), w.InFlight, w.Delivered, w.Waiting,
+		})
 	}
 	for _, e := range s.OwnerStatus.Errors {
 		status.Errors = append(status.Errors, subscriptionFailure{e.At.UTC(), e.Node, e.ID, e.Message})
 	}
 	// Include the saved error, which outlives the node that reported it.
-	if last := s.Status.Progress.LastError; last.Message != "" && !slices.ContainsFunc(status.Errors, func(e subscriptionFailure) bool { return e.Message == last.Message }) {
+	if last := s.Status.Progress.LastError; last.Message != "" &&
+		!slices.ContainsFunc(status.Errors, func(e subscriptionFailure) bool { return e.Message == last.Message }) {
 		status.Errors = append(status.Errors, subscriptionFailure{At: last.At, Node: last.Node, Message: last.Message})
 		slices.SortStableFunc(status.Errors, func(a, b subscriptionFailure) int { return b.At.Compare(a.At) })
 	}

@@ -45,7 +45,8 @@ func TestSubscriptions_AreCreatedListedAndDeleted(t *testing.T) {
 	wantRejected(fmt.Sprintf(`{"Name":%q,"Query":"from Users"}`, strings.ToUpper(name)), "SubscriptionException", "already exists")
 	got := subscriptionState(n, strings.ToLower(name))
 	for property, want := range map[string]any{
-		"SubscriptionName": name, "SubscriptionId": id, "Query": "from  Orders\r\nwhere Total > 1", "ChangeVectorForNextBatchStartingPoint": nil, "NodeTag": "A", "Disabled": false,
+		"SubscriptionName": name, "SubscriptionId": id, "Query": "from  Orders\r\nwhere Total > 1",
+		"ChangeVectorForNextBatchStartingPoint": nil, "NodeTag": "A", "Disabled": false,
 		"LastBatchAckTime": nil, "Retries": 3.0, "VisibilityTimeout": "00:00:00.1000000", "RetryAfter": nil, "RetryAfterMax": "1.02:03:04", "Webhook": nil,
 	} {
 		got.WantField(t, want, property)
@@ -88,7 +89,9 @@ func TestSubscriptions_AreUpdated(t *testing.T) {
 
 	update(http.StatusOK, `{"Id":%v,"Name":"b","Retries":2,"MentorNode":"a","PinToMentorNode":true}`, id).WantField(t, "b", "Name")
 	got := subscriptionState(n, "b")
-	for property, want := range map[string]any{"SubscriptionId": id, "Query": "from Orders", "Deletes": true, "Retries": 2.0, "MentorNode": "A", "PinToMentorNode": true} {
+	for property, want := range map[string]any{
+		"SubscriptionId": id, "Query": "from Orders", "Deletes": true, "Retries": 2.0, "MentorNode": "A", "PinToMentorNode": true,
+	} {
 		got.WantField(t, want, property)
 	}
 	wantLag("b", 1)

@@ -41,8 +41,11 @@ type taskLag struct {
 func (h *handler) taskMetrics(d *state.Database, s job.TaskStatus) taskMetrics {
 	t, p := s.Task, s.Progress
 	m := taskMetrics{
-		Database: d.Name, Name: t.Name, Kind: t.Kind, Key: t.Key(), State: s.State, Owner: web.NilIfEmpty(s.Owner.Tag), Why: s.Owner.Why, Holder: web.NilIfEmpty(t.Holder), Term: t.Term,
-		PreferredNode: web.NilIfEmpty(t.Mentor), Pinned: t.Pinned, Paused: t.Paused, Position: web.NilIfEmpty(s.DisplayPosition()), Seekable: s.Seekable, Processed: p.Processed, LastProgress: web.NilIfZero(p.At),
+		Database: d.Name, Name: t.Name, Kind: t.Kind, Key: t.Key(), State: s.State, Owner: web.NilIfEmpty(s.Owner.Tag),
+		Why: s.Owner.Why, Holder: web.NilIfEmpty(t.Holder), Term: t.Term,
+		PreferredNode: web.NilIfEmpty(t.Mentor), Pinned: t.Pinned, Paused: t.Paused,
+		Position: web.NilIfEmpty(s.DisplayPosition()), Seekable: s.Seekable, Processed: p.Processed,
+		LastProgress: web.NilIfZero(p.At),
 	}
 	if s.Lag != nil {
 		m.Lag = &taskLag{Items: s.Lag.Items, More: s.Lag.More, Since: web.NilIfZero(s.Lag.Since)}

@@ -34,7 +34,8 @@ func TestTasks_AreListedAndChanged(t *testing.T) {
 	post(http.StatusOK, "restart?name=ConflictResolution&from=A:7").WantField(t, "A:7", "Task", "Position")
 
 	for _, path := range []string{
-		"pause", "assign?name=Expiration&node=B", "assign?name=Expiration&pin=true", "restart?name=Expiration&from=A:7", "restart?name=ConflictResolution&from=yesterday",
+		"pause", "assign?name=Expiration&node=B", "assign?name=Expiration&pin=true", "restart?name=Expiration&from=A:7",
+		"restart?name=ConflictResolution&from=yesterday",
 	} {
 		post(http.StatusBadRequest, path)
 	}

@@ -41,7 +41,9 @@ func (h *handler) getExport(r *web.Request) error {
 
 // readableRecordParts are the parts of a database record that other routes show to every reader.
 // Only administrators can export the remaining parts, such as connection strings.
-var readableRecordParts = []string{"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", "Analyzers", "Sorters"}
+var readableRecordParts = []string{
+	"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", "Analyzers", "Sorters",
+}
 
 // export streams the database as a file in the response.
 func (h *handler) export(r *web.Request, options []byte) (err error) {
@@ -200,7 +202,10 @@ func (f *formFile) Read(p []byte) (n int, err error) {
 	}
 	f.err = io.EOF
 	if part, err := f.form.NextRawPart(); err == nil {
-		f.err = &web.FormError{Reason: fmt.Sprintf("part %q comes after the file: send importOptions first, and each file in its own request", part.FormName())}
+		f.err = &web.FormError{
+			Reason: fmt.Sprintf("part %q comes after the file: send importOptions first, and each file in its own request",
+				part.FormName()),
+		}
 	}
 	return n, f.err
 }
@@ -279,7 +284,9 @@ func readCompression(r *web.Request, fallback dump.Compression) (dump.Compressio
 
 // runTransfer runs work as an operation and waits for it. It uses the operation ID that the client
 // has reserved, or reserves one itself. The operation is canceled if the client disconnects.
-func (h *handler) runTransfer(r *web.Request, kind string, work func(context.Context, func(transfer.Report)) (transfer.Report, error)) (result any, err error) {
+func (h *handler) runTransfer(
+	r *web.Request, kind string, work func(context.Context, func(transfer.Report)) (transfer.Report, error),
+) (result any, err error) {
 	operations, spec := h.server.Operations(), r.OperationSpec(kind, r.DB.Name())
 	id, err := r.Int64Param("operationId")
 	if err != nil {

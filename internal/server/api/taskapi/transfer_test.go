@@ -133,18 +133,22 @@ func fillDatabase(n *apitest.Node) {
 	n.Want(http.StatusCreated, "PUT", db+"/attachments?id=plain/1&name=empty", "")
 	n.Want(http.StatusCreated, "PUT", db+"/attachments?id=users/4&name=only.txt", "of a document in conflict")
 	n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("users/4", `{"Type":"Increment","CounterName":"Likes","Delta":3}`))
-	n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("users/2", `{"Type":"Increment","CounterName":"Likes","Delta":3},{"Type":"Put","CounterName":"b","Delta":-9223372036854775808}`))
+	n.Want(http.StatusOK, "POST", apitest.CountersPath,
+		apitest.CounterOps("users/2", `{"Type":"Increment","CounterName":"Likes","Delta":3},{"Type":"Put","CounterName":"b","Delta":-9223372036854775808}`))
 	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/2", `{"Name":"HR","Appends":[
 		{"Timestamp":"2024-01-01T00:02:00.0000000Z","Values":[3,null]},{"Timestamp":"2024-01-01T00:00:00.0000000Z","Values":[1.1,-0.0],"Tag":"watches/1"}]}`)
-	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=plain/1", `{"Name":"INC:Views","Increments":[{"Timestamp":"2024-01-01T00:02:00.0000000Z","Values":[3]}]}`)
-	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/4", `{"Name":"HR","Appends":[{"Timestamp":"2024-01-01T00:02:00.0000000Z","Values":[3]}]}`)
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=plain/1",
+		`{"Name":"INC:Views","Increments":[{"Timestamp":"2024-01-01T00:02:00.0000000Z","Values":[3]}]}`)
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/4",
+		`{"Name":"HR","Appends":[{"Timestamp":"2024-01-01T00:02:00.0000000Z","Values":[3]}]}`)
 	n.AddVersion(n.T, "users/4", `{"Name":"Lee","@metadata":{"@collection":"Users"}}`)
 	put("users/5", `{"Name":"Max","@metadata":{"@collection":"Users"}}`)
 	n.AddVersion(n.T, "users/5", "")
 	n.Want(http.StatusOK, "POST", db+"/identity/seed?name=users&value=7", "")
 	n.Want(http.StatusOK, "PUT", db+"/cmpxchg?key=emails/ada&index=0", `{"Object":{"id":"users/1"},"@metadata":{"own":1}}`)
 	n.Want(http.StatusOK, "PUT", db+"/cmpxchg?key=n&index=0", `{"Object":null}`)
-	n.Want(http.StatusCreated, "PUT", db+"/admin/analyzers", `{"Analyzers":[{"Name":"Spaces","Code":"{\"Tokenizer\":\"Whitespace\"}"},{"Name":"unused","Code":"{\"Tokenizer\":\"Keyword\"}"}]}`)
+	n.Want(http.StatusCreated, "PUT", db+"/admin/analyzers",
+		`{"Analyzers":[{"Name":"Spaces","Code":"{\"Tokenizer\":\"Whitespace\"}"},{"Name":"unused","Code":"{\"Tokenizer\":\"Keyword\"}"}]}`)
 	n.Want(http.StatusCreated, "PUT", db+"/admin/sorters", apitest.SizesSorter)
 	n.Want(http.StatusCreated, "PUT", db+"/admin/indexes", `{"Indexes":[
 		{"Name":"Users/ByName","Maps":["from u in docs.Users select new { u.Name }"],"Fields":{"Name":{"Indexing":"Search","Analyzer":"Spaces"}},"Priority":"High"},
@@ -300,13 +304,15 @@ func TestTransfer_RejectsInvalidInput(t *testing.T) {
 	f(400, `column \"@id\": is listed twice (rename or skip column #2)"`, "import", "@id,@id\n1,2\n")
 	f(400, "idPrefix", "import?idPrefix=users", "{}")
 	f(400, "no part with a file", "import", "--x--\r\n", "Content-Type", "multipart/form-data; boundary=x")
-	f(400, `part \"importOptions\" comes after the file`, "import", "--x\r\nContent-Disposition: form-data; name=file\r\n\r\n{\"@metadata\":{\"@id\":\"late\"}}\r\n"+
-		"--x\r\nContent-Disposition: form-data; name=importOptions\r\n\r\n{}\r\n--x--\r\n", "Content-Type", "multipart/form-data; boundary=x")
+	f(400, `part \"importOptions\" comes after the file`, "import",
+		"--x\r\nContent-Disposition: form-data; name=file\r\n\r\n{\"@metadata\":{\"@id\":\"late\"}}\r\n"+
+			"--x\r\nContent-Disposition: form-data; name=importOptions\r\n\r\n{}\r\n--x--\r\n", "Content-Type", "multipart/form-data; boundary=x")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=late", "")
 	f(400, "line 1", "import", `{"BuildVersion":1,"Docs":[{"n":1}]}`)
 	f(400, "not a 64-bit integer", "import", `{"BuildVersion":1,"CounterGroups":[{"Id":"a","Counters":{"x":1.5}}]}`)
 	f(400, "does not exist", "import", `{"BuildVersion":1,"CounterGroups":[{"Id":"missing","Counters":{"x":1}}]}`)
-	f(200, `"ErroredCount":2`, "import?maxErrors=2", `{"BuildVersion":1,"TimeSeries":[{"Id":"missing","Name":"x","Entries":[]},{"Id":"a","Name":"","Entries":[[1]]}]}`)
+	f(200, `"ErroredCount":2`, "import?maxErrors=2",
+		`{"BuildVersion":1,"TimeSeries":[{"Id":"missing","Name":"x","Entries":[]},{"Id":"a","Name":"","Entries":[[1]]}]}`)
 	f(200, `this version does not support them`, "import", `{"BuildVersion":1,"ReplicationHubCertificates":[{"Name":"x"}],"Later":[]}`)
 	f(200, `index \"x\" was skipped: map 1 of 1`, "import", `{"BuildVersion":1,"Indexes":[{"Name":"x","Maps":["from"]}],"Docs":[]}`)
 	f(200, `index \"x\" was skipped: cannot create index \"x\": it has no map`, "import", `{"BuildVersion":1,"Indexes":[{"Name":"x"}]}`)
@@ -338,8 +344,10 @@ func TestTransfer_ImportsAnalyzersAndSorters(t *testing.T) {
 		}
 	}
 	// Only the requested parts of the record are imported.
-	n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/import?operateOnTypes=DatabaseRecord", "--x\r\nContent-Disposition: form-data; name=importOptions\r\n\r\n"+
-		`{"OperateOnDatabaseRecordType":["Sorters"]}`+"\r\n--x\r\nContent-Disposition: form-data; name=file\r\n\r\n"+file+"\r\n--x--\r\n", "Content-Type", "multipart/form-data; boundary=x")
+	n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/import?operateOnTypes=DatabaseRecord",
+		"--x\r\nContent-Disposition: form-data; name=importOptions\r\n\r\n"+
+			`{"OperateOnDatabaseRecordType":["Sorters"]}`+"\r\n--x\r\nContent-Disposition: form-data; name=file\r\n\r\n"+file+"\r\n--x--\r\n",
+		"Content-Type", "multipart/form-data; boundary=x")
 	wantNames("Analyzers")
 	wantNames("Sorters", "Size")
 
@@ -349,12 +357,16 @@ func TestTransfer_ImportsAnalyzersAndSorters(t *testing.T) {
 	wantNames("Sorters", "Size")
 	done.WantField(t, 1.0, "Items", "Indexes", "WrittenCount")
 	done.WantField(t, 1.0, "Items", "Indexes", "SkippedCount")
-	for i, part := range []string{`left out: analyzer "Own"`, `left out: sorter "Mine": sorters in C# are not supported`, "record were left out: LockMode, SqlConnectionStrings", `index "J" was skipped: `} {
+	for i, part := range []string{
+		`left out: analyzer "Own"`, `left out: sorter "Mine": sorters in C# are not supported`,
+		"record were left out: LockMode, SqlConnectionStrings", `index "J" was skipped: `,
+	} {
 		if note, _ := done.Get(t, "Notes", i).(string); !strings.Contains(note, part) {
 			t.Errorf("note %d is %q, want %q in it", i, note, part)
 		}
 	}
-	n.Want(http.StatusBadRequest, "POST", "/databases/db1/smuggler/import", `{"BuildVersion":1,"DatabaseRecord":{"Sorters":[1]}}`).WantError(t, "BadRequestException", "Sorters of the database record are no object")
+	n.Want(http.StatusBadRequest, "POST", "/databases/db1/smuggler/import", `{"BuildVersion":1,"DatabaseRecord":{"Sorters":[1]}}`).WantError(t,
+		"BadRequestException", "Sorters of the database record are no object")
 
 	bare := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", `{"RemoveAnalyzers":true,"OperateOnTypes":"Indexes"}`)
 	if !strings.Contains(bare.Body, `"Name":"I"`) || strings.Contains(bare.Body, "Analyzer") {
@@ -390,7 +402,8 @@ func TestTransfer_SkipsAttachmentsWithoutContent(t *testing.T) {
 	n := apitest.Start(t)
 	const hash = "LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ="
 	file := `{"BuildVersion":54117,"Docs":[
-{"n":1,"@metadata":{"@attachments":[{"Name":"x","Hash":"` + hash + `","ContentType":"","Size":5}],"@counters":["c"],"@id":"a","@last-modified":"2001-09-09T01:46:40.0000000Z"}}
+{"n":1,"@metadata":{"@attachments":[{"Name":"x","Hash":"` + hash +
+		`","ContentType":"","Size":5}],"@counters":["c"],"@id":"a","@last-modified":"2001-09-09T01:46:40.0000000Z"}}
 ]}`
 	a := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/import", file)
 	if note, _ := a.Get(t, "Notes", 0).(string); !strings.Contains(note, `attachment "x" was skipped`) {
@@ -436,5 +449,6 @@ func TestTransfer_IncludesDeletedRanges(t *testing.T) {
 	}
 	createDatabase(n, "db3") // a database with nothing to delete
 	n.Want(http.StatusOK, "POST", "/databases/db3/smuggler/import?"+kinds, file).WantField(t, 0.0, "ProblemCount")
-	n.Want(http.StatusBadRequest, "POST", "/databases/db3/smuggler/import?"+kinds, `{"BuildVersion":1,"TimeSeriesDeletedRanges":[{"Id":"a","Name":"x"}]}`).WantError(t, "BadRequestException", "From and To")
+	n.Want(http.StatusBadRequest, "POST", "/databases/db3/smuggler/import?"+kinds,
+		`{"BuildVersion":1,"TimeSeriesDeletedRanges":[{"Id":"a","Name":"x"}]}`).WantError(t, "BadRequestException", "From and To")
 }

@@ -33,7 +33,9 @@ func (h *handler) streamSubscription(r *web.Request) error {
 		if err != nil {
 			return err
 		}
-		s := workerStream{r: r, worker: w, explicitAck: explicit, control: http.NewResponseController(r.Writer), writeLock: make(chan struct{}, 1)}
+		s := workerStream{
+			r: r, worker: w, explicitAck: explicit, control: http.NewResponseController(r.Writer), writeLock: make(chan struct{}, 1),
+		}
 		s.conn, _ = ctx.Value(web.ConnKey{}).(net.Conn)
 		h.writeCloseLine(r, h.redirectToOwner(r, s.run(ctx)))
 		return nil
@@ -240,7 +242,8 @@ func (h *handler) writeCloseLine(r *web.Request, reason error) {
 		r.Quote(redirect.nodeURL)
 	}
 	r.Str(`,"CanReconnect":`)
-	r.Bool(!web.IsError[*subscription.MissingError](reason) && !web.IsError[*subscription.InUseError](reason) && !web.IsError[*subscription.InvalidError](reason) && (!isClosed || closed.CanReconnect))
+	r.Bool(!web.IsError[*subscription.MissingError](reason) && !web.IsError[*subscription.InUseError](reason) &&
+		!web.IsError[*subscription.InvalidError](reason) && (!isClosed || closed.CanReconnect))
 	if isClosed && closed.NoDocsLeft {
 		r.Str(`,"NoDocsLeft":true`)
 	}

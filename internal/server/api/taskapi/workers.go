@@ -162,13 +162,17 @@ func (h *handler) redirectToOwner(r *web.Request, err error) error {
 func workerOptions(r *web.Request) (o subscription.WorkerOptions, err error) {
 	o = subscription.WorkerOptions{ID: r.Params.Get("workerId"), Protocol: "HTTP", Address: r.HTTP.RemoteAddr}
 	strategy := r.Params.Get("strategy")
-	for _, known := range []subscription.Strategy{subscription.OpenIfFree, subscription.TakeOver, subscription.WaitForFree, subscription.Concurrent} {
+	for _, known := range []subscription.Strategy{
+		subscription.OpenIfFree, subscription.TakeOver, subscription.WaitForFree, subscription.Concurrent,
+	} {
 		if strings.EqualFold(strategy, string(known)) {
 			o.Strategy = known
 		}
 	}
 	if strategy != "" && o.Strategy == "" {
-		return o, &web.InvalidError{What: "parameter strategy", Value: web.Truncate(strategy), Want: "OpenIfFree, TakeOver, WaitForFree or Concurrent"}
+		return o, &web.InvalidError{
+			What: "parameter strategy", Value: web.Truncate(strategy), Want: "OpenIfFree, TakeOver, WaitForFree or Concurrent",
+		}
 	}
 	if o.MaxDocs, err = r.IntParam("maxDocs", 0); err != nil {
 		return o, err
@@ -232,7 +236,9 @@ func readFailures(r *web.Request) (failed []subscription.Failure, err error) {
 		}
 		for name, list := range body.Fields() {
 			if name != "Failed" {
-				return &web.InvalidError{What: "a property of the request body", Value: web.Truncate(name), Want: "Failed, or an empty body"}
+				return &web.InvalidError{
+					What: "a property of the request body", Value: web.Truncate(name), Want: "Failed, or an empty body",
+				}
 			}
 			if list.Kind() != jsondoc.Array && !list.IsNull() {
 				return web.FieldError(name, list, "an array of failed documents")
@@ -252,7 +258,9 @@ func readFailures(r *web.Request) (failed []subscription.Failure, err error) {
 
 func readFailure(item jsondoc.Value) (f subscription.Failure, err error) {
 	if item.Kind() != jsondoc.Object {
-		return f, &web.InvalidError{What: "it", JSON: web.Truncate(string(item.Raw())), Want: `an object such as {"Id":"orders/1","Error":"out of stock"}`}
+		return f, &web.InvalidError{
+			What: "it", JSON: web.Truncate(string(item.Raw())), Want: `an object such as {"Id":"orders/1","Error":"out of stock"}`,
+		}
 	}
 	if f.ID, err = web.StringField(item, "Id"); err != nil {
 		return f, err

@@ -25,7 +25,9 @@ const auditedBodyBytesMax = 4 << 20
 
 // AuditEntry returns an audit entry with the caller, the route and the target of r.
 func (r *Request) AuditEntry() audit.Entry {
-	e := audit.Entry{Caller: r.Caller.Name, Credential: r.Caller.ID, Via: string(r.Caller.Via), From: r.ClientIP(), Action: r.Method + " " + r.Path}
+	e := audit.Entry{
+		Caller: r.Caller.Name, Credential: r.Caller.ID, Via: string(r.Caller.Via), From: r.ClientIP(), Action: r.Method + " " + r.Path,
+	}
 	if r.Route != nil {
 		e.Action = r.Route.Method + " " + r.Route.Path
 	}
@@ -55,7 +57,8 @@ func (r *Request) AuditEntry() audit.Entry {
 // isTaskRoute reports whether the IDs in the parameters of a route identify tasks or subscriptions,
 // rather than documents.
 func isTaskRoute(path string) bool {
-	return strings.HasPrefix(path, "/databases/{db}/admin/tasks") || path == "/databases/{db}/subscriptions" || path == "/databases/{db}/subscriptions/drop"
+	return strings.HasPrefix(path, "/databases/{db}/admin/tasks") || path == "/databases/{db}/subscriptions" ||
+		path == "/databases/{db}/subscriptions/drop"
 }
 
 // AuditBody adds the names in the body of an audited request to the target of its entry. A field

@@ -134,5 +134,6 @@ type BodyMemoryError struct{ capacity int64 }
 func (e *BodyMemoryError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *BodyMemoryError) Error() string {
-	return fmt.Sprintf("the request bodies that are being received take %d bytes of memory, which is the limit: try again later, or send less at a time", e.capacity)
+	return fmt.Sprintf("the request bodies that are being received take %d bytes of memory, which is the limit: try again later, or send less at a time",
+		e.capacity)
 }

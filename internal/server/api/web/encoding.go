@@ -54,7 +54,9 @@ func (r *Request) encodings() (list []string, err error) {
 			switch name = strings.ToLower(strings.TrimSpace(name)); {
 			case name == "" || name == "identity":
 			case decompressors[name] == nil:
-				return nil, &UnsupportedError{What: "a request body in encoding " + name, Hint: "use gzip, deflate or zstd, or send it without Content-Encoding"}
+				return nil, &UnsupportedError{
+					What: "a request body in encoding " + name, Hint: "use gzip, deflate or zstd, or send it without Content-Encoding",
+				}
 			default:
 				list = append(list, name)
 			}

@@ -97,7 +97,8 @@ type slowReaderError struct{ waited time.Duration }
 func (e *slowReaderError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *slowReaderError) Error() string {
-	return fmt.Sprintf("the client took %v to read part of the response, and others needed the memory that it kept", e.waited.Round(time.Second))
+	return fmt.Sprintf("the client took %v to read part of the response, and others needed the memory that it kept",
+		e.waited.Round(time.Second))
 }
 
 // MissingFeatureError reports a request for a feature that this version does not have.
@@ -115,5 +116,6 @@ type SnapshotRouteError struct{ Method, Path string }
 func (e *SnapshotRouteError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *SnapshotRouteError) Error() string {
-	return fmt.Sprintf("%s %s cannot read from a snapshot: omit the header %s, or write through bulk_docs with a ReadSet", e.Method, e.Path, SnapshotHeader)
+	return fmt.Sprintf("%s %s cannot read from a snapshot: omit the header %s, or write through bulk_docs with a ReadSet",
+		e.Method, e.Path, SnapshotHeader)
 }

@@ -20,7 +20,9 @@ import (
 //
 // The handler returns the result of ServeWebSocket. An error before the upgrade gets the usual
 // error response; after it, the connection is closed.
-func (env *Env) ServeWebSocket(r *Request, read func(context.Context, *websocket.Conn) error, write func(context.Context, *websocket.Conn)) error {
+func (env *Env) ServeWebSocket(
+	r *Request, read func(context.Context, *websocket.Conn) error, write func(context.Context, *websocket.Conn),
+) error {
 	if err := CheckSocketRequest(r); err != nil {
 		return err
 	}

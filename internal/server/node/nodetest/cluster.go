@@ -65,7 +65,8 @@ func (n *Node) Await(what string, cond func() bool) {
 		select {
 		case <-changed:
 		case <-limit:
-			n.tb.Fatalf("timed out waiting until %s:\n%+v\n%+v\n%s", what, n.Server.Cluster().State().Nodes, n.Server.Security().Nodes(), n.Log.Await(n.tb, ""))
+			n.tb.Fatalf("timed out waiting until %s:\n%+v\n%+v\n%s", what, n.Server.Cluster().State().Nodes,
+				n.Server.Security().Nodes(), n.Log.Await(n.tb, ""))
 		}
 	}
 }

@@ -52,7 +52,8 @@ func TryStart(tb testing.TB, dir string, change func(*node.Options), settings ..
 	must(tb, err)
 	n := &Node{URL: "https://" + l.Addr().String(), Dir: dir, Log: &Log{changed: make(chan struct{})}, tb: tb}
 	o := node.Options{
-		Config: cfg, Logger: slog.New(slog.NewTextHandler(n.Log, nil)), Version: "test", URL: n.URL, Hosts: []string{"127.0.0.1"}, Listeners: []net.Listener{l},
+		Config: cfg, Logger: slog.New(slog.NewTextHandler(n.Log, nil)), Version: "test", URL: n.URL,
+		Hosts: []string{"127.0.0.1"}, Listeners: []net.Listener{l},
 		ListenNodes: func(string) (net.Listener, string, error) {
 			l, err := new(net.ListenConfig).Listen(tb.Context(), "tcp", "127.0.0.1:0")
 			must(tb, err)

@@ -38,7 +38,8 @@ func TestFormat_AgreesWithTheDocument(t *testing.T) {
 		t.Errorf("code (-) and document (+) differ:\n%s", diff)
 	}
 	for _, phrase := range []string{
-		fmt.Sprintf("kind: 0x%X", kindPlain), fmt.Sprintf("kind: 0x%X", kindCompressed), fmt.Sprintf("kind: 0x%X", kindFast), fmt.Sprintf("magic: %q", copiesMagic),
+		fmt.Sprintf("kind: 0x%X", kindPlain), fmt.Sprintf("kind: 0x%X", kindCompressed),
+		fmt.Sprintf("kind: 0x%X", kindFast), fmt.Sprintf("magic: %q", copiesMagic),
 		fmt.Sprintf("version: %d", recordVersion), fmt.Sprintf("version: %d", copiesVersion), fmt.Sprintf("%d = the body is encrypted", flagSealed),
 		fmt.Sprintf("bytes 0 to %d", copiesAssociatedBytes-1), CopyNames()[0], CopyNames()[1],
 		fmt.Sprintf("at most %d |", NameBytesMax), "at most " + thousands(DictionaryBytesMax), "1 to " + thousands(RawBytesMax),

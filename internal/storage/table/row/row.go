@@ -124,7 +124,8 @@ func (r *Row) Parse(src []byte) (reason string) {
 // row is truncated or fails its checksum. Nothing is verified. ok is false if there is no such
 // field, or if src ends before the field does.
 func PeekField(src []byte, i int) (field []byte, ok bool) {
-	if len(src) < HeaderBytes || binary.LittleEndian.Uint32(src[offMagic:]) != magic || i >= int(src[offFields]) || src[offFields] > FieldsMax {
+	if len(src) < HeaderBytes || binary.LittleEndian.Uint32(src[offMagic:]) != magic || i >= int(src[offFields]) ||
+		src[offFields] > FieldsMax {
 		return nil, false
 	}
 	start, length, off := uint64(0), uint64(0), HeaderBytes

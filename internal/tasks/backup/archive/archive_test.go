@@ -89,7 +89,10 @@ func newSample(t testing.TB, p Packing) *sample {
 	s.timeline = Timeline{Owner: shop, Database: "Shop / 🛒", Node: "A", Encrypted: p.Key != nil}
 	s.timeline.Start(noon, nil)
 	ok(t, s.timeline.Put(t.Context(), s, p.Key, time.Time{}))
-	s.full = Manifest{Kind: Snapshot, Owner: shop, Database: s.timeline.Database, Node: "A", Timeline: s.timeline.Name(), Time: noon, Encrypted: p.Key != nil, Continuous: true}
+	s.full = Manifest{
+		Kind: Snapshot, Owner: shop, Database: s.timeline.Database, Node: "A", Timeline: s.timeline.Name(), Time: noon,
+		Encrypted: p.Key != nil, Continuous: true,
+	}
 	s.incremental, s.logical = s.full, s.full
 	s.full.StartChain(noon, nil)
 	s.full.Documents, s.full.Indexes = s.environment(t, &s.full, "", 0, 3), []Environment{*s.environment(t, &s.full, "orders.1f", 0, 1)}
@@ -138,7 +141,10 @@ func (s *sample) environment(t testing.TB, m *Manifest, name string, since, star
 	tail, b := packLog(s.packing, start+1, start+2)
 	tail.Name = m.TailName(tail)
 	ok(t, PutBytes(t.Context(), s, tail.Object, b, time.Time{}))
-	return &Environment{Name: name, Header: []byte("header"), Since: since, Start: record(start).LogPoint, End: record(start + 2).LogPoint, Parts: []Part{part}, Tail: []LogFile{tail}}
+	return &Environment{
+		Name: name, Header: []byte("header"), Since: since, Start: record(start).LogPoint,
+		End: record(start + 2).LogPoint, Parts: []Part{part}, Tail: []LogFile{tail},
+	}
 }
 
 func TestPart_RoundTrip(t *testing.T) {
@@ -433,7 +439,8 @@ func TestID_NeverCollidesAndSortsAfterItsParent(t *testing.T) {
 		parent.StartChain(noon, random)
 		child := parent
 		child.Follow(&parent, noon.Add(-time.Duration(i)*time.Hour), random)
-		if seen[parent.Folder] || child.FileName() <= parent.FileName() || !isSafeElement(parent.Folder) || !parent.ID.Time().Equal(noon) || path.Ext(child.FileName()) != ".ravendb-incremental-backup" {
+		if seen[parent.Folder] || child.FileName() <= parent.FileName() || !isSafeElement(parent.Folder) ||
+			!parent.ID.Time().Equal(noon) || path.Ext(child.FileName()) != ".ravendb-incremental-backup" {
 			t.Fatalf("%s, then %s", parent.ExportName(), child.ExportName())
 		}
 		seen[parent.Folder] = true

@@ -54,7 +54,8 @@ func encodeDocument(name string, v any, key *Key) (Object, []byte, error) {
 }
 
 func decodeDocument(name string, b []byte, key *Key, v any) (encrypted bool, err error) {
-	if len(b) < documentHashed || !bytes.HasPrefix(b, []byte(documentStart)) || string(b[len(documentStart):documentHashed]) != documentSum(name, b[documentHashed:]) {
+	if len(b) < documentHashed || !bytes.HasPrefix(b, []byte(documentStart)) ||
+		string(b[len(documentStart):documentHashed]) != documentSum(name, b[documentHashed:]) {
 		if !bytes.HasSuffix(b, []byte("}\n")) && bytes.HasPrefix([]byte(documentStart), b[:min(len(b), len(documentStart))]) {
 			return false, &DamagedError{Name: name, Damage: Shortened, Detail: "its end is missing"}
 		}

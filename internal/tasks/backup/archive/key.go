@@ -79,7 +79,8 @@ func (k *Key) Wrap(databaseKey *[KeyBytes]byte) []byte {
 // Unwrap decrypts the result of Wrap into databaseKey. The caller clears databaseKey after use.
 func (k *Key) Unwrap(databaseKey *[KeyBytes]byte, wrapped []byte) error {
 	const n = crypt.WrapNonceBytes
-	if k == nil || len(wrapped) != n+crypt.WrappedBytes || !crypt.Unwrap(databaseKey, &k.root, (*[n]byte)(wrapped), wrapped[n:], []byte(wrapInfo)) {
+	if k == nil || len(wrapped) != n+crypt.WrappedBytes ||
+		!crypt.Unwrap(databaseKey, &k.root, (*[n]byte)(wrapped), wrapped[n:], []byte(wrapInfo)) {
 		return fault.Errorf(fault.Invalid,
 			"the backup does not contain the database's key, or the backup's key does not open it")
 	}

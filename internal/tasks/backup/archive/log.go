@@ -228,7 +228,9 @@ func (l Log) each(ctx context.Context, t objstore.Target, key *Key, yield func(s
 		}
 	}
 	if at.Tx < l.UpTo {
-		return &DamagedError{Name: name, Damage: Shortened, Detail: fmt.Sprintf("the log ends with transaction %d, before %d", at.Tx, l.UpTo)}
+		return &DamagedError{
+			Name: name, Damage: Shortened, Detail: fmt.Sprintf("the log ends with transaction %d, before %d", at.Tx, l.UpTo),
+		}
 	}
 	return nil
 }

@@ -108,7 +108,8 @@ func folderName(id ID, database, node, suffix string) string {
 // isFolderOf reports whether folder has a name that o could have generated.
 func isFolderOf(o Owner, folder string) bool {
 	id, rest, ok := cutID(folder)
-	return ok && id.IsOf(o) && (strings.HasSuffix(rest, snapshotsSuffix) || strings.HasSuffix(rest, exportsSuffix) || strings.HasSuffix(rest, timelineSuffix))
+	return ok && id.IsOf(o) &&
+		(strings.HasSuffix(rest, snapshotsSuffix) || strings.HasSuffix(rest, exportsSuffix) || strings.HasSuffix(rest, timelineSuffix))
 }
 
 // sanitizeName replaces the characters that some file system or URL does not accept, and truncates

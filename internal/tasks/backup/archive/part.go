@@ -88,7 +88,8 @@ func (w *PartWriter) Finish() (Part, []byte) {
 func (p Part) frames() int { return (p.Pages + framePages - 1) / framePages }
 
 func (p Part) check() error {
-	if p.Pages <= 0 || p.Pages > partPagesMax || p.First > p.Last || p.Last >= pageNoMax || p.IndexOff < headerBytes || p.IndexOff >= p.Size || p.Size > FileBytesMax {
+	if p.Pages <= 0 || p.Pages > partPagesMax || p.First > p.Last || p.Last >= pageNoMax || p.IndexOff < headerBytes ||
+		p.IndexOff >= p.Size || p.Size > FileBytesMax {
 		return fmt.Errorf("the description of part %q is invalid", p.Name)
 	}
 	return nil
@@ -219,7 +220,9 @@ type PartReader struct {
 // Read fetches a part, verifies its SHA-256, and then passes all its pages to write in the order in
 // which they were added. Consecutive pages are passed together, up to 1 MiB, so a long run may take
 // several calls. The slice is valid only during the call.
-func (r *PartReader) Read(ctx context.Context, t objstore.Target, key *Key, p Part, write func(no storage.PageNo, pages []byte) error) error {
+func (r *PartReader) Read(
+	ctx context.Context, t objstore.Target, key *Key, p Part, write func(no storage.PageNo, pages []byte) error,
+) error {
 	if err := p.check(); err != nil {
 		return err
 	}

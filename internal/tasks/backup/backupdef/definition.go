@@ -106,7 +106,8 @@ func Parse(text []byte) (t Task, err error) {
 		if typeErr.Field == "" {
 			return t, invalid("it must be a JSON object, not a JSON %s", got)
 		}
-		return t, invalid("%s cannot be this %s (at byte %d)", strings.TrimPrefix(strings.TrimPrefix(typeErr.Field, "Definition."), "Settings."), got, typeErr.Offset)
+		return t, invalid("%s cannot be this %s (at byte %d)",
+			strings.TrimPrefix(strings.TrimPrefix(typeErr.Field, "Definition."), "Settings."), got, typeErr.Offset)
 	}
 	if _, ok := errors.AsType[*timespan.SyntaxError](err); ok {
 		return t, invalid("%v", err)
@@ -134,7 +135,8 @@ func (d *Definition) normalize() error {
 		d.BackupEncryptionSettings = nil
 	default:
 		e.EncryptionMode = cmp.Or(e.EncryptionMode, UseProvidedKey)
-		err = cmp.Or(err, normalizeEnum("BackupEncryptionSettings.EncryptionMode", &e.EncryptionMode, NoEncryption, UseDatabaseKey, UseProvidedKey))
+		err = cmp.Or(err, normalizeEnum("BackupEncryptionSettings.EncryptionMode", &e.EncryptionMode, NoEncryption,
+			UseDatabaseKey, UseProvidedKey))
 	}
 	return err
 }
@@ -206,11 +208,13 @@ func (d *Definition) ProvidedKey() (*[KeyBytes]byte, error) {
 	case e == nil || e.EncryptionMode != UseProvidedKey && e.Key == "":
 		return nil, nil
 	case e.EncryptionMode != UseProvidedKey:
-		return nil, invalid("BackupEncryptionSettings has a Key and the EncryptionMode %s: set that to UseProvidedKey, or remove the key", e.EncryptionMode)
+		return nil, invalid("BackupEncryptionSettings has a Key and the EncryptionMode %s: set that to UseProvidedKey, or remove the key",
+			e.EncryptionMode)
 	}
 	key, err := base64.StdEncoding.DecodeString(strings.TrimSpace(e.Key))
 	if err != nil || len(key) != KeyBytes {
-		return nil, invalid("BackupEncryptionSettings.Key must be %d random bytes in Base64, such as from: openssl rand -base64 %[1]d", KeyBytes)
+		return nil, invalid("BackupEncryptionSettings.Key must be %d random bytes in Base64, such as from: openssl rand -base64 %[1]d",
+			KeyBytes)
 	}
 	return (*[KeyBytes]byte)(key), nil
 }

@@ -13,7 +13,8 @@ import (
 const (
 	key      = "Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2E="
 	daily    = `"FullBackupFrequency":"@daily","LocalSettings":{"FolderPath":"/b"}`
-	complete = `{"BackupType":"snapshot",` + daily + `,"BackupEncryptionSettings":{"Key":"` + key + `"},"RetentionPolicy":{"MinimumBackupAgeToKeep":"1.01:00:00"},` +
+	complete = `{"BackupType":"snapshot",` + daily + `,"BackupEncryptionSettings":{"Key":"` + key +
+		`"},"RetentionPolicy":{"MinimumBackupAgeToKeep":"1.01:00:00"},` +
 		`"S3Settings":{"BucketName":"bucket","AwsAccessKey":"id","AwsSecretKey":"canary"},"FtpSettings":{"Disabled":true,"Password":"canary"}}`
 )
 
@@ -82,7 +83,9 @@ func TestDefinition_KeepsItsSecretsWhenSentBack(t *testing.T) {
 }
 
 func TestDefinition_IsUnencryptedOnlyIfExplicit(t *testing.T) {
-	for settings, want := range map[string]string{"null": "UseDatabaseKey", "{}": "UseDatabaseKey", `{"EncryptionMode":"none"}`: "None", `{"Key":"k"}`: "UseProvidedKey"} {
+	for settings, want := range map[string]string{
+		"null": "UseDatabaseKey", "{}": "UseDatabaseKey", `{"EncryptionMode":"none"}`: "None", `{"Key":"k"}`: "UseProvidedKey",
+	} {
 		if d := parse(t, `{"BackupEncryptionSettings":`+settings+`}`); d.EncryptionMode(true) != want {
 			t.Errorf("%s means %s for an encrypted database, want %s", settings, d.EncryptionMode(true), want)
 		}

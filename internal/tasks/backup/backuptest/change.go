@@ -72,7 +72,8 @@ func ChangeOnce(ctx context.Context, db *database.DB, r *rand.Rand) error {
 		return err
 	}
 	err = db.Do(ctx, cmd)
-	if is[*docstore.CollectionMismatchError](err) || is[*docstore.MissingDocumentError](err) || is[*docstore.UnsavedError](err) || is[*attachment.MissingError](err) || fault.Of(err) == fault.Conflict {
+	if is[*docstore.CollectionMismatchError](err) || is[*docstore.MissingDocumentError](err) ||
+		is[*docstore.UnsavedError](err) || is[*attachment.MissingError](err) || fault.Of(err) == fault.Conflict {
 		return nil
 	}
 	return err
@@ -111,7 +112,9 @@ func (g *generator) command(ctx context.Context) (database.Command, error) {
 	case n < 45:
 		return &database.DeleteAttachment{DocumentID: id, Name: g.attachmentName()}, nil
 	case n < 48:
-		return &database.MoveAttachment{In: bundle.AttachmentTransfer{DocumentID: id, Name: g.attachmentName(), ToID: pick(g, ids...), ToName: g.attachmentName()}}, nil
+		return &database.MoveAttachment{
+			In: bundle.AttachmentTransfer{DocumentID: id, Name: g.attachmentName(), ToID: pick(g, ids...), ToName: g.attachmentName()},
+		}, nil
 	case n < 62:
 		return g.changeCounters(id), nil
 	case n < 84:
@@ -123,7 +126,9 @@ func (g *generator) command(ctx context.Context) (database.Command, error) {
 	case n < 97:
 		return &database.SaveRevision{ID: id}, nil
 	default:
-		return &database.RemoveRevisions{IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Date(9000, 1, 1, 0, 0, 0, 0, time.UTC)}, Limit: 1 + g.IntN(3)}, nil
+		return &database.RemoveRevisions{
+			IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Date(9000, 1, 1, 0, 0, 0, 0, time.UTC)}, Limit: 1 + g.IntN(3),
+		}, nil
 	}
 }
 
@@ -138,7 +143,8 @@ func (g *generator) collection(id string) string {
 
 func (g *generator) body(collection string) jsondoc.Doc {
 	text := fmt.Sprintf(`{"Name":"%s","N":%d,"City":"%s","Price":1.50,"Tags":[null,true,{}],"Text":"%s"`,
-		pick(g, "Ada", "Grace", `\"Zoë\"\n`, "🐦"), g.IntN(1000), pick(g, "Oslo", "Lima", "Pune"), strings.Repeat("to be kept ", pick(g, 0, 3, 30, 30, 1200)))
+		pick(g, "Ada", "Grace", `\"Zoë\"\n`, "🐦"), g.IntN(1000), pick(g, "Oslo", "Lima", "Pune"),
+		strings.Repeat("to be kept ", pick(g, 0, 3, 30, 30, 1200)))
 	switch {
 	case collection == "":
 	case g.IntN(8) == 0:
@@ -174,14 +180,17 @@ func (g *generator) attach(ctx context.Context, id string) (database.Command, er
 	var seed [32]byte
 	binary.LittleEndian.PutUint64(seed[:], g.Uint64N(4))
 	content, err := g.uploads.Read(ctx, io.LimitReader(rand.NewChaCha8(seed), size))
-	return &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: g.attachmentName(), ContentType: pick(g, "", "image/png"), Content: content}}, err
+	return &database.PutAttachment{
+		In: bundle.PutAttachment{DocumentID: id, Name: g.attachmentName(), ContentType: pick(g, "", "image/png"), Content: content},
+	}, err
 }
 
 func (g *generator) changeCounters(id string) database.Command {
 	cmd := &database.ChangeCounters{ID: id}
 	for range 1 + g.IntN(3) {
 		cmd.Ops = append(cmd.Ops, counter.Op{
-			Kind: pick(g, counter.Increment, counter.Increment, counter.Put, counter.Delete), Name: pick(g, "Likes", "likes", "Views", "😀"), Value: g.Int64N(2000) - 500,
+			Kind: pick(g, counter.Increment, counter.Increment, counter.Put, counter.Delete),
+			Name: pick(g, "Likes", "likes", "Views", "😀"), Value: g.Int64N(2000) - 500,
 		})
 	}
 	return cmd
@@ -235,7 +244,9 @@ func (g *generator) rollUp(id string) (database.Command, error) {
 func (g *generator) conflict(id string) database.Command {
 	tag, collection := pick(g, "X", "Y"), g.collection(id)
 	v := docstore.Version{Deleted: g.IntN(4) == 0, Document: docstore.Document{
-		ID: id, Collection: collection, ChangeVector: fmt.Sprintf("%s:%d-%s", tag, 1+g.Int64N(1<<40), idOf("replica "+tag)), LastModified: g.instant().Time(),
+		ID: id, Collection: collection,
+		ChangeVector: fmt.Sprintf("%s:%d-%s", tag, 1+g.Int64N(1<<40), idOf("replica "+tag)),
+		LastModified: g.instant().Time(),
 	}}
 	if !v.Deleted {
 		v.Data = g.body(collection)

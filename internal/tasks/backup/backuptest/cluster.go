@@ -54,12 +54,15 @@ func ChangeCluster(t testing.TB, c *cluster.Cluster, name string, r *rand.Rand, 
 		}))
 		switch a.IntN(5) {
 		case 0:
-			Propose(t, c, values.NextIdentities{Name: name, Takes: []values.IdentityRequest{{Identity: pick(a, "users|", "Orders|"), Count: 1 + a.Int64N(9)}}})
+			Propose(t, c, values.NextIdentities{
+				Name: name, Takes: []values.IdentityRequest{{Identity: pick(a, "users|", "Orders|"), Count: 1 + a.Int64N(9)}},
+			})
 		case 1:
 			Propose(t, c, values.DeleteCompareExchange{Name: name, Key: key, Index: current.Index})
 		default:
 			metadata := pick(a, "", `{"Note":"<&>"}`, `{"@expires":"2199-01-01T00:00:00.0000000Z"}`)
-			put, err := values.NewPutCompareExchange(name, key, current.Index, fmt.Appendf(nil, `{"N":%d}`, a.IntN(1000)), json.RawMessage(metadata))
+			put, err := values.NewPutCompareExchange(name, key, current.Index,
+				fmt.Appendf(nil, `{"N":%d}`, a.IntN(1000)), json.RawMessage(metadata))
 			must(t, err)
 			Propose(t, c, put)
 		}

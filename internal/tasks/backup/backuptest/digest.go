@@ -90,7 +90,8 @@ func DigestOf(t testing.TB, store *bundle.Store, tx storage.Tx, exact bool) Cont
 	s := digester{t: t, store: store, tx: tx, exact: exact, found: Contents{}, contents: map[blob.Hash]string{}}
 	for d, err := range store.Since(tx, 0, 0) {
 		must(t, err)
-		s.found["document "+d.ID] = s.describe(&d) + fmt.Sprintf(" flags=%q counters=%s series=%s", d.Flags.Append(nil), d.Extensions.Counters, d.Extensions.TimeSeries)
+		s.found["document "+d.ID] = s.describe(&d) +
+			fmt.Sprintf(" flags=%q counters=%s series=%s", d.Flags.Append(nil), d.Extensions.Counters, d.Extensions.TimeSeries)
 		s.extensions(d.ID, d.Extensions.Attachments)
 	}
 	s.revisions()
@@ -132,7 +133,8 @@ func (di *digester) revisions() {
 			d.Collection = "its body's" // a version that lost a conflict is stored under the winner's collection
 		}
 		key := fmt.Sprintf("revision %d of %s", counts[id], id)
-		di.found[key] = di.describe(&d) + fmt.Sprintf(" flags=%q counters=%s series=%s", d.Flags.Append(nil), d.Extensions.Counters, d.Extensions.TimeSeries)
+		di.found[key] = di.describe(&d) +
+			fmt.Sprintf(" flags=%q counters=%s series=%s", d.Flags.Append(nil), d.Extensions.Counters, d.Extensions.TimeSeries)
 		di.attachments(key, d.Extensions.Attachments)
 	}
 }

@@ -41,7 +41,9 @@ func snapshot(t *testing.T, db *database.DB, to *targettest.Memory, parent *arch
 	must(t, err)
 	defer x.Close()
 	e := &archive.Environment{Identity: db.Env().Identity(), Header: x.Header(), Start: x.Start(), End: x.Start()}
-	m := &archive.Manifest{Kind: archive.Snapshot, Owner: archive.Owner{DatabaseID: "id"}, Database: "Shop", Node: "A", Timeline: "t", Time: time.Now(), Documents: e}
+	m := &archive.Manifest{
+		Kind: archive.Snapshot, Owner: archive.Owner{DatabaseID: "id"}, Database: "Shop", Node: "A", Timeline: "t", Time: time.Now(), Documents: e,
+	}
 	if m.StartChain(m.Time, nil); parent != nil {
 		m.Follow(parent, m.Time, nil)
 		e.Since = parent.Documents.Start.Tx
@@ -145,7 +147,8 @@ func contents(t *testing.T, db *database.DB, keep func(id string) bool) backupte
 			}
 			c[id] = string(d.Data.Text())
 			for key, text := range digest {
-				if part, ok := strings.CutSuffix(key, " of "+d.ID); ok && !strings.Contains(part, " of revision") && (strings.HasPrefix(part, "attachment") || strings.HasPrefix(part, "counter")) {
+				if part, ok := strings.CutSuffix(key, " of "+d.ID); ok && !strings.Contains(part, " of revision") &&
+					(strings.HasPrefix(part, "attachment") || strings.HasPrefix(part, "counter")) {
 					c[strings.ToLower(key)] = text
 				}
 			}

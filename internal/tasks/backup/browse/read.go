@@ -95,7 +95,11 @@ func isConflict(err error) bool {
 }
 
 func (r *reader) load(tx *storage.ReadTx, d docstore.Document) (s *backupDocument, err error) {
-	s = &backupDocument{Document: docstore.Document{ID: strings.Clone(d.ID), Collection: strings.Clone(d.Collection), Flags: d.Flags, Data: bytes.Clone(d.Data)}}
+	s = &backupDocument{
+		Document: docstore.Document{
+			ID: strings.Clone(d.ID), Collection: strings.Clone(d.Collection), Flags: d.Flags, Data: bytes.Clone(d.Data),
+		},
+	}
 	s.clusterWide = strings.Contains(d.ChangeVector, docstore.ClusterTxTag+":")
 	if s.attachments, err = attachment.ParseList(bytes.Clone(d.Extensions.Attachments)); err != nil {
 		return nil, err

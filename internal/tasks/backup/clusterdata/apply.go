@@ -137,7 +137,8 @@ func (a *applier) values(ctx context.Context) error {
 	list := a.entriesOf(valueKind)
 	for len(list) > 0 {
 		cmd, size := values.Transaction{Name: a.name}, 0
-		for ; len(list) > 0 && len(cmd.Exchanges) < valuesCountMax && (size == 0 || size+len(list[0].Value) <= valuesBytesMax); list = list[1:] {
+		for ; len(list) > 0 && len(cmd.Exchanges) < valuesCountMax &&
+			(size == 0 || size+len(list[0].Value) <= valuesBytesMax); list = list[1:] {
 			x, err := decode[exchange](&list[0])
 			if err != nil {
 				return err
@@ -213,10 +214,13 @@ func (a *applier) code(ctx context.Context) error {
 		if len(needed) == 0 {
 			continue
 		}
-		if err := a.Cluster.Propose(ctx, state.PutCode{Name: a.name, Kind: state.CodeKind(e.Key), Put: state.MustMarshal(needed)}); err != nil {
+		if err := a.Cluster.Propose(ctx, state.PutCode{
+			Name: a.name, Kind: state.CodeKind(e.Key), Put: state.MustMarshal(needed),
+		}); err != nil {
 			return err
 		}
-		a.note("Server-wide %s that this cluster lacks now belong to the database: %s.", strings.ToLower(e.Key), strings.Join(slices.Sorted(maps.Keys(needed)), ", "))
+		a.note("Server-wide %s that this cluster lacks now belong to the database: %s.", strings.ToLower(e.Key),
+			strings.Join(slices.Sorted(maps.Keys(needed)), ", "))
 	}
 	return nil
 }
@@ -264,7 +268,9 @@ func (a *applier) ongoing(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := a.Cluster.Propose(ctx, state.PutOngoingTask{Name: a.name, DatabaseID: a.id, Task: def, Paused: &old.Paused, Progress: progress, Copied: true}); err != nil {
+		if err := a.Cluster.Propose(ctx, state.PutOngoingTask{
+			Name: a.name, DatabaseID: a.id, Task: def, Paused: &old.Paused, Progress: progress, Copied: true,
+		}); err != nil {
 			return err
 		}
 		record, err := a.Cluster.Record()
@@ -276,7 +282,8 @@ func (a *applier) ongoing(ctx context.Context) error {
 			return &state.OngoingMissingError{TaskName: def.Task()}
 		}
 		if a.newTaskIDs[old.Key] = created.Key; def.ConnectionString.Name != "" {
-			a.note("Task %q needs the connection string %q of type %s, which backups do not contain: create it before you resume the task.", def.Name, def.ConnectionString.Name, def.ConnectionString.Type)
+			a.note("Task %q needs the connection string %q of type %s, which backups do not contain: create it before you resume the task.",
+				def.Name, def.ConnectionString.Name, def.ConnectionString.Type)
 		}
 	}
 	return nil
@@ -306,7 +313,9 @@ func (a *applier) tasks(ctx context.Context) error {
 		}
 	}
 	for _, e := range a.entriesOf(backupKind) {
-		if err := a.Cluster.Propose(ctx, state.PutBackup{Name: a.name, DatabaseID: a.id, Backup: state.Backup{Name: e.Key, Definition: e.Value}, Paused: new(true)}); err != nil {
+		if err := a.Cluster.Propose(ctx, state.PutBackup{
+			Name: a.name, DatabaseID: a.id, Backup: state.Backup{Name: e.Key, Definition: e.Value}, Paused: new(true),
+		}); err != nil {
 			return err
 		}
 		a.note("Backup task %q is disabled: check its targets, enter its credentials and key again if it has any, and save it.", e.Key)

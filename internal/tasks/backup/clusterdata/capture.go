@@ -183,7 +183,9 @@ func (s *Source) appendOngoing(list []entry, d *state.Database) ([]entry, error)
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, entryOf(ongoingKind, def.Name, ongoingTask{Key: def.Key, Kind: def.Kind, Paused: task.Paused, ConnectionString: def.ConnectionString, Definition: def.Definition}))
+		list = append(list, entryOf(ongoingKind, def.Name, ongoingTask{
+			Key: def.Key, Kind: def.Kind, Paused: task.Paused, ConnectionString: def.ConnectionString, Definition: def.Definition,
+		}))
 		if len(progress) > 0 {
 			list = append(list, entry{Kind: ongoingProgressKind, Key: def.Name, Value: progress})
 		}

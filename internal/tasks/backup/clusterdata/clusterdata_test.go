@@ -133,7 +133,9 @@ func TestCapture_DeltaHasOnlyWhatChanged(t *testing.T) {
 	}
 	index := backuptest.Propose(t, s.Cluster, many).Index
 	s.capture()
-	s.propose(values.DeleteCompareExchange{Name: "shop", Key: "keys/1", Index: index}, values.PutCompareExchange{Name: "shop", Key: "KEYS/2", Index: index, Value: json.RawMessage(`{"Object":2}`)})
+	s.propose(values.DeleteCompareExchange{Name: "shop", Key: "keys/1", Index: index}, values.PutCompareExchange{
+		Name: "shop", Key: "KEYS/2", Index: index, Value: json.RawMessage(`{"Object":2}`),
+	})
 	if delta := s.capture(); strings.Count(delta, "\n") != 4 {
 		t.Errorf("want a head, a value, a removal and an end:\n%.1000s", delta)
 	}
@@ -151,7 +153,9 @@ func TestRecord_EachFieldIsIncludedOrExcludedExplicitly(t *testing.T) {
 	var members map[string]any
 	must(t, json.Unmarshal((&state.Database{Restore: &state.Restore{}}).AppendRecord(nil, nil), &members))
 	for member := range members {
-		lists := []bool{slices.Contains(clusterdata.IncludedFields, member), slices.Contains(clusterdata.SecretFields, member), clusterdata.ExcludedFields[member] != ""}
+		lists := []bool{
+			slices.Contains(clusterdata.IncludedFields, member), slices.Contains(clusterdata.SecretFields, member), clusterdata.ExcludedFields[member] != "",
+		}
 		if len(slices.DeleteFunc(lists, func(in bool) bool { return !in })) != 1 {
 			t.Errorf("%s of the record must be in exactly one list of record.go", member)
 		}
@@ -164,7 +168,8 @@ func TestRecord_EachFieldIsIncludedOrExcludedExplicitly(t *testing.T) {
 			}
 		}
 	}
-	f(reflect.TypeFor[state.Database](), "LockMode Settings Client Tasks Subscriptions Backups Ongoing opaque", "ConnectionStrings Name ID Etag Disabled Deletion Encrypted Topology SubscriptionsEtag BackupsEtag Restore")
+	f(reflect.TypeFor[state.Database](), "LockMode Settings Client Tasks Subscriptions Backups Ongoing opaque",
+		"ConnectionStrings Name ID Etag Disabled Deletion Encrypted Topology SubscriptionsEtag BackupsEtag Restore")
 	f(reflect.TypeFor[state.Task](), "TaskName Paused Progress", "Mentor Pinned Home Term Holder Sequence")
 	f(reflect.TypeFor[state.OngoingTask](), "Key Kind Name ConnectionString Definition", "ID Etag CreatedAt ServerWide Secrets History")
 	f(reflect.TypeFor[state.Backup](), "Name Definition", "ID Etag CreatedAt ServerWide ByOperator Secrets")
@@ -174,12 +179,16 @@ func TestApply_RestoresTheRecordWithoutCredentials(t *testing.T) {
 	s := newShop(t)
 	id := recordOf(t, s.Cluster, "shop").ID
 	s.propose(
-		state.PutRecordFields{Name: "shop", Fields: json.RawMessage(`{"Refresh":{"Note":"<&>"},"SqlConnectionStrings":{"a":"hunter1"},"Novel":"hunter1","PeriodicBackups":["hunter2"]}`)},
+		state.PutRecordFields{
+			Name: "shop", Fields: json.RawMessage(`{"Refresh":{"Note":"<&>"},"SqlConnectionStrings":{"a":"hunter1"},"Novel":"hunter1","PeriodicBackups":["hunter2"]}`),
+		},
 		state.PutSettings{Name: "shop", Settings: json.RawMessage(`{"Indexing.Disable":"true","DataDir":"/shop"}`)},
 		state.PutClientConfiguration{Name: "shop", Configuration: json.RawMessage(`{"MaxNumberOfRequestsPerSession":7}`)},
 		state.PutCode{Kind: state.Sorters, Put: json.RawMessage(`{"ByName":{"Name":"ByName","Code":"x"}}`)},
 		state.ChangeTask{Name: "shop", DatabaseID: id, Task: state.TaskName{Kind: "Refresh", Name: "Refresh"}, Paused: new(true)},
-		state.PutBackup{Name: "shop", DatabaseID: id, Backup: state.Backup{Name: "nightly", Definition: json.RawMessage(`{"Key":"***"}`), Secrets: []byte("hunter2")}},
+		state.PutBackup{
+			Name: "shop", DatabaseID: id, Backup: state.Backup{Name: "nightly", Definition: json.RawMessage(`{"Key":"***"}`), Secrets: []byte("hunter2")},
+		},
 		state.SetLockMode{Names: []string{"shop"}, Mode: state.PreventDeletesError},
 	)
 	if file := s.capture(); strings.Contains(file, "hunter") || strings.Contains(file, "aHVudGVy") {
@@ -201,7 +210,8 @@ func TestApply_RestoresTheRecordWithoutCredentials(t *testing.T) {
 	if file := s.capture(); strings.Count(file, "hunter1") != 2 || strings.Contains(file, "hunter2") {
 		t.Errorf("an encrypted backup has connection strings, but no credentials of backups:\n%s", file)
 	}
-	if c, _ = s.restore(clusterdata.ApplyOptions{SkipIndexes: true}); recordOf(t, c, "copy").Field("Novel") == nil || recordOf(t, c, "copy").Field("Indexes") != nil {
+	if c, _ = s.restore(clusterdata.ApplyOptions{SkipIndexes: true}); recordOf(t, c, "copy").Field("Novel") == nil ||
+		recordOf(t, c, "copy").Field("Indexes") != nil {
 		t.Errorf("got %s", recordOf(t, c, "copy").AppendRecord(nil, nil))
 	}
 }
@@ -209,7 +219,9 @@ func TestApply_RestoresTheRecordWithoutCredentials(t *testing.T) {
 func TestApply_WritesPendingTransactions(t *testing.T) {
 	s, db := newShop(t), openCopy(t)
 	for i := range 12 {
-		s.propose(values.Transaction{Name: "shop", Documents: []values.DocumentWrite{{ID: "users/1", Document: fmt.Appendf(nil, `{"N":%d}`, i), AnyGuard: true}}})
+		s.propose(values.Transaction{
+			Name: "shop", Documents: []values.DocumentWrite{{ID: "users/1", Document: fmt.Appendf(nil, `{"N":%d}`, i), AnyGuard: true}},
+		})
 	}
 	s.capture()
 	c, _ := s.restore(clusterdata.ApplyOptions{DB: db})
@@ -230,7 +242,9 @@ func TestApply_KeepsPositionsAndDeadLetters(t *testing.T) {
 		def := state.Subscription{Name: name, Query: "from Users"}
 		progress := s.Keys().AppendValue(nil, []byte(`{"Position":"at `+name+`"}`), new([crypt.ExternalNonceBytes]byte), def.Task().SealedFor())
 		cmd := state.CreateSubscription{Name: "shop", DatabaseID: recordOf(t, s.Cluster, "shop").ID, Subscription: def, Progress: progress, Paused: name == "c"}
-		must(t, db.Do(t.Context(), &deadletter.Record{Task: backuptest.Propose(t, s.Cluster, cmd).Index, Put: []deadletter.Entry{{ID: "users/1", Error: name, Dead: true}}}))
+		must(t, db.Do(t.Context(), &deadletter.Record{
+			Task: backuptest.Propose(t, s.Cluster, cmd).Index, Put: []deadletter.Entry{{ID: "users/1", Error: name, Dead: true}},
+		}))
 	}
 	must(t, db.Do(t.Context(), &deadletter.Record{Task: 999, Put: []deadletter.Entry{{ID: "users/1", Dead: true}}}))
 	s.capture()
@@ -239,7 +253,8 @@ func TestApply_KeepsPositionsAndDeadLetters(t *testing.T) {
 	for _, name := range names {
 		def, _ := d.Subscription(name)
 		task := d.Task(def.Task())
-		if text, _ := keysOf("copy")().OpenValue(nil, task.Progress, task.SealedFor()); string(text) != `{"Position":"at `+name+`"}` || task.Paused != (name == "c") {
+		if text, _ := keysOf("copy")().OpenValue(nil, task.Progress, task.SealedFor()); string(text) != `{"Position":"at `+name+`"}` ||
+			task.Paused != (name == "c") {
 			t.Errorf("%s has progress %s, and is paused: %t", name, text, task.Paused)
 		}
 		must(t, db.View(func(tx *storage.ReadTx) error {
@@ -259,9 +274,13 @@ func TestApply_RestoresOngoingTasksWithoutConnectionStrings(t *testing.T) {
 	s, db := newShop(t), openCopy(t)
 	s.Encrypted = true
 	id, dw := recordOf(t, s.Cluster, "shop").ID, state.ConnectionName{Type: "Sql", Name: "dw"}
-	s.propose(state.PutConnectionString{Name: "shop", DatabaseID: id, String: state.ConnectionString{ConnectionName: dw, Definition: json.RawMessage(`{"Host":"hunter"}`)}})
+	s.propose(state.PutConnectionString{
+		Name: "shop", DatabaseID: id, String: state.ConnectionString{ConnectionName: dw, Definition: json.RawMessage(`{"Host":"hunter"}`)},
+	})
 	def := state.OngoingTask{Kind: state.SQLEtlKind, Name: "etl", ConnectionString: dw, Definition: json.RawMessage(`{"a":1}`), Secrets: []byte("hunter")}
-	key := backuptest.Propose(t, s.Cluster, state.PutOngoingTask{Name: "shop", DatabaseID: id, Task: def, Paused: new(true), Progress: []byte(`{"Position":"p"}`)}).Index
+	key := backuptest.Propose(t, s.Cluster, state.PutOngoingTask{
+		Name: "shop", DatabaseID: id, Task: def, Paused: new(true), Progress: []byte(`{"Position":"p"}`),
+	}).Index
 	must(t, db.Do(t.Context(), &deadletter.Record{Task: key, Put: []deadletter.Entry{{ID: "users/1", Error: "bad", Dead: true}}}))
 	if file := s.capture(); strings.Contains(file, "hunter") || strings.Contains(file, "aHVudGVy") {
 		t.Errorf("the backup has credentials:\n%s", file)
@@ -269,7 +288,8 @@ func TestApply_RestoresOngoingTasksWithoutConnectionStrings(t *testing.T) {
 	c, notes := s.restore(clusterdata.ApplyOptions{DB: db})
 	d := recordOf(t, c, "copy")
 	got, _ := d.OngoingByName("etl")
-	if task := d.Task(got.Task()); string(got.Definition) != `{"a":1}` || got.ConnectionString != dw || !task.Paused || string(task.Progress) != `{"Position":"p"}` ||
+	if task := d.Task(got.Task()); string(got.Definition) != `{"a":1}` || got.ConnectionString != dw || !task.Paused ||
+		string(task.Progress) != `{"Position":"p"}` ||
 		!strings.Contains(fmt.Sprint(notes), `needs the connection string "dw"`) {
 		t.Errorf("got %+v with %+v and notes %q", got, task, notes)
 	}

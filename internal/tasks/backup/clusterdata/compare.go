@@ -33,7 +33,8 @@ func (d *Data) Compare(src Source) (c Comparison, err error) {
 				continue
 			}
 			var x exchange
-			if json.Unmarshal(d.get(valueKind, value.Key), &x) == nil && bytes.Equal(x.Value, bytes.TrimSpace(value.Value)) && x.Expires.Equal(value.Expires) {
+			if json.Unmarshal(d.get(valueKind, value.Key), &x) == nil &&
+				bytes.Equal(x.Value, bytes.TrimSpace(value.Value)) && x.Expires.Equal(value.Expires) {
 				c.Values++
 			} else {
 				c.Different++

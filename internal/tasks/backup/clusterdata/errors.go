@@ -22,7 +22,8 @@ type NewerFormatError struct{ Version int }
 func (*NewerFormatError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *NewerFormatError) Error() string {
-	return fmt.Sprintf("the cluster data of the backup has format version %d, and this server reads versions up to %d: restore it with a newer server", e.Version, version)
+	return fmt.Sprintf("the cluster data of the backup has format version %d, and this server reads versions up to %d: restore it with a newer server",
+		e.Version, version)
 }
 
 // ClearTextError reports an attempt to write the data of an encrypted database to an unencrypted

@@ -94,7 +94,9 @@ func (c deleteElsewhere) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	}
 	v, err := changevector.Parse(d.ChangeVector)
 	if err == nil {
-		_, err = store.Documents().Apply(tx, docstore.Incoming{ID: c.id, ChangeVector: v.With("B", 1, strings.Repeat("B", 22)).String(), At: time.Now(), Collection: "Users"}, nil)
+		_, err = store.Documents().Apply(tx,
+			docstore.Incoming{ID: c.id, ChangeVector: v.With("B", 1, strings.Repeat("B", 22)).String(), At: time.Now(), Collection: "Users"},
+			nil)
 	}
 	return err
 }
@@ -104,7 +106,9 @@ func (deleteElsewhere) SizeBytes() int { return 0 }
 func TestRestore_KeepsExtensionsOfRecreatedDocument(t *testing.T) {
 	for _, fullAfter := range []bool{false, true} {
 		c := newChain(t)
-		c.do(put("users/1", user), appendEntries("users/1", 0, 3), &database.ChangeCounters{ID: "users/1", Ops: []counter.Op{{Kind: counter.Put, Name: "Likes", Value: 7}}})
+		c.do(put("users/1", user), appendEntries("users/1", 0, 3), &database.ChangeCounters{
+			ID: "users/1", Ops: []counter.Op{{Kind: counter.Put, Name: "Likes", Value: 7}},
+		})
 		if !fullAfter {
 			c.backUp()
 		}
@@ -265,7 +269,8 @@ func TestWrite_IsAnExport(t *testing.T) {
 	report, err := transfer.Import(t.Context(), db, clusterdata.ForDatabase(cluster, "copy"), bytes.NewReader(c.files[0]), o, func(transfer.Report) {})
 	must(t, err)
 	stats, err := db.Stats()
-	if got := stats.Documents; err != nil || len(report.Notes) > 0 || (logical.Counts{Documents: got.Documents, Revisions: got.Revisions, Versions: got.Versions}) != result.Counts {
+	if got := stats.Documents; err != nil || len(report.Notes) > 0 ||
+		(logical.Counts{Documents: got.Documents, Revisions: got.Revisions, Versions: got.Versions}) != result.Counts {
 		t.Errorf("the import gave %+v with notes %q, want %+v: %v", got, report.Notes, result.Counts, err)
 	}
 	backuptest.Equal(t, backuptest.ClusterDigest(t, cluster, "copy"), backuptest.ClusterDigest(t, c.src.Cluster, "shop"))
@@ -275,7 +280,9 @@ func TestWrite_IsAnExport(t *testing.T) {
 func FuzzRestore(f *testing.F) {
 	c := newChain(f)
 	backuptest.Configure(f, c.src.DB)
-	c.do(put("users/1", user), put("users/2", user), appendEntries("users/1", 0, 3), &database.ChangeCounters{ID: "users/1", Ops: []counter.Op{{Kind: counter.Put, Name: "Likes", Value: 7}}})
+	c.do(put("users/1", user), put("users/2", user), appendEntries("users/1", 0, 3), &database.ChangeCounters{
+		ID: "users/1", Ops: []counter.Op{{Kind: counter.Put, Name: "Likes", Value: 7}},
+	})
 	c.attach("users/1", 10)
 	c.backUp()
 	c.do(&database.Delete{ID: "users/2"}, put("users/1", user), appendEntries("users/1", 2, 3))

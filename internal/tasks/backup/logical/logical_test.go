@@ -53,7 +53,8 @@ type chain struct {
 func newChain(t testing.TB, change ...func(*database.Options)) *chain {
 	t.Helper()
 	return &chain{t: t, src: logical.Source{
-		DB: open(t, "shop", change...), Cluster: backuptest.Cluster(t, "shop"), Holds: []string{"1/local"}, FS: memfs.New(memfs.WithoutCrashes()), TempDir: "temp", Compression: dump.Plain,
+		DB: open(t, "shop", change...), Cluster: backuptest.Cluster(t, "shop"), Holds: []string{"1/local"},
+		FS: memfs.New(memfs.WithoutCrashes()), TempDir: "temp", Compression: dump.Plain,
 	}}
 }
 

@@ -32,12 +32,16 @@ func newSelection(ids []string, collection string) *selection {
 // scan reads one file to find the documents of the collection, and the attachment contents that
 // documents need.
 func (s *selection) scan(ctx context.Context, r io.Reader) error {
-	file, err := dump.Open(r, dump.ReadOptions{Format: dump.Dump, Kinds: dump.KindsOf(dump.Documents, dump.RevisionDocuments, dump.Conflicts, dump.Tombstones)})
+	file, err := dump.Open(r, dump.ReadOptions{
+		Format: dump.Dump, Kinds: dump.KindsOf(dump.Documents, dump.RevisionDocuments, dump.Conflicts, dump.Tombstones),
+	})
 	if err != nil {
 		return err
 	}
 	defer func() { _ = file.Close() }() // only releases memory, and cannot fail
-	inCollection := dump.Filter{Kinds: dump.KindsAll, Collections: []string{s.collection}, IncludeExpired: true, IncludeArtificial: true, IncludeArchived: true}
+	inCollection := dump.Filter{
+		Kinds: dump.KindsAll, Collections: []string{s.collection}, IncludeExpired: true, IncludeArtificial: true, IncludeArchived: true,
+	}
 	for ctx.Err() == nil {
 		item, err := file.Next()
 		if errors.Is(err, io.EOF) {
@@ -50,7 +54,8 @@ func (s *selection) scan(ctx context.Context, r io.Reader) error {
 		if s.collection != "" && inCollection.Keep(item.Kind, item.Doc) {
 			s.ids[id] = true
 		}
-		if list, ok := item.Doc.Root().Path("@metadata.@attachments"); ok && list.Kind() == jsondoc.Array && (s.ids[id] || s.collection != "") {
+		if list, ok := item.Doc.Root().Path("@metadata.@attachments"); ok && list.Kind() == jsondoc.Array &&
+			(s.ids[id] || s.collection != "") {
 			s.addAttachments(id, list)
 		}
 	}

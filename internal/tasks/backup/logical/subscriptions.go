@@ -28,10 +28,14 @@ func (s subscriptions) All(context.Context) iter.Seq2[[]byte, error] {
 			item := map[string]any{
 				"SubscriptionId": def.ID, "SubscriptionName": def.Name, "Query": def.Query, "Disabled": d.Task(def.Task()).Paused,
 				"Deletes": def.Deletes, "Delayed": def.Delayed, "OrderBy": def.OrderBy, "Retries": def.Retries,
-				"VisibilityTimeout": formatSpan(def.VisibilityTimeout), "RetryAfter": formatSpan(def.RetryAfter), "RetryAfterMax": formatSpan(def.RetryAfterMax),
+				"VisibilityTimeout": formatSpan(def.VisibilityTimeout), "RetryAfter": formatSpan(def.RetryAfter),
+				"RetryAfterMax": formatSpan(def.RetryAfterMax),
 			}
 			if w := def.Webhook; w != nil {
-				item["Webhook"] = map[string]any{"Url": w.URL, "SecretName": w.SecretName, "PreviousSecretName": w.PreviousSecretName, "MaxDocs": w.MaxDocs, "Timeout": formatSpan(w.Timeout)}
+				item["Webhook"] = map[string]any{
+					"Url": w.URL, "SecretName": w.SecretName, "PreviousSecretName": w.PreviousSecretName,
+					"MaxDocs": w.MaxDocs, "Timeout": formatSpan(w.Timeout),
+				}
 			}
 			if !yield(state.MustMarshal(item), nil) {
 				return

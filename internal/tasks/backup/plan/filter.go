@@ -83,9 +83,15 @@ func notFoundError(all, chosen *archive.Catalog, w Request) error {
 	switch {
 	case len(all.Backups) > 0:
 		newest := (&link{Backup: all.Backups[len(all.Backups)-1]}).point()
-		return &NoPointError{Reason: fmt.Sprintf("this location has no backup with %s; its newest is %s, of database %q", w.describeFilter(), newest, all.Backups[len(all.Backups)-1].Database)}
+		return &NoPointError{
+			Reason: fmt.Sprintf("this location has no backup with %s; its newest is %s, of database %q",
+				w.describeFilter(), newest, all.Backups[len(all.Backups)-1].Database),
+		}
 	case len(all.Loose) > 0:
-		return &NoPointError{Reason: fmt.Sprintf("backup %s has no manifest: it is not finished, or its manifest was deleted", all.Loose[len(all.Loose)-1].ID)}
+		return &NoPointError{
+			Reason: fmt.Sprintf("backup %s has no manifest: it is not finished, or its manifest was deleted",
+				all.Loose[len(all.Loose)-1].ID),
+		}
 	case len(all.Logs) > 0:
 		return &NoPointError{Reason: "this location has a log, but no snapshot to apply it to"}
 	}

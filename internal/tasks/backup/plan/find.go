@@ -134,14 +134,18 @@ func (f *finder) byName() (route, *NoPointError) {
 	// filterCatalog has checked that it exists
 	l := f.links[slices.IndexFunc(f.links, func(l *link) bool { return f.request.namesBackup(l.ID) })]
 	if l.broken != nil {
-		return route{}, f.withNearest(l.point().Time, &NoPointError{Reason: "backup " + l.FileName() + " cannot be restored", Cause: l.broken})
+		return route{}, f.withNearest(l.point().Time, &NoPointError{
+			Reason: "backup " + l.FileName() + " cannot be restored", Cause: l.broken,
+		})
 	}
 	return route{link: l, point: l.point()}, nil
 }
 
 func (f *finder) byTx() (route, *NoPointError) {
 	if len(f.timelines) == 0 {
-		return route{}, &NoPointError{Reason: "these are logical backups, which cannot be restored to a transaction: choose one by its file name"}
+		return route{}, &NoPointError{
+			Reason: "these are logical backups, which cannot be restored to a transaction: choose one by its file name",
+		}
 	}
 	t, tx := f.timelines[len(f.timelines)-1], f.request.Tx
 	if at, ok := t.routeToTx(tx); ok {
@@ -225,7 +229,9 @@ func (f *finder) byTime() (route, *NoPointError) {
 			return route{link: l, point: l.point()}, nil
 		}
 	}
-	noPoint := f.withNearest(when, &NoPointError{Reason: fmt.Sprintf("the backups do not have the database's state at %s", formatTime(when))})
+	noPoint := f.withNearest(when, &NoPointError{
+		Reason: fmt.Sprintf("the backups do not have the database's state at %s", formatTime(when)),
+	})
 	if noPoint.After == nil && noPoint.Before != nil {
 		noPoint.Reason = fmt.Sprintf("the backups end before %s, and cannot tell whether anything was written in between", formatTime(when))
 	}
@@ -290,7 +296,10 @@ func (t *timeline) routeIntoFile(file archive.LogFile, when time.Time) (route, b
 	for _, l := range slices.Backward(t.usable) {
 		if l.end() <= file.First || l.end() < file.Last && !l.stateTime().After(when) {
 			files, ok := t.files(l.end(), file.First-1)
-			return route{link: l, timeline: t, point: Point{Timeline: t.name, Tx: file.Last - 1, Time: when}, files: append(files, file), endsInFile: true}, ok
+			return route{
+				link: l, timeline: t, point: Point{Timeline: t.name, Tx: file.Last - 1, Time: when},
+				files: append(files, file), endsInFile: true,
+			}, ok
 		}
 	}
 	return route{}, false
@@ -359,13 +368,16 @@ func (f *finder) newest() (route, *NoPointError) {
 	const newestBroken = "the newest backup cannot be restored"
 	for _, t := range f.timelines {
 		if end := t.last(); t == at.timeline && end > best.Tx {
-			return refuse(fmt.Sprintf("the newest transaction, %d, cannot be restored, because backups or log files before it are damaged or missing", end), f.blockingFault(t, best, end))
+			return refuse(fmt.Sprintf("the newest transaction, %d, cannot be restored, because backups or log files before it are damaged or missing",
+				end),
+				f.blockingFault(t, best, end))
 		} else if n := len(t.log.Files); t != at.timeline && n > 0 && t.log.Files[n-1].Time.After(best.Time) && !t.reaches(end) {
 			return refuse(fmt.Sprintf("the newest transactions, in timeline %s, cannot be restored", t.name), f.blockingFault(t, nil, end))
 		}
 	}
 	for _, l := range slices.Backward(f.links) {
-		if l.broken != nil && (at.timeline == nil || l.Timeline != at.timeline.name) && (l.Time.After(best.Time) || l.ID > at.link.ID && len(at.files) == 0) {
+		if l.broken != nil && (at.timeline == nil || l.Timeline != at.timeline.name) &&
+			(l.Time.After(best.Time) || l.ID > at.link.ID && len(at.files) == 0) {
 			return refuse(newestBroken, l.broken)
 		}
 	}
@@ -388,18 +400,22 @@ func (t *timeline) reaches(tx storage.TxID) bool {
 func (f *finder) noteUnfinished(at route) {
 	for _, loose := range f.catalog.Loose {
 		if loose.ID > at.link.ID && !slices.ContainsFunc(f.links, func(l *link) bool { return l.ID == loose.ID }) {
-			f.notes = append(f.notes, fmt.Sprintf("A later backup, %s, has no manifest: it is not finished, or its manifest was deleted.", loose.ID))
+			f.notes = append(f.notes,
+				fmt.Sprintf("A later backup, %s, has no manifest: it is not finished, or its manifest was deleted.", loose.ID))
 		}
 	}
 	for _, log := range f.catalog.Logs {
 		n := len(log.Files)
 		if n > 0 && !f.request.isNarrow() && log.ID.IsOfDatabase(at.link.DatabaseID) && log.Files[n-1].Time.After(at.point.Time) &&
 			!slices.ContainsFunc(f.timelines, func(t *timeline) bool { return t.name == log.ID.Short() }) {
-			f.notes = append(f.notes, fmt.Sprintf("Timeline %s has later transactions, up to %s, but no finished snapshot to apply them to.", log.ID.Short(), formatTime(log.Files[n-1].Time)))
+			f.notes = append(f.notes,
+				fmt.Sprintf("Timeline %s has later transactions, up to %s, but no finished snapshot to apply them to.",
+					log.ID.Short(), formatTime(log.Files[n-1].Time)))
 		}
 	}
 	if at.link.Continuous && at.link.Folder == "" {
-		f.notes = append(f.notes, "This is the folder of one chain. Later transactions can be in the log: give the parent folder to restore them too.")
+		f.notes = append(f.notes,
+			"This is the folder of one chain. Later transactions can be in the log: give the parent folder to restore them too.")
 	}
 }
 

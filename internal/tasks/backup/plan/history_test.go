@@ -39,7 +39,9 @@ type history struct {
 }
 
 func newHistory(seed uint64) *history {
-	h := &history{rng: rand.New(rand.NewPCG(seed, 0)), random: rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8), byte(seed >> 16)}), now: start, owner: shop}
+	h := &history{
+		rng: rand.New(rand.NewPCG(seed, 0)), random: rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8), byte(seed >> 16)}), now: start, owner: shop,
+	}
 	h.commits, h.last = map[string][]time.Time{}, map[archive.Kind]*archive.Backup{}
 	h.branch()
 	return h

@@ -40,7 +40,10 @@ func (f *finder) path(at route) (Path, error) {
 	if p.Cluster, err = f.clusterFiles(at); err != nil {
 		if !f.request.OrEarlier {
 			own := at.link.point()
-			return Path{}, &NoPointError{Reason: "the cluster data of this point cannot be restored (backup " + own.FileName + " has its own)", Cause: err, Before: &own}
+			return Path{}, &NoPointError{
+				Reason: "the cluster data of this point cannot be restored (backup " + own.FileName + " has its own)",
+				Cause:  err, Before: &own,
+			}
 		}
 		p.Notes = append(p.Notes, fmt.Sprintf("The cluster data is that of backup %s, because %v.", at.link.FileName(), err))
 	}

@@ -105,7 +105,8 @@ func TestRetain_RemovesFilesOutsideTheRule(t *testing.T) {
 	locked.KeepUntil = h.now.Add(time.Hour)
 	rule := plan.Rule{MinAge: 10 * day, PointInTimeFor: 3*day + time.Hour}
 	h.lose(plan.Retain(&h.Catalog, rule, plan.TaskInfo{Owner: shop, Timeline: h.timeline.Name()}, h.now).Files()...)
-	if len(h.Backups) != 7+9 || h.Backups[0].ID != locked.ID || len(h.Logs[0].Files) != 3 || len(h.Logs[0].Cluster) != 4 || len(plan.Points(&h.Catalog).Gaps) > 0 {
+	if len(h.Backups) != 7+9 || h.Backups[0].ID != locked.ID || len(h.Logs[0].Files) != 3 || len(h.Logs[0].Cluster) != 4 ||
+		len(plan.Points(&h.Catalog).Gaps) > 0 {
 		t.Errorf("%d backups, %d log files and %d of cluster data are left", len(h.Backups), len(h.Logs[0].Files), len(h.Logs[0].Cluster))
 	}
 	h.branch()

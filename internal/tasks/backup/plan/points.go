@@ -135,7 +135,9 @@ func (t *timeline) gaps(spans []Span) []Gap {
 	}
 	end := slices.MaxFunc(t.log.Files, func(a, b archive.LogFile) int { return cmp.Compare(a.Last, b.Last) })
 	if n := len(spans); n > 0 && end.Last > spans[n-1].To.Tx {
-		gaps = append(gaps, Gap{DatabaseID: spans[n-1].DatabaseID, From: spans[n-1].To, To: Point{Timeline: t.name, Tx: end.Last, Time: end.Time}, Open: true})
+		gaps = append(gaps, Gap{
+			DatabaseID: spans[n-1].DatabaseID, From: spans[n-1].To, To: Point{Timeline: t.name, Tx: end.Last, Time: end.Time}, Open: true,
+		})
 	}
 	return gaps
 }

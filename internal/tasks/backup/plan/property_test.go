@@ -162,7 +162,8 @@ func TestFind_NewestIsNeverSilentlyOlder(t *testing.T) {
 		names := namesOf(&h.Catalog)
 		p, err := plan.Find(&h.Catalog, plan.Request{})
 		h.mustOfferGoodPoints(t, names, err)
-		if earlier, err2 := plan.Find(&h.Catalog, plan.Request{OrEarlier: true}); (err2 == nil) != (len(listedPoints(&h.Catalog)) > 0) || err != nil && err2 == nil && len(earlier.Notes) == 0 {
+		if earlier, err2 := plan.Find(&h.Catalog, plan.Request{OrEarlier: true}); (err2 == nil) != (len(listedPoints(&h.Catalog)) > 0) ||
+			err != nil && err2 == nil && len(earlier.Notes) == 0 {
 			t.Fatalf("refused with %v; with OrEarlier %v and %v", err, earlier.Notes, err2)
 		}
 		if err != nil || p.Last().Kind == archive.Logical {
@@ -170,7 +171,8 @@ func TestFind_NewestIsNeverSilentlyOlder(t *testing.T) {
 		}
 		tx := h.replay(t, names, p)
 		if log := h.Log(p.Point.Timeline); log != nil && slices.ContainsFunc(log.Files, func(f archive.LogFile) bool { return f.Last > tx }) ||
-			slices.ContainsFunc(h.Backups, func(b *archive.Backup) bool { return b.Timeline == p.Point.Timeline && b.Documents.End.Tx > tx }) || len(p.Notes) < len(h.Unreadable) {
+			slices.ContainsFunc(h.Backups, func(b *archive.Backup) bool { return b.Timeline == p.Point.Timeline && b.Documents.End.Tx > tx }) ||
+			len(p.Notes) < len(h.Unreadable) {
 			t.Fatalf("got %v with %q", p.Point, p.Notes)
 		}
 	})

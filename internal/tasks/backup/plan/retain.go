@@ -144,7 +144,8 @@ func (r *retainer) keepByRule(chains []*chain) {
 	for _, ch := range slices.Backward(chains) {
 		// Until enough undamaged chains are found, keep damaged ones too: they may be all there is.
 		ch.kept = ch.kept || all || wanted > 0 || slices.ContainsFunc(ch.links, func(l *link) bool {
-			return r.rule.MinAge > 0 && r.now.Sub(l.Time) < r.rule.MinAge || l.KeepUntil.After(r.now) || slices.Contains(r.task.Keep, l.ID) || r.isPinned(l)
+			return r.rule.MinAge > 0 && r.now.Sub(l.Time) < r.rule.MinAge || l.KeepUntil.After(r.now) ||
+				slices.Contains(r.task.Keep, l.ID) || r.isPinned(l)
 		})
 		if !ch.unreadable && !slices.ContainsFunc(ch.links, func(l *link) bool { return l.broken != nil }) {
 			wanted--
@@ -214,7 +215,8 @@ func (r *retainer) removeUnfinished() {
 		ch := r.chains[loose.Folder]
 		// Keep the files of a backup that has lost its manifest if a later backup builds on it: an
 		// operator may put the manifest back.
-		orphaned := ch != nil && ch.kept && (ch.unreadable || slices.ContainsFunc(ch.links, func(l *link) bool { return l.Parent == loose.ID && l.parent == nil }))
+		orphaned := ch != nil && ch.kept &&
+			(ch.unreadable || slices.ContainsFunc(ch.links, func(l *link) bool { return l.Parent == loose.ID && l.parent == nil }))
 		if orphaned || slices.Contains(r.task.Keep, loose.ID) || (ch == nil || ch.kept) && r.now.Sub(loose.ID.Time()) < UnfinishedAgeMax {
 			keptFolders[loose.Folder] = true
 			continue
@@ -228,7 +230,8 @@ func (r *retainer) removeUnfinished() {
 	for _, o := range r.catalog.Other {
 		folder := path.Dir(o.Name)
 		id := archive.FolderID(folder)
-		if o.Name == archive.ReadmeName(folder) && id.IsOf(r.task.Owner) && r.chains[folder] == nil && !keptFolders[folder] && r.now.Sub(id.Time()) >= UnfinishedAgeMax {
+		if o.Name == archive.ReadmeName(folder) && id.IsOf(r.task.Owner) && r.chains[folder] == nil &&
+			!keptFolders[folder] && r.now.Sub(id.Time()) >= UnfinishedAgeMax {
 			r.Remove = append(r.Remove, Removal{What: "the empty chain " + folder, Files: []string{o.Name}})
 		}
 	}
@@ -307,7 +310,8 @@ func (r *retainer) trimCluster(log *archive.LogFolder, from *link) {
 	files := log.Cluster
 	if from != nil {
 		n := len(files) - 1
-		for n > 0 && (files[n].Delta || r.fault(files[n].Name) != nil || files[n].Tx > from.end() || files[n].Time.After(r.recoveryWindowStart(from))) {
+		for n > 0 && (files[n].Delta || r.fault(files[n].Name) != nil || files[n].Tx > from.end() ||
+			files[n].Time.After(r.recoveryWindowStart(from))) {
 			n--
 		}
 		files = files[:max(n, 0)]

@@ -90,8 +90,9 @@ func (b *Backup) Find() (plan.Path, error) {
 		return plan.Path{}, err
 	}
 	p, err := plan.Find(b.Catalog, plan.Request{
-		Database: b.source.SourceDatabase, Timeline: b.source.Timeline, Time: at, Tx: storage.TxID(b.source.Transaction), LastFileName: b.lastFile(),
-		OrEarlier: b.source.OrEarlier,
+		Database: b.source.SourceDatabase, Timeline: b.source.Timeline, Time: at, Tx: storage.TxID(b.source.Transaction),
+		LastFileName: b.lastFile(),
+		OrEarlier:    b.source.OrEarlier,
 	})
 	if err == nil {
 		b.pin.resolve(p.Last().ID)
@@ -118,7 +119,8 @@ func (b *Backup) DatabaseKey(p plan.Path, key *[archive.KeyBytes]byte) error {
 		return b.Key.Unwrap(key, wrapped)
 	}
 	if b.source.BackupEncryptionSettings.Key == "" {
-		return Invalidf("this is a snapshot of an encrypted database, and does not contain its key: give the key of database %q as BackupEncryptionSettings.Key", p.Last().Database)
+		return Invalidf("this is a snapshot of an encrypted database, and does not contain its key: give the key of database %q as BackupEncryptionSettings.Key",
+			p.Last().Database)
 	}
 	return ParseKey(key, b.source.BackupEncryptionSettings.Key, "BackupEncryptionSettings.Key")
 }

@@ -60,7 +60,9 @@ func putOrders(b *testing.B, db *database.DB, count int) {
 	for i := range count {
 		text := fmt.Appendf(nil, `{"@metadata":{"@collection":"Orders"},"Company":"companies/%d","Lines":[0`, rng.IntN(1000))
 		for range 10 {
-			text = fmt.Appendf(text, `,{"Product":"products/%d","Name":"Product %x","PricePerUnit":%.2f,"Quantity":%d,"Discount":0}`, rng.IntN(80), rng.IntN(80), rng.Float64()*99, rng.IntN(50))
+			text = fmt.Appendf(text,
+				`,{"Product":"products/%d","Name":"Product %x","PricePerUnit":%.2f,"Quantity":%d,"Discount":0}`,
+				rng.IntN(80), rng.IntN(80), rng.Float64()*99, rng.IntN(50))
 		}
 		doc, err := jsondoc.Parse(append(text, "]}"...))
 		must(b, err)

@@ -80,7 +80,9 @@ func (b *Backup) FindExports() ([]Export, error) {
 	s, c := &b.source, b.Catalog
 	name := b.lastFile()
 	name = name[strings.LastIndexAny(name, `/\`)+1:]
-	all := slices.DeleteFunc(b.Exports(), func(e Export) bool { return s.SourceDatabase != "" && !strings.EqualFold(e.Database, s.SourceDatabase) })
+	all := slices.DeleteFunc(b.Exports(), func(e Export) bool {
+		return s.SourceDatabase != "" && !strings.EqualFold(e.Database, s.SourceDatabase)
+	})
 	last := len(all) - 1
 	for last >= 0 && name != "" && path.Base(all[last].Name) != name {
 		last--
@@ -103,7 +105,8 @@ func (b *Backup) FindExports() ([]Export, error) {
 		}
 	}
 	if len(databases) > 1 {
-		return nil, Invalidf("this location has backups of several databases: %s. Choose one with SourceDatabase, or give the folder of one backup", joinNames(databases))
+		return nil, Invalidf("this location has backups of several databases: %s. Choose one with SourceDatabase, or give the folder of one backup",
+			joinNames(databases))
 	}
 	return chainOf(all[:last+1])
 }

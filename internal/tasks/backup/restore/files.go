@@ -34,7 +34,9 @@ type Result struct {
 // Each file is verified against its hash before any of it is used, and an *archive.DamagedError
 // names a file that is damaged or missing. After an error or a crash, dir has no data file. The
 // caller removes any other leftovers.
-func Files(ctx context.Context, t objstore.Target, p plan.Path, key *archive.Key, fsys vfs.FS, dir string, progress func(Progress)) (Result, error) {
+func Files(
+	ctx context.Context, t objstore.Target, p plan.Path, key *archive.Key, fsys vfs.FS, dir string, progress func(Progress),
+) (Result, error) {
 	return Copy{Target: t, Key: key, FS: fsys, Dir: dir, Progress: progress}.Run(ctx, p)
 }
 
@@ -142,7 +144,9 @@ func (c *copier) addDone(o archive.Object) {
 }
 
 // writeEnvironment assembles one environment, and returns its last transaction.
-func (c *copier) writeEnvironment(ctx context.Context, dir string, e archive.Environment, log archive.Log) (last storage.LogPoint, err error) {
+func (c *copier) writeEnvironment(
+	ctx context.Context, dir string, e archive.Environment, log archive.Log,
+) (last storage.LogPoint, err error) {
 	a, err := storage.NewAssembly(c.FS, dir)
 	if err != nil {
 		return last, err

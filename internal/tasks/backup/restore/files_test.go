@@ -36,7 +36,9 @@ func snapshot(t testing.TB, env *storage.Env, to objstore.Target, parent *archiv
 	must(t, err)
 	defer x.Close()
 	e := &archive.Environment{Identity: env.Identity(), Header: x.Header(), Start: x.Start(), End: x.Start()}
-	m := &archive.Manifest{Kind: archive.Snapshot, Owner: archive.Owner{DatabaseID: "id"}, Database: "Shop", Node: "A", Timeline: "t", Time: time.Now(), Documents: e}
+	m := &archive.Manifest{
+		Kind: archive.Snapshot, Owner: archive.Owner{DatabaseID: "id"}, Database: "Shop", Node: "A", Timeline: "t", Time: time.Now(), Documents: e,
+	}
 	if m.StartChain(m.Time, nil); parent != nil {
 		m.Follow(parent, m.Time, nil)
 		e.Since = parent.Documents.Start.Tx

@@ -91,7 +91,8 @@ func (b *Backup) Points() *Points {
 	for _, one := range all.Backups {
 		d := p.database(one.DatabaseID, one.Database)
 		d.Encrypted, d.Backups = one.DatabaseEncrypted, append(d.Backups, BackupPoint{
-			Chain: one.Folder, FileName: one.FileName(), Kind: one.Kind, Full: one.Full(), Encrypted: one.Encrypted, Time: one.Point.Time, Timeline: one.Timeline,
+			Chain: one.Folder, FileName: one.FileName(), Kind: one.Kind, Full: one.Full(), Encrypted: one.Encrypted,
+			Time: one.Point.Time, Timeline: one.Timeline,
 			Transaction: uint64(one.Point.Tx), NodeTag: one.Node, TaskID: one.Task, Bytes: one.Bytes(), Problem: errorText(one.Problem),
 		})
 	}
@@ -99,7 +100,8 @@ func (b *Backup) Points() *Points {
 	for _, e := range b.Exports() {
 		d := p.database("", e.Database)
 		d.Backups = append(d.Backups, BackupPoint{
-			Chain: e.Folder(), FileName: path.Base(e.Name), Kind: archive.Logical, Full: e.Full, Time: e.Time, NodeTag: e.Node, Bytes: e.Size, Problem: errorText(e.Problem()),
+			Chain: e.Folder(), FileName: path.Base(e.Name), Kind: archive.Logical, Full: e.Full, Time: e.Time,
+			NodeTag: e.Node, Bytes: e.Size, Problem: errorText(e.Problem()),
 		})
 	}
 	if wanted := b.source.SourceDatabase; wanted != "" {
@@ -150,8 +152,10 @@ func (p *Points) addOfficial() {
 			}
 			if b.Problem == "" {
 				p.List = append(p.List, OfficialPoint{
-					DateTime: b.Time, Location: strings.TrimSuffix(p.Location+"/"+b.Chain, "/"), FileName: b.FileName, DatabaseName: d.Name, NodeTag: b.NodeTag,
-					IsSnapshotRestore: b.Kind == archive.Snapshot, IsIncremental: !b.Full, IsEncrypted: b.Encrypted, FilesToRestore: files[b.Chain],
+					DateTime: b.Time, Location: strings.TrimSuffix(p.Location+"/"+b.Chain, "/"), FileName: b.FileName,
+					DatabaseName: d.Name, NodeTag: b.NodeTag,
+					IsSnapshotRestore: b.Kind == archive.Snapshot, IsIncremental: !b.Full, IsEncrypted: b.Encrypted,
+					FilesToRestore: files[b.Chain],
 				})
 			}
 		}

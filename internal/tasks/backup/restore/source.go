@@ -146,7 +146,8 @@ func (s *Source) time() (time.Time, error) {
 	}
 	at, err := time.Parse(time.RFC3339Nano, s.PointInTime)
 	if err != nil || at.Unix() <= 0 {
-		return at, Invalidf("PointInTime is %q, but must be a time with its zone, such as 2030-12-24T14:30:00Z or 2030-12-24T15:30:00+01:00", s.PointInTime)
+		return at, Invalidf("PointInTime is %q, but must be a time with its zone, such as 2030-12-24T14:30:00Z or 2030-12-24T15:30:00+01:00",
+			s.PointInTime)
 	}
 	return at, nil
 }

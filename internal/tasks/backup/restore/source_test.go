@@ -36,7 +36,8 @@ func TestSource_Destination(t *testing.T) {
 	f(`{"BackupLocation":"/b/2030.ravendb-Shop-A-snapshot"}`, "/b/2030.ravendb-Shop-A-snapshot | .")
 	f(`{"BackupLocation":"/b/c/2030.ravendb-snapshot"}`, "/b/c | 2030.ravendb-snapshot.")
 	f(`{"BackupLocation":"/2030.ravendb-full-backup"}`, "/ | 2030.ravendb-full-backup.")
-	f(`{"Type":"S3","Settings":{"BucketName":"b","RemoteFolderName":"c/2030.ravendb-encrypted-incremental-backup"}}`, "s3://b/c | 2030.ravendb-encrypted-incremental-backup.")
+	f(`{"Type":"S3","Settings":{"BucketName":"b","RemoteFolderName":"c/2030.ravendb-encrypted-incremental-backup"}}`,
+		"s3://b/c | 2030.ravendb-encrypted-incremental-backup.")
 	f(`{}`, "BackupLocation is missing")
 	f(`{"BackupLocation":"sftp://me:secret@host/b"}`, "not a URL")
 	f(`{"Type":"S3"}`, "needs Settings")

@@ -46,7 +46,8 @@ func (s *Status) Report() []TargetReport {
 	list := make([]TargetReport, len(s.Targets))
 	for i, t := range s.Targets {
 		r := TargetReport{
-			Target: t.Target, Location: t.Location, LastFull: orNil(TimeOf(t.LastFull)), LastIncremental: orNil(TimeOf(t.LastIncremental)), RestorableUntil: orNil(t.RestorableUntil),
+			Target: t.Target, Location: t.Location, LastFull: orNil(TimeOf(t.LastFull)),
+			LastIncremental: orNil(TimeOf(t.LastIncremental)), RestorableUntil: orNil(t.RestorableUntil),
 			Gaps: []GapReport{}, Bytes: t.SentBytes, Error: orNil(t.Error),
 		}
 		if last := t.Newest(); last != nil {

@@ -28,7 +28,8 @@ type Runner interface {
 func ConfigOf(d backupdef.Definition, now time.Time) backup.Config {
 	times, _ := d.Timetable()
 	c := backup.Config{
-		Kind: archive.Logical, Continuous: d.Continuous, Incremental: times.Incremental != nil, BytesPerSecond: d.MaxBytesPerSec, Drill: !d.SkipDrill,
+		Kind: archive.Logical, Continuous: d.Continuous, Incremental: times.Incremental != nil,
+		BytesPerSecond: d.MaxBytesPerSec, Drill: !d.SkipDrill,
 		AllowClearText: d.EncryptionMode(true) == backupdef.NoEncryption, LockFor: d.ObjectLockFor.Duration(),
 	}
 	if d.BackupType == backupdef.Snapshot {
@@ -38,7 +39,9 @@ func ConfigOf(d backupdef.Definition, now time.Time) backup.Config {
 		c.FullEvery = times.Full.LongestInterval(now)
 	}
 	if r := d.RetentionPolicy; r != nil && !r.Disabled {
-		c.Retention = plan.Rule{MinAge: r.MinimumBackupAgeToKeep.Duration(), MinimumChains: r.MinimumChains, PointInTimeFor: r.PointInTimeFor.Duration()}
+		c.Retention = plan.Rule{
+			MinAge: r.MinimumBackupAgeToKeep.Duration(), MinimumChains: r.MinimumChains, PointInTimeFor: r.PointInTimeFor.Duration(),
+		}
 	}
 	if s := d.SnapshotSettings; s != nil {
 		switch c.ExcludeIndexes = s.ExcludeIndexes; {

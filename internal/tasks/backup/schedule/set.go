@@ -246,5 +246,6 @@ type NotHeldError struct{ Node string }
 func (e *NotHeldError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *NotHeldError) Error() string {
-	return fmt.Sprintf("node %s owns the backup task, but has not started it yet: check that the cluster has a leader, and try again", e.Node)
+	return fmt.Sprintf("node %s owns the backup task, but has not started it yet: check that the cluster has a leader, and try again",
+		e.Node)
 }

@@ -328,7 +328,10 @@ func drillResultOf(target string, d *backup.Drill) DrillResult {
 }
 
 func verificationOf(v *backup.Verification) Verification {
-	return Verification{At: v.Time, Ok: v.Error == "", Files: int64(v.Files), Bytes: v.Bytes, Damaged: append([]string{}, firstNames(v.Damaged)...), Error: orNil(truncate(v.Error))}
+	return Verification{
+		At: v.Time, Ok: v.Error == "", Files: int64(v.Files), Bytes: v.Bytes,
+		Damaged: append([]string{}, firstNames(v.Damaged)...), Error: orNil(truncate(v.Error)),
+	}
 }
 
 func firstNames(names []string) (first []string) {

@@ -59,19 +59,22 @@ func (s *Status) Warnings(name string, now time.Time) (list []Warning) {
 			add(DrillFailed, "the restore drill from %s failed: %s", t.Location, *t.LastDrill.Error)
 		}
 		if len(t.Damaged) > 0 {
-			add(VerifyFailed, "files in %s are damaged or missing, so the restore points that need them are lost. The first is %s", t.Location, t.Damaged[0])
+			add(VerifyFailed, "files in %s are damaged or missing, so the restore points that need them are lost. The first is %s",
+				t.Location, t.Damaged[0])
 		} else if t.VerifyError != "" {
 			add(VerifyFailed, "the verification of %s failed: %s", t.Location, t.VerifyError)
 		}
 		if t.UnprotectedFor >= unprotectedMax {
-			add(Unprotected, "the writes of the last %v are not in %s yet. %s", t.UnprotectedFor.Round(time.Second), t.Location, cmp.Or(t.Error, s.lagHint()))
+			add(Unprotected, "the writes of the last %v are not in %s yet. %s", t.UnprotectedFor.Round(time.Second),
+				t.Location, cmp.Or(t.Error, s.lagHint()))
 		}
 		switch n := len(t.Gaps); {
 		case n == 0:
 		case t.Gaps[n-1].To.IsZero():
 			add(Gap, "the log in %s has a gap since %s: %s", t.Location, formatTime(t.Gaps[n-1].From), t.Gaps[n-1].Reason)
 		case now.Sub(t.Gaps[n-1].To) < gapWarningPeriod:
-			add(Gap, "the log in %s has a gap from %s to %s: %s", t.Location, formatTime(t.Gaps[n-1].From), formatTime(t.Gaps[n-1].To), t.Gaps[n-1].Reason)
+			add(Gap, "the log in %s has a gap from %s to %s: %s", t.Location, formatTime(t.Gaps[n-1].From),
+				formatTime(t.Gaps[n-1].To), t.Gaps[n-1].Reason)
 		}
 	}
 	SortWarnings(list)

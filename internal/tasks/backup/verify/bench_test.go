@@ -24,7 +24,9 @@ func BenchmarkDrill(b *testing.B) {
 		for from := 0; from < documents; from += 1000 {
 			f.do(func(tx *storage.WriteTx, s *bundle.Store) (err error) {
 				for i := from; i < from+1000 && err == nil; i++ {
-					_, err = s.Put(tx, docstore.Put{ID: fmt.Sprint("orders/", i), Data: must(jsondoc.Parse(fmt.Appendf(nil, `{"Text":"%01000d"}`, f.rng.Uint64())))})
+					_, err = s.Put(tx, docstore.Put{
+						ID: fmt.Sprint("orders/", i), Data: must(jsondoc.Parse(fmt.Appendf(nil, `{"Text":"%01000d"}`, f.rng.Uint64()))),
+					})
 				}
 				return err
 			})

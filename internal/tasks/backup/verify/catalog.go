@@ -68,7 +68,9 @@ func (e Expect) checkCatalog(ctx context.Context, t objstore.Target, c *archive.
 		found = slices.Concat(found, e.checkLog(c, log), e.checkClusterFiles(log))
 	}
 	if e.Tx > 0 && c.Log(e.Timeline) == nil {
-		found = append(found, findingWithoutLoss(&archive.DamagedError{Name: "*-" + e.Timeline + ".*", Damage: archive.Missing, Detail: "it is the whole log of timeline " + e.Timeline}))
+		found = append(found, findingWithoutLoss(&archive.DamagedError{
+			Name: "*-" + e.Timeline + ".*", Damage: archive.Missing, Detail: "it is the whole log of timeline " + e.Timeline,
+		}))
 	}
 	return found, nil
 }
@@ -83,7 +85,10 @@ func (e Expect) checkLog(c *archive.Catalog, log *archive.LogFolder) []finding {
 		found = append(found, findingWithoutLoss(&archive.DamagedError{Name: timeline.FileName(), Damage: archive.Missing}))
 	}
 	hole := func(first, last storage.TxID) {
-		d := &archive.DamagedError{Name: fmt.Sprintf("%s/*/%016d-*", log.Folder, first), Damage: archive.Missing, Detail: fmt.Sprintf("no file has transactions %d to %d", first, last)}
+		d := &archive.DamagedError{
+			Name: fmt.Sprintf("%s/*/%016d-*", log.Folder, first), Damage: archive.Missing,
+			Detail: fmt.Sprintf("no file has transactions %d to %d", first, last),
+		}
 		found = append(found, finding{d, func(c *archive.Catalog) plan.Loss { return plan.LossOfLog(c, log, first, last) }})
 	}
 	// Retention deletes the log up to a snapshot that is older than LogSince. So the log must exist

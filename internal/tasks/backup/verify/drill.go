@@ -199,7 +199,9 @@ func (d *drill) restore(ctx context.Context) (err error) {
 		}
 		return logical.Restore(ctx, d.restored, logical.RestoreOptions{}, files...)
 	case d.Sampled:
-		b, err := browse.Open(ctx, browse.Options{Target: objstore.Throttle(d.Target, d.limiter), Key: d.Key, Path: d.path, Database: d.scratch})
+		b, err := browse.Open(ctx, browse.Options{
+			Target: objstore.Throttle(d.Target, d.limiter), Key: d.Key, Path: d.path, Database: d.scratch,
+		})
 		if err != nil {
 			return err
 		}

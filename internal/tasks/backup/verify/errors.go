@@ -40,5 +40,6 @@ type NoSpaceError struct {
 func (*NoSpaceError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *NoSpaceError) Error() string {
-	return fmt.Sprintf("a restore drill needs %d MiB in %s, but only %d MiB are free: free some space, or set Backup.TempPath to another disk", e.Needed>>20, e.Dir, e.Free>>20)
+	return fmt.Sprintf("a restore drill needs %d MiB in %s, but only %d MiB are free: free some space, or set Backup.TempPath to another disk",
+		e.Needed>>20, e.Dir, e.Free>>20)
 }

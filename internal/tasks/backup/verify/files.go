@@ -203,7 +203,8 @@ func (r *Report) warn(c *archive.Catalog) error {
 	}
 	for _, loose := range c.Loose {
 		if !unreadable[loose.ID] && !slices.ContainsFunc(c.Backups, func(b *archive.Backup) bool { return b.ID == loose.ID }) {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("Backup %s has no manifest: it is not finished, or its manifest was deleted.", loose.ID))
+			r.Warnings = append(r.Warnings,
+				fmt.Sprintf("Backup %s has no manifest: it is not finished, or its manifest was deleted.", loose.ID))
 		}
 	}
 	if len(c.Backups) == 0 {

@@ -79,7 +79,8 @@ func TestFiles_FindsEachFault(t *testing.T) {
 			f.target = f.target.Clone() // drop the recorded calls
 			f.target.SetFile(name, after)
 			r := f.verify()
-			if r.ProblemCount != 1 || r.Err() == nil || !must(path.Match(r.Problems[0].File, name)) || (after == nil) != (r.Problems[0].Damage == archive.Missing) {
+			if r.ProblemCount != 1 || r.Err() == nil || !must(path.Match(r.Problems[0].File, name)) ||
+				(after == nil) != (r.Problems[0].Damage == archive.Missing) {
 				t.Fatalf("%s has %d bytes instead of %d, and the report: %+v", name, len(after), len(before), r)
 			}
 			f.target.SetFile(name, before)
@@ -97,7 +98,10 @@ func TestFiles_ReportsAffectedRestorePoints(t *testing.T) {
 		return fmt.Sprintf("transactions %d to %d of timeline %s", first, last, f.timeline.Name())
 	}
 	for _, c := range []struct{ name, want string }{
-		{snapshots[0].Documents.Parts[0].Name, fmt.Sprintf("the 3 backups from %s to %s, %s", snapshots[0].FileName(), snapshots[2].FileName(), span(end(0), end(3)-1))},
+		{
+			snapshots[0].Documents.Parts[0].Name,
+			fmt.Sprintf("the 3 backups from %s to %s, %s", snapshots[0].FileName(), snapshots[2].FileName(), span(end(0), end(3)-1)),
+		},
 		{snapshots[1].Cluster.Name, "backup " + snapshots[1].FileName()},
 		{snapshots[1].Name(), fmt.Sprintf("the 2 backups from %s to %s", snapshots[1].ID, snapshots[2].FileName())},
 		{log[1].Name, span(uint64(log[1].First), end(1)-1)},
@@ -129,7 +133,8 @@ func TestFiles_ReportsAffectedRestorePoints(t *testing.T) {
 			for no := 0; no < 40; no += 7 {
 				m := f.target.Clone()
 				m.SetFaults(targettest.At(no, fault))
-				if r, err := verify.Files(t.Context(), m, nil, verify.Options{Expect: f.expect}); r.Err() != nil || err != nil && !errors.Is(err, targettest.ErrInjected) {
+				if r, err := verify.Files(t.Context(), m, nil, verify.Options{Expect: f.expect}); r.Err() != nil ||
+					err != nil && !errors.Is(err, targettest.ErrInjected) {
 					t.Errorf("fault %d in call %d: %v, %v", fault, no, r.Err(), err)
 				}
 			}
@@ -138,7 +143,9 @@ func TestFiles_ReportsAffectedRestorePoints(t *testing.T) {
 
 	t.Run("concurrent retention is not damage", func(t *testing.T) {
 		now := time.Now().Add(time.Hour)
-		files := plan.Retain(must(archive.List(t.Context(), f.target, nil)), plan.Rule{MinimumChains: 1, PointInTimeFor: time.Second}, plan.TaskInfo{Owner: owner, Timeline: f.timeline.Name()}, now).Files()
+		files := plan.Retain(must(archive.List(t.Context(), f.target, nil)),
+			plan.Rule{MinimumChains: 1, PointInTimeFor: time.Second},
+			plan.TaskInfo{Owner: owner, Timeline: f.timeline.Name()}, now).Files()
 		for no := 0; no < 45; no += 4 {
 			m := f.target.Clone()
 			m.SetFaults(func(c targettest.Call) targettest.Fault {
@@ -147,7 +154,9 @@ func TestFiles_ReportsAffectedRestorePoints(t *testing.T) {
 				}
 				return targettest.None
 			})
-			if r := must(verify.Files(t.Context(), m, nil, verify.Options{Expect: verify.Expect{Timeline: f.expect.Timeline, Tx: f.expect.Tx, LogSince: now}})); r.Err() != nil || len(files) == 0 {
+			if r := must(verify.Files(t.Context(), m, nil, verify.Options{
+				Expect: verify.Expect{Timeline: f.expect.Timeline, Tx: f.expect.Tx, LogSince: now},
+			})); r.Err() != nil || len(files) == 0 {
 				t.Errorf("%d files to delete in call %d: %v", len(files), no, r.Err())
 			}
 		}

@@ -79,7 +79,10 @@ func newFixture(t testing.TB, seed uint64, encrypted bool, change ...func(*datab
 	f.db = backuptest.Open(t, memfs.New(), "shop", append(change, func(o *database.Options) {
 		if encrypted {
 			f.key = archive.NewKey(&[archive.KeyBytes]byte{7})
-			o.Encryption = &storage.Encryption{Key: must(secret.Seal(&[secret.KeyBytes]byte{1}, rand.Reader, secret.Options{})), Memory: secret.NewArena(secret.Options{}), Random: rand.Reader}
+			o.Encryption = &storage.Encryption{
+				Key:    must(secret.Seal(&[secret.KeyBytes]byte{1}, rand.Reader, secret.Options{})),
+				Memory: secret.NewArena(secret.Options{}), Random: rand.Reader,
+			}
 		}
 	})...)
 	f.timeline = archive.Timeline{Owner: owner, Database: "shop", Node: "A", Encrypted: encrypted}
@@ -141,7 +144,9 @@ func (f *fixture) snapshot(full bool) *archive.Manifest {
 func (f *fixture) export(m *archive.Manifest, env *storage.Env, since storage.TxID) *archive.Environment {
 	x := must(env.Export())
 	defer x.Close()
-	e := &archive.Environment{Identity: env.Identity(), Header: x.Header(), Since: since, Start: x.Start(), End: x.Start(), DataBytes: int64(x.Pages()) * archive.PageBytes}
+	e := &archive.Environment{
+		Identity: env.Identity(), Header: x.Header(), Since: since, Start: x.Start(), End: x.Start(), DataBytes: int64(x.Pages()) * archive.PageBytes,
+	}
 	w, buf := archive.NewPartWriter(archive.Packing{Key: f.key}), make([]byte, archive.FrameBytes)
 	for done := false; !done; {
 		no, pages, err := x.Next(since, buf)
@@ -217,7 +222,10 @@ func (f *fixture) shipCluster() {
 	if f.mark = must(clusterdata.Capture(f.source(), f.mark, 0, &data)); f.mark.Index() == f.index {
 		f.t.Fatal("the cluster has not changed")
 	}
-	file, b, err := f.timeline.PackCluster(archive.ClusterFile{Index: f.mark.Index(), Previous: f.index, Delta: delta, Time: time.Now(), Tx: f.db.Env().LastCommit().Tx}, data.Bytes(), archive.Packing{Key: f.key})
+	file, b, err := f.timeline.PackCluster(archive.ClusterFile{
+		Index: f.mark.Index(), Previous: f.index, Delta: delta, Time: time.Now(), Tx: f.db.Env().LastCommit().Tx,
+	},
+		data.Bytes(), archive.Packing{Key: f.key})
 	ok(f.t, err)
 	f.put(file.Object, b)
 	f.index, f.expect.ClusterIndex = file.Index, file.Index

@@ -22,7 +22,9 @@ var kindNames = map[bundle.Kind]string{
 
 // visit calls read for the changes with etags in (after, upTo], as many as fit in one short
 // transaction. It returns the etag that it reached.
-func visit(db *database.DB, after, upTo int64, kinds bundle.Kinds, read func(*storage.ReadTx, *bundle.Change) error) (reached int64, err error) {
+func visit(
+	db *database.DB, after, upTo int64, kinds bundle.Kinds, read func(*storage.ReadTx, *bundle.Change) error,
+) (reached int64, err error) {
 	reached = upTo
 	err = db.View(func(tx *storage.ReadTx) error {
 		rows, size, last := 0, 0, after
@@ -93,7 +95,8 @@ func (d rowDigest) matches(copied rowDigest) bool {
 	if live == nil || old == nil {
 		return d.sum == copied.sum && live == old
 	}
-	return d.sum == copied.sum && bytes.Contains(old.Entries, live.Entries) && len(old.Replicas) <= len(live.Replicas) && slices.Equal(old.Replicas, live.Replicas[:len(old.Replicas)])
+	return d.sum == copied.sum && bytes.Contains(old.Entries, live.Entries) && len(old.Replicas) <= len(live.Replicas) &&
+		slices.Equal(old.Replicas, live.Replicas[:len(old.Replicas)])
 }
 
 // compareRows compares the database with a restored snapshot that ends at etag last.

@@ -50,7 +50,8 @@ func NewBuilder(o load.Options) (*Builder, error) {
 	}
 	for i, q := range o.Definition.Queues {
 		if q.SendDeletes && q.DeleteProcessedDocuments {
-			return nil, Invalidf("Queues[%d]: use either SendDeletes or DeleteProcessedDocuments: with both, a delete would follow each message", i)
+			return nil, Invalidf("Queues[%d]: use either SendDeletes or DeleteProcessedDocuments: with both, a delete would follow each message",
+				i)
 		}
 		if at := slices.IndexFunc(o.Targets, func(name string) bool { return strings.EqualFold(name, q.Name) }); at >= 0 {
 			q.Name = o.Targets[at] // brokers are case-sensitive, but definitions are not
@@ -71,7 +72,9 @@ func (bu *Builder) Events(b *load.Batch, check func(*Event) error) ([]Event, err
 	for i := range b.Changes {
 		c, first := &b.Changes[i], len(events)
 		for _, row := range c.Rows {
-			events = append(events, Event{Target: row.Target, RoutingKey: row.RoutingKey, Body: row.Body.Text(), Attributes: row.Attributes})
+			events = append(events, Event{
+				Target: row.Target, RoutingKey: row.RoutingKey, Body: row.Body.Text(), Attributes: row.Attributes,
+			})
 		}
 		if c.Deleted {
 			events = bu.appendDeletes(events, c)
@@ -98,7 +101,9 @@ func (bu *Builder) appendDeletes(events []Event, c *load.Change) []Event {
 		}
 		body := jsondoc.AppendString([]byte(`{"Id":`), c.ID)
 		body = append(jsondoc.AppendString(append(body, `,"Collection":`...), c.Collection), '}')
-		events = append(events, Event{Target: q.Name, RoutingKey: q.DeleteRoutingKey, Body: body, Delete: true, Attributes: load.Attributes{Type: DeleteType}})
+		events = append(events, Event{
+			Target: q.Name, RoutingKey: q.DeleteRoutingKey, Body: body, Delete: true, Attributes: load.Attributes{Type: DeleteType},
+		})
 	}
 	return events
 }
@@ -117,7 +122,8 @@ func (bu *Builder) complete(e *Event, c *load.Change, nth int) {
 
 func (e *Event) checkSize() error {
 	if n := len(e.ID) + len(e.Type) + len(e.Source) + len(e.PartitionKey) + len(e.DataSchema) + len(e.Subject); n > attributesBytesMax {
-		return fmt.Errorf("the attributes of the message have %d bytes, and the limit is %d: move long values into its body", n, attributesBytesMax)
+		return fmt.Errorf("the attributes of the message have %d bytes, and the limit is %d: move long values into its body",
+			n, attributesBytesMax)
 	}
 	return nil
 }

@@ -17,7 +17,12 @@ import (
 func TestEvents(t *testing.T) {
 	body, _ := jsondoc.Parse([]byte(`{}`))
 	batch := &load.Batch{Changes: []load.Change{
-		{ID: "orders/1", ChangeVector: "A:1", Rows: []load.Row{{Target: "a", Body: body}, {Target: "a", Body: body}, {Target: "b", Body: body, Attributes: load.Attributes{ID: "own", PartitionKey: "k"}}}},
+		{
+			ID: "orders/1", ChangeVector: "A:1",
+			Rows: []load.Row{
+				{Target: "a", Body: body}, {Target: "a", Body: body}, {Target: "b", Body: body, Attributes: load.Attributes{ID: "own", PartitionKey: "k"}},
+			},
+		},
 		{ID: "orders/2", Collection: "Orders", ChangeVector: "A:2", Deleted: true, Replaces: true},
 	}}
 	f := func(o load.Options, want ...string) {

@@ -86,7 +86,8 @@ func (d *destination) bulk(ctx context.Context, x index, body []byte, entries []
 			case result.Status == http.StatusTooManyRequests:
 				return &load.BusyError{Err: result.Error}
 			case result.Status == http.StatusConflict:
-				return fmt.Errorf("index %s has a newer version of %s: another task writes it, or this node's clock is behind", x.name, entries[i].id)
+				return fmt.Errorf("index %s has a newer version of %s: another task writes it, or this node's clock is behind",
+					x.name, entries[i].id)
 			default:
 				return fmt.Errorf("index %s: %w", x.name, result.Error)
 			}
@@ -117,7 +118,8 @@ func (d *destination) remove(ctx context.Context, x index, query object) error {
 				}
 			}
 		}
-		if err := d.client.do(ctx, http.MethodPost, x.path("/_search?allow_partial_search_results=false&filter_path=hits.hits._id"), search, &found); err != nil {
+		if err := d.client.do(ctx, http.MethodPost,
+			x.path("/_search?allow_partial_search_results=false&filter_path=hits.hits._id"), search, &found); err != nil {
 			return err
 		}
 		deletes := make([]entry, len(found.Hits.Hits))

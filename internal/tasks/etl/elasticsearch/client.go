@@ -71,7 +71,8 @@ func newClient(settings connection.ElasticSettings, node connection.Node) (*clie
 		case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
 			return nil, invalidf("Nodes[%d] is not a URL such as https://search.example.com:9200", i)
 		case node.RequireTLS && u.Scheme != "https":
-			return nil, invalidf("%s is reached without TLS, and the database is encrypted: use https, or set AllowEtlOnNonEncryptedChannel", u.Host)
+			return nil, invalidf("%s is reached without TLS, and the database is encrypted: use https, or set AllowEtlOnNonEncryptedChannel",
+				u.Host)
 		default:
 			c.nodes = append(c.nodes, u)
 		}
@@ -92,7 +93,10 @@ func newClient(settings connection.ElasticSettings, node connection.Node) (*clie
 			return nil, err
 		}
 	}
-	c.http = &http.Client{Transport: node.Policy.Transport(tlsConfig), Timeout: requestTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	c.http = &http.Client{
+		Transport: node.Policy.Transport(tlsConfig), Timeout: requestTimeout,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
 	return c, nil
 }
 

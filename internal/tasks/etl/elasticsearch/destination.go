@@ -85,7 +85,8 @@ func (d *destination) Check(ctx context.Context) load.Report {
 			report.Missing = append(report.Missing, fmt.Sprintf("Index %s cannot be used: %v.", name, err))
 		}
 		if missing := d.missingPrivileges(ctx, x, isNew); len(missing) > 0 {
-			report.Missing = append(report.Missing, fmt.Sprintf("The account lacks the privileges %s on index %s: add them to its role.", strings.Join(missing, ", "), name))
+			report.Missing = append(report.Missing,
+				fmt.Sprintf("The account lacks the privileges %s on index %s: add them to its role.", strings.Join(missing, ", "), name))
 		}
 	}
 	return report
@@ -102,7 +103,8 @@ func (d *destination) missingPrivileges(ctx context.Context, x index, isNew bool
 		needed = append(needed, "create_index")
 	}
 	var response struct{ Index map[string]map[string]bool }
-	if d.client.do(ctx, http.MethodPost, "/_security/user/_has_privileges", marshal(object{"index": []object{{"names": []string{x.name}, "privileges": needed}}}), &response) != nil {
+	if d.client.do(ctx, http.MethodPost, "/_security/user/_has_privileges",
+		marshal(object{"index": []object{{"names": []string{x.name}, "privileges": needed}}}), &response) != nil {
 		return nil
 	}
 	return slices.DeleteFunc(needed, func(name string) bool { return response.Index[x.name][name] })

@@ -138,7 +138,9 @@ func TestLoad_ClassifiesErrors(t *testing.T) {
 	} {
 		d := open(t, serve(t, map[string]string{"/": "503 ", "/_field_caps": "503 "}), serve(t, map[string]string{"/_bulk": response}))
 		must(d.Begin(t.Context(), 1))
-		err := d.Load(t.Context(), must(d.Render(&load.Batch{Changes: []load.Change{order("orders/1", "Orders"), order("orders/2", "Orders")}})), load.Checkpoint{})
+		err := d.Load(t.Context(),
+			must(d.Render(&load.Batch{Changes: []load.Change{order("orders/1", "Orders"), order("orders/2", "Orders")}})),
+			load.Checkpoint{})
 		got := fmt.Sprint(err)
 		if refused, ok := errors.AsType[*load.RefusedError](err); ok {
 			got = fmt.Sprintf("refused %v, loaded %v", refused.Changes, refused.Loaded)

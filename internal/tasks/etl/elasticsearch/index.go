@@ -26,7 +26,8 @@ func (x index) path(rest string) string { return "/" + url.PathEscape(x.name) + 
 func (d *destination) newIndex(name string) (index, error) {
 	x := index{name: strings.ToLower(name), idProperty: defaultIDProperty}
 	if name == "" || len(x.name) > 255 || strings.ContainsAny(name, `\/*?"<>|,#: `) || strings.ContainsAny(name[:1], "-_+.") {
-		return x, invalidf(`%q cannot be the name of an index: it has 1 to 255 bytes, none of \ / * ? " < > | , # : or a space, and does not start with - _ + or a dot`, name)
+		return x, invalidf(`%q cannot be the name of an index: it has 1 to 255 bytes, none of \ / * ? " < > | , # : or a space, and does not start with - _ + or a dot`,
+			name)
 	}
 	for _, declared := range d.o.Definition.ElasticIndexes {
 		if strings.EqualFold(declared.IndexName, name) {
@@ -67,7 +68,8 @@ func (d *destination) findField(ctx context.Context, x index) (string, error) {
 		Fields map[string]map[string]struct{}
 	}
 	subfield := x.idProperty + ".keyword"
-	if err := d.client.do(ctx, http.MethodGet, x.path("/_field_caps?fields="+url.QueryEscape(x.idProperty+","+subfield)), nil, &response); err != nil {
+	if err := d.client.do(ctx, http.MethodGet, x.path("/_field_caps?fields="+url.QueryEscape(x.idProperty+","+subfield)),
+		nil, &response); err != nil {
 		return "", err
 	}
 	for _, field := range []string{x.idProperty, subfield} {
@@ -81,5 +83,6 @@ func (d *destination) findField(ctx context.Context, x index) (string, error) {
 	case x.insertOnly: // entries are never looked up
 		return x.idProperty, nil
 	}
-	return "", fmt.Errorf("its field %s is not a keyword, so the entries of a document cannot be found: choose another DocumentIdProperty", x.idProperty)
+	return "", fmt.Errorf("its field %s is not a keyword, so the entries of a document cannot be found: choose another DocumentIdProperty",
+		x.idProperty)
 }

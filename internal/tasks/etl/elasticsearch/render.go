@@ -116,7 +116,9 @@ func (o *indexOps) outdated(field string, refused map[int]error) (queries []obje
 	documents, kept := []string{}, []string{}
 	flush := func() {
 		if len(documents) > 0 {
-			queries = append(queries, object{"bool": object{"filter": object{"terms": object{field: documents}}, "must_not": object{"ids": object{"values": kept}}}})
+			queries = append(queries, object{
+				"bool": object{"filter": object{"terms": object{field: documents}}, "must_not": object{"ids": object{"values": kept}}},
+			})
 		}
 		documents, kept = []string{}, []string{}
 	}

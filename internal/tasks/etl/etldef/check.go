@@ -72,7 +72,8 @@ func (d *Definition) checkTargets() error {
 }
 
 func (d *Definition) checkOptions() error {
-	if err := cmp.Or(checkSeconds("LoadRequestTimeoutInSec", d.LoadRequestTimeoutInSec), checkSeconds("CommandTimeout", d.CommandTimeout)); err != nil {
+	if err := cmp.Or(checkSeconds("LoadRequestTimeoutInSec", d.LoadRequestTimeoutInSec),
+		checkSeconds("CommandTimeout", d.CommandTimeout)); err != nil {
 		return err
 	}
 	if d.EtlType != connection.Olap {

@@ -31,7 +31,8 @@ func (d *destination) Check(ctx context.Context) load.Report {
 		}
 	}
 	if len(d.o.Definition.Transforms) > 0 && !d.mayTransact(ctx, client) {
-		report.Missing = append(report.Missing, fmt.Sprintf("The account may not use the transactional ID %q: grant it Write and Describe.", d.transactionalID()))
+		report.Missing = append(report.Missing,
+			fmt.Sprintf("The account may not use the transactional ID %q: grant it Write and Describe.", d.transactionalID()))
 	}
 	return report
 }

@@ -68,7 +68,8 @@ func (c *consumer) Open(ctx context.Context, stored map[string]consume.Offsets) 
 		// An offset that is out of range must fail, so that the next Open reports the missing
 		// records.
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
-		kgo.FetchMaxBytes(int32(c.number("fetch.max.bytes", fetchBytesDefault))), kgo.FetchMaxPartitionBytes(int32(c.number("max.partition.fetch.bytes", 1<<20))),
+		kgo.FetchMaxBytes(int32(c.number("fetch.max.bytes", fetchBytesDefault))),
+		kgo.FetchMaxPartitionBytes(int32(c.number("max.partition.fetch.bytes", 1<<20))),
 		kgo.MetadataMinAge(250*time.Millisecond), kgo.MaxVersions(versions),
 	)
 	if err != nil {
@@ -122,7 +123,9 @@ func (c *consumer) backlog() (n int64) {
 }
 
 func messageOf(r *kgo.Record, logID string) consume.Message {
-	m := consume.Message{Queue: r.Topic, Place: &consume.Position{Log: logID, Partition: r.Partition, Offset: r.Offset}, Marker: r.Attrs.IsControl()}
+	m := consume.Message{
+		Queue: r.Topic, Place: &consume.Position{Log: logID, Partition: r.Partition, Offset: r.Offset}, Marker: r.Attrs.IsControl(),
+	}
 	if m.Marker {
 		return m
 	}

@@ -71,7 +71,8 @@ func (d *destination) producerOptions() []kgo.Opt {
 	all := []kgo.Opt{
 		kgo.TransactionalID(d.transactionalID()), kgo.TransactionTimeout(d.timeout()),
 		kgo.ProducerBatchMaxBytes(int32(d.messageBytes())), kgo.ProducerBatchCompression(codecs[d.parsedOptions["compression.type"]]),
-		kgo.ProducerLinger(time.Duration(d.number("linger.ms", 5)) * time.Millisecond), kgo.RecordPartitioner(kgo.StickyKeyPartitioner(hasher)),
+		kgo.ProducerLinger(time.Duration(d.number("linger.ms", 5)) * time.Millisecond),
+		kgo.RecordPartitioner(kgo.StickyKeyPartitioner(hasher)),
 		kgo.MetadataMinAge(250 * time.Millisecond), // so that a newly created topic is found quickly
 	}
 	if d.createsTopics() {
@@ -166,7 +167,10 @@ func (d *destination) classifyFailures(results kgo.ProduceResults, changes map[*
 		case r.Err == nil:
 		case errors.Is(r.Err, kerr.MessageTooLarge), errors.Is(r.Err, kerr.RecordListTooLarge):
 			// this also fails the neighboring records, so the culprit is unknown
-			return &load.RefusedError{Err: fmt.Errorf("the message is too large for topic %q: send less, or raise max.message.bytes of the topic (%w)", topic, r.Err)}
+			return &load.RefusedError{
+				Err: fmt.Errorf("the message is too large for topic %q: send less, or raise max.message.bytes of the topic (%w)",
+					topic, r.Err),
+			}
 		case errors.Is(r.Err, kerr.InvalidRecord):
 			return &load.RefusedError{Err: topicError(topic, "Write", r.Err)}
 		case (errors.Is(r.Err, kerr.UnknownTopicOrPartition) || errors.Is(r.Err, kerr.TopicAuthorizationFailed)) && d.isComputed(topic):
@@ -189,7 +193,8 @@ func (d *destination) isComputed(topic string) bool {
 func (d *destination) addHint(err error) error {
 	switch {
 	case errors.Is(err, kerr.ProducerFenced), errors.Is(err, kerr.InvalidProducerEpoch):
-		return fmt.Errorf("another producer has used the transactional ID %q, or the transaction has timed out: %w", d.transactionalID(), err)
+		return fmt.Errorf("another producer has used the transactional ID %q, or the transaction has timed out: %w",
+			d.transactionalID(), err)
 	case errors.Is(err, kerr.TransactionalIDAuthorizationFailed):
 		return fmt.Errorf("the account may not use the transactional ID %q: grant it Write and Describe (%w)", d.transactionalID(), err)
 	}

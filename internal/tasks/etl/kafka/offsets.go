@@ -77,7 +77,9 @@ func logIDOf(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) stri
 
 // assign chooses the start offsets of partitions, and starts reading them. A partition that is
 // added to a topic later is read from its beginning.
-func (c *consumer) assign(ctx context.Context, partitions []topicPartition, stored map[string]consume.Offsets, unread map[string]bool) error {
+func (c *consumer) assign(
+	ctx context.Context, partitions []topicPartition, stored map[string]consume.Offsets, unread map[string]bool,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	first, err := c.listOffsets(ctx, partitions, earliest)
@@ -88,7 +90,10 @@ func (c *consumer) assign(ctx context.Context, partitions []topicPartition, stor
 	if err != nil {
 		return err
 	}
-	groupOffsets, err := c.groupOffsets(ctx, slices.DeleteFunc(slices.Clone(partitions), func(tp topicPartition) bool { return !unread[tp.topic] || stored[tp.topic].Start != consume.Configured }))
+	groupOffsets, err := c.groupOffsets(ctx,
+		slices.DeleteFunc(slices.Clone(partitions), func(tp topicPartition) bool {
+			return !unread[tp.topic] || stored[tp.topic].Start != consume.Configured
+		}))
 	if err != nil {
 		return err
 	}
@@ -102,13 +107,17 @@ func (c *consumer) assign(ctx context.Context, partitions []topicPartition, stor
 				next = end[tp]
 			}
 			next = min(max(next, first[tp]), end[tp])
-			c.markers = append(c.markers, consume.Message{Queue: tp.topic, Marker: true, Place: &consume.Position{Log: t.logID, Partition: tp.partition, Offset: next - 1}})
+			c.markers = append(c.markers, consume.Message{
+				Queue: tp.topic, Marker: true, Place: &consume.Position{Log: t.logID, Partition: tp.partition, Offset: next - 1},
+			})
 		}
 		if next > end[tp] {
-			return fmt.Errorf("partition %d of topic %q ends at offset %d, but the sink has stored it up to %d, so Kafka has lost records: restart the task from beginning or latest", tp.partition, tp.topic, end[tp], next)
+			return fmt.Errorf("partition %d of topic %q ends at offset %d, but the sink has stored it up to %d, so Kafka has lost records: restart the task from beginning or latest",
+				tp.partition, tp.topic, end[tp], next)
 		}
 		if next < first[tp] {
-			c.node.Logger.Warn("records deleted by Kafka before the sink read them", "topic", tp.topic, "partition", tp.partition, "count", first[tp]-next)
+			c.node.Logger.Warn("records deleted by Kafka before the sink read them", "topic", tp.topic,
+				"partition", tp.partition, "count", first[tp]-next)
 			next = first[tp]
 		}
 		if from[tp.topic] == nil {

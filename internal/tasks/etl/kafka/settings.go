@@ -51,7 +51,8 @@ func seedsOf(servers string) ([]string, error) {
 		}
 		host, port, err := net.SplitHostPort(seeds[i])
 		if _, portErr := strconv.ParseUint(port, 10, 16); err != nil || portErr != nil || host == "" || strings.ContainsAny(host, "/@") {
-			return nil, cloudevent.Invalidf("BootstrapServers: server %d is not host:port; the protocol and the login belong in ConnectionOptions", i+1)
+			return nil, cloudevent.Invalidf("BootstrapServers: server %d is not host:port; the protocol and the login belong in ConnectionOptions",
+				i+1)
 		}
 	}
 	if len(seeds) == 0 {
@@ -121,7 +122,10 @@ func (s *settings) readSASL() error {
 
 // client creates a client, which connects on first use.
 func (s *settings) client(more ...kgo.Opt) (*kgo.Client, error) {
-	all := []kgo.Opt{kgo.SeedBrokers(s.seeds...), kgo.Dialer(s.dial), kgo.ClientID(cmp.Or(s.parsedOptions["client.id"], "rookery")), kgo.DisableClientMetrics(), kgo.RequestRetries(3)}
+	all := []kgo.Opt{
+		kgo.SeedBrokers(s.seeds...), kgo.Dialer(s.dial), kgo.ClientID(cmp.Or(s.parsedOptions["client.id"], "rookery")),
+		kgo.DisableClientMetrics(), kgo.RequestRetries(3),
+	}
 	if s.sasl != nil {
 		all = append(all, kgo.SASL(s.sasl))
 	}

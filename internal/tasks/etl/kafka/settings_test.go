@@ -35,7 +35,9 @@ func TestNewDestination_ChecksTheConnectionString(t *testing.T) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
-	f(optionsWith("a, b:1,[::1]:2", "security.protocol=SaslSsl", "sasl.mechanisms=SCRAM-SHA-512", "sasl.username=u", "sasl.password=hunter2", "acks=-1", "compression.codec=zstd"), "<nil>")
+	f(optionsWith("a, b:1,[::1]:2", "security.protocol=SaslSsl", "sasl.mechanisms=SCRAM-SHA-512", "sasl.username=u",
+		"sasl.password=hunter2", "acks=-1", "compression.codec=zstd"),
+		"<nil>")
 	f(optionsWith("SSL://a:1"), "server 1 is not host:port")
 	f(optionsWith("a", "sasl.pasword=hunter2"), "did you mean sasl.password?")
 	f(optionsWith("a", "frobnicate=1"), "the options are acks, ")
@@ -72,16 +74,21 @@ func TestRender(t *testing.T) {
 	}
 	want := []load.Step{
 		{Action: "produce", Target: "t", Text: `{"a":1}`, Headers: map[string]string{
-			"ce_specversion": "1.0", "ce_id": "A:1", "ce_source": "/s", "ce_type": "ravendb.etl.put", "ce_time": "1970-01-01T00:00:00Z", "ce_partitionkey": "o/1", "content-type": "application/json",
+			"ce_specversion": "1.0", "ce_id": "A:1", "ce_source": "/s", "ce_type": "ravendb.etl.put",
+			"ce_time": "1970-01-01T00:00:00Z", "ce_partitionkey": "o/1", "content-type": "application/json",
 		}},
-		{Action: "tombstone", Target: "t", Headers: map[string]string{"ce_specversion": "1.0", "ce_id": "A:2", "ce_source": "/s", "ce_type": "ravendb.etl.delete", "ce_partitionkey": "o/2"}},
+		{
+			Action: "tombstone", Target: "t",
+			Headers: map[string]string{"ce_specversion": "1.0", "ce_id": "A:2", "ce_source": "/s", "ce_type": "ravendb.etl.delete", "ce_partitionkey": "o/2"},
+		},
 	}
 	if diff := cmp.Diff(want, r.Steps()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 
 	_, err = d.Render(&load.Batch{Changes: []load.Change{put("t", `{"a":"`+strings.Repeat("x", 900)+`"}`), put("t", `{}`), put("a/b", `{}`)}})
-	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || len(refused.Changes) != 2 || refused.Changes[1] != nil || !strings.Contains(err.Error(), "message.max.bytes") {
+	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || len(refused.Changes) != 2 ||
+		refused.Changes[1] != nil || !strings.Contains(err.Error(), "message.max.bytes") {
 		t.Errorf("got %v, want the first and the last refused", err)
 	}
 }

@@ -39,8 +39,9 @@ func New(o load.Options) (load.Destination, error) {
 		CreatePosition: createPosition,
 		// PREPARE checks the privileges. A CREATE could not be rolled back.
 		TryCreatePosition: "PREPARE rookery_check FROM '" + createPosition + "'",
-		AddPosition:       "INSERT INTO " + sql.PositionTable + " (task, term, batch, position) VALUES (?, 0, 0, '') ON DUPLICATE KEY UPDATE term = term",
-		NoRows:            "FROM DUAL WHERE 1 = 0",
+		AddPosition: "INSERT INTO " + sql.PositionTable +
+			" (task, term, batch, position) VALUES (?, 0, 0, '') ON DUPLICATE KEY UPDATE term = term",
+		NoRows: "FROM DUAL WHERE 1 = 0",
 		Version: "SELECT CONCAT(IF(VERSION() LIKE '%MariaDB%', 'MariaDB ', 'MySQL '), SUBSTRING_INDEX(VERSION(), '-', 1)), " +
 			"CONCAT(QUOTE(SUBSTRING_INDEX(CURRENT_USER(), '@', 1)), '@', QUOTE(SUBSTRING_INDEX(CURRENT_USER(), '@', -1)))",
 		Connect: func(ctx context.Context, address sql.Address) (sql.Session, error) {
@@ -59,7 +60,8 @@ func deleteRows(t *sql.Table, ids []string) (string, []any) {
 		args[i], args[len(ids)+i] = id, id
 	}
 	list := func(item string) string { return strings.Repeat(item+", ", len(ids)-1) + item }
-	return fmt.Sprintf("DELETE FROM %s WHERE %s IN (%s) AND CAST(LOWER(CONVERT(%[2]s USING utf8mb4)) AS BINARY) IN (%[4]s)", t.Quoted, t.QuotedID, list("?"), list("LOWER(?)")), args
+	return fmt.Sprintf("DELETE FROM %s WHERE %s IN (%s) AND CAST(LOWER(CONVERT(%[2]s USING utf8mb4)) AS BINARY) IN (%[4]s)",
+		t.Quoted, t.QuotedID, list("?"), list("LOWER(?)")), args
 }
 
 func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
@@ -89,9 +91,11 @@ func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address
 }
 
 var kinds = map[string]sql.Kind{
-	"bit": sql.Integer, "tinyint": sql.Integer, "smallint": sql.Integer, "mediumint": sql.Integer, "int": sql.Integer, "bigint": sql.Integer, "decimal": sql.Decimal,
+	"bit": sql.Integer, "tinyint": sql.Integer, "smallint": sql.Integer, "mediumint": sql.Integer, "int": sql.Integer,
+	"bigint": sql.Integer, "decimal": sql.Decimal,
 	"date": sql.Date, "datetime": sql.Timestamp, "timestamp": sql.Timestamp,
-	"binary": sql.Binary, "varbinary": sql.Binary, "tinyblob": sql.Binary, "blob": sql.Binary, "mediumblob": sql.Binary, "longblob": sql.Binary,
+	"binary": sql.Binary, "varbinary": sql.Binary, "tinyblob": sql.Binary, "blob": sql.Binary, "mediumblob": sql.Binary,
+	"longblob": sql.Binary,
 }
 
 func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
@@ -122,15 +126,18 @@ func tableCondition(t *sql.Table) (string, []any) {
 
 func hasIDIndex(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
 	condition, args := tableCondition(t)
-	rows, err := s.Query(ctx, "SELECT 1 FROM information_schema.statistics t WHERE "+condition+" AND t.seq_in_index = 1 AND t.column_name = ? "+
-		"UNION ALL SELECT 1 FROM information_schema.tables t WHERE "+condition+" AND t.table_type = 'VIEW'", slices.Concat(args, []any{t.IDColumn}, args)...)
+	rows, err := s.Query(ctx,
+		"SELECT 1 FROM information_schema.statistics t WHERE "+condition+" AND t.seq_in_index = 1 AND t.column_name = ? "+
+			"UNION ALL SELECT 1 FROM information_schema.tables t WHERE "+condition+" AND t.table_type = 'VIEW'",
+		slices.Concat(args, []any{t.IDColumn}, args)...)
 	return len(rows) > 0, err
 }
 
 func nonTransactionalEngine(ctx context.Context, s sql.Session, t *sql.Table) (string, error) {
 	condition, args := tableCondition(t)
-	rows, err := s.Query(ctx, "SELECT t.engine FROM information_schema.tables t JOIN information_schema.engines e ON e.engine = t.engine WHERE "+condition+
-		" AND e.transactions <> 'YES'", args...)
+	rows, err := s.Query(ctx,
+		"SELECT t.engine FROM information_schema.tables t JOIN information_schema.engines e ON e.engine = t.engine WHERE "+condition+
+			" AND e.transactions <> 'YES'", args...)
 	if len(rows) == 0 {
 		return "", err
 	}

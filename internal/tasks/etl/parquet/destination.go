@@ -32,14 +32,16 @@ func New(o load.Options) (load.Destination, error) {
 		return nil, err
 	}
 	if len(settings.Enabled()) == 0 {
-		return nil, objstore.Invalidf("connection string %q has no place for files: set LocalSettings, S3Settings, AzureSettings or SftpSettings", o.Connection.Name)
+		return nil, objstore.Invalidf("connection string %q has no place for files: set LocalSettings, S3Settings, AzureSettings or SftpSettings",
+			o.Connection.Name)
 	}
 	for _, config := range settings.Enabled() {
 		if err := o.Files.Check(config); err != nil {
 			return nil, err
 		}
 		if o.RequireTLS && isPlainHTTP(config) {
-			return nil, objstore.Invalidf("%s is reached without TLS, and the database is encrypted: use https, or set AllowEtlOnNonEncryptedChannel", config)
+			return nil, objstore.Invalidf("%s is reached without TLS, and the database is encrypted: use https, or set AllowEtlOnNonEncryptedChannel",
+				config)
 		}
 	}
 	d := &destination{o: o, tables: map[string]tableOptions{}}
@@ -86,7 +88,8 @@ func (d *destination) Check(ctx context.Context) load.Report {
 		if err == nil {
 			locations = append(locations, t.Location())
 			if err = t.Put(ctx, probeFileName, objstore.Bytes([]byte("Rookery can write here.\n")), time.Time{}); err == nil && t.Remove(ctx, probeFileName) != nil {
-				report.Note = fmt.Sprintf("The file %s stays in %s, as it could not be deleted. The task deletes nothing.", probeFileName, t.Location())
+				report.Note = fmt.Sprintf("The file %s stays in %s, as it could not be deleted. The task deletes nothing.",
+					probeFileName, t.Location())
 			}
 			_ = t.Close()
 		}

@@ -115,7 +115,9 @@ func (f *file) previewRow(r row) []json.RawMessage {
 	instant := func(t time.Time) json.RawMessage {
 		return quoted(t.UTC().Truncate(time.Microsecond).Format(time.RFC3339Nano))
 	}
-	values := []json.RawMessage{quoted(r.change.ID), strconv.AppendInt(nil, r.change.LastModified.Unix(), 10), instant(r.change.LastModified)}
+	values := []json.RawMessage{
+		quoted(r.change.ID), strconv.AppendInt(nil, r.change.LastModified.Unix(), 10), instant(r.change.LastModified),
+	}
 	for _, c := range f.columns {
 		v, _ := r.Body.Root().Field(c.name)
 		value := json.RawMessage(v.AppendJSON(nil))

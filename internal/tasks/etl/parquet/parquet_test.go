@@ -48,7 +48,9 @@ func open(t *testing.T, tables ...etldef.Table) (d load.Destination, dir string)
 func salesBatch(bodies ...string) *load.Batch {
 	var b load.Batch
 	for i, body := range bodies {
-		b.Changes = append(b.Changes, load.Change{ID: fmt.Sprint("orders/", i), LastModified: modified, Replaces: true, Rows: []load.Row{{Target: "Sales", Body: must(jsondoc.Parse([]byte(body)))}}})
+		b.Changes = append(b.Changes, load.Change{
+			ID: fmt.Sprint("orders/", i), LastModified: modified, Replaces: true, Rows: []load.Row{{Target: "Sales", Body: must(jsondoc.Parse([]byte(body)))}},
+		})
 	}
 	return &b
 }
@@ -122,7 +124,8 @@ func TestDeclaredColumns_KeepTypeAndRejectMismatches(t *testing.T) {
 		t.Error(diff)
 	}
 	_, err := d.Render(salesBatch(`{"Total":1}`, `{"Total":"much"}`))
-	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || len(refused.Changes) != 1 || !strings.Contains(fmt.Sprint(refused.Changes[1]), "Total is declared as double") {
+	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || len(refused.Changes) != 1 ||
+		!strings.Contains(fmt.Sprint(refused.Changes[1]), "Total is declared as double") {
 		t.Errorf("got %v, want the second document refused", err)
 	}
 	if _, err := parquet.New(options(dir, etldef.Table{TableName: "Sales", Columns: map[string]string{"Total": "money"}})); err == nil || !strings.Contains(err.Error(), "int64, double") {
@@ -140,8 +143,9 @@ func TestPartitions_StayInTheirFolder(t *testing.T) {
 	send(t, d, b)
 	send(t, d, b) // repeating the batch adds no file
 	want := map[string]string{
-		"Sales/year=2026": "STRING orders/0 orders/3", "Sales/year=%2E.%2F..%2Fx": "STRING orders/1", "Sales/year=__HIVE_DEFAULT_PARTITION__": "STRING orders/2",
-		"_deleted/Sales": "STRING orders/gone",
+		"Sales/year=2026": "STRING orders/0 orders/3", "Sales/year=%2E.%2F..%2Fx": "STRING orders/1",
+		"Sales/year=__HIVE_DEFAULT_PARTITION__": "STRING orders/2",
+		"_deleted/Sales":                        "STRING orders/gone",
 	}
 	if diff := cmp.Diff(want, readColumn(dir, "_id")); diff != "" {
 		t.Error(diff)
@@ -156,7 +160,9 @@ func TestPartitions_StayInTheirFolder(t *testing.T) {
 func TestSteps_ShowWhatIsWritten(t *testing.T) {
 	d, dir := open(t)
 	b := salesBatch(`{"Total":1,"Logo":null}`, `{"Total":"none"}`)
-	b.Changes[0].Rows[0].Blobs = map[string]load.Attachment{"Logo": {Name: "logo", Size: 3, Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("PNG")), nil }}}
+	b.Changes[0].Rows[0].Blobs = map[string]load.Attachment{
+		"Logo": {Name: "logo", Size: 3, Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("PNG")), nil }},
+	}
 	step := must(d.Render(b)).Steps()[0]
 	send(t, d, b)
 	if _, err := os.Stat(filepath.Join(dir, step.Target)); err != nil {

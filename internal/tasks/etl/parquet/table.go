@@ -38,7 +38,8 @@ func newTableOptions(t etldef.Table) (tableOptions, error) {
 	for name, typeName := range t.Columns {
 		k := slices.IndexFunc(kindNames[:], func(known string) bool { return strings.EqualFold(known, typeName) })
 		if k <= int(kindNull) {
-			return l, objstore.Invalidf("table %s: column %s has the unknown type %q: use one of %s", t.TableName, name, typeName, strings.Join(kindNames[1:], ", "))
+			return l, objstore.Invalidf("table %s: column %s has the unknown type %q: use one of %s", t.TableName, name,
+				typeName, strings.Join(kindNames[1:], ", "))
 		}
 		l.declared[name] = kind(k)
 	}
@@ -89,7 +90,10 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	for _, name := range slices.Sorted(maps.Keys(tables)) {
 		t := tables[name]
 		if len(t.columns) > columnsMax {
-			return nil, &load.RefusedError{Err: fmt.Errorf("table %s would have %d columns, and the limit is %d: put such members into an object, which becomes one column", name, len(t.columns), columnsMax)}
+			return nil, &load.RefusedError{
+				Err: fmt.Errorf("table %s would have %d columns, and the limit is %d: put such members into an object, which becomes one column",
+					name, len(t.columns), columnsMax),
+			}
 		}
 		columns := t.finalColumns()
 		for _, folder := range slices.Sorted(maps.Keys(t.partitions)) {
@@ -143,7 +147,8 @@ func (t *table) add(folder string, r row) error {
 		folder += "/" + escapePathSegment(p.Name) + "=" + cmp.Or(escapePathSegment(p.Value), "__HIVE_DEFAULT_PARTITION__")
 	}
 	if len(t.partitions[folder]) == 0 && objstore.CheckName(folder+"/"+strings.Repeat("x", fileNameBytes)) != nil {
-		return fmt.Errorf("%.100q cannot be a folder: a name is empty, or the path of a file would have more than %d bytes", folder, objstore.NameBytesMax)
+		return fmt.Errorf("%.100q cannot be a folder: a name is empty, or the path of a file would have more than %d bytes",
+			folder, objstore.NameBytesMax)
 	}
 	if part := slices.MaxFunc(strings.Split(folder, "/"), func(a, b string) int { return len(a) - len(b) }); len(part) > 255 {
 		return fmt.Errorf("%.100q cannot be a folder: file systems allow 255 bytes", part)
@@ -191,7 +196,8 @@ func (t *table) finalColumns() []column {
 func escapePathSegment(text string) string {
 	var name strings.Builder
 	for i := range len(text) {
-		if c := text[i]; c < ' ' || c == 0x7f || strings.IndexByte(`"#%'*/:<=>?[\]^{|}`, c) >= 0 || (c == '.' || c == ' ') && (i == 0 || i == len(text)-1) {
+		if c := text[i]; c < ' ' || c == 0x7f || strings.IndexByte(`"#%'*/:<=>?[\]^{|}`, c) >= 0 ||
+			(c == '.' || c == ' ') && (i == 0 || i == len(text)-1) {
 			fmt.Fprintf(&name, "%%%02X", c)
 		} else {
 			name.WriteByte(c)

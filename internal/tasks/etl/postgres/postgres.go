@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
 )
 
-const createPosition = "CREATE TABLE " + sql.PositionTable + " (task varchar(128) PRIMARY KEY, term bigint NOT NULL, batch bigint NOT NULL, position text NOT NULL)"
+const createPosition = "CREATE TABLE " + sql.PositionTable +
+	" (task varchar(128) PRIMARY KEY, term bigint NOT NULL, batch bigint NOT NULL, position text NOT NULL)"
 
 // beginTransaction starts a transaction. All its settings are local to the transaction, so that
 // they work through a connection pooler.
@@ -46,7 +47,8 @@ func New(o load.Options) (load.Destination, error) {
 		AddPosition: "INSERT INTO " + sql.PositionTable + " (task, term, batch, position) VALUES ($1, 0, 0, '') ON CONFLICT DO NOTHING",
 		// No timeout ends a COPY whose client has gone silent. xmax identifies the transaction that
 		// is updating a row.
-		Evict:   "SELECT pg_terminate_backend(a.pid) FROM pg_stat_activity a, " + sql.PositionTable + " p WHERE a.backend_xid = p.xmax AND p.task = $1 AND p.term <= $2",
+		Evict: "SELECT pg_terminate_backend(a.pid) FROM pg_stat_activity a, " + sql.PositionTable +
+			" p WHERE a.backend_xid = p.xmax AND p.task = $1 AND p.term <= $2",
 		NoRows:  "WHERE false",
 		Version: "SELECT 'PostgreSQL ' || split_part(current_setting('server_version'), ' ', 1), quote_ident(current_user)",
 		Connect: func(ctx context.Context, address sql.Address) (sql.Session, error) {
@@ -58,7 +60,8 @@ func New(o load.Options) (load.Destination, error) {
 
 // kinds maps PostgreSQL type names to column kinds.
 var kinds = map[string]sql.Kind{
-	"int2": sql.Integer, "int4": sql.Integer, "int8": sql.Integer, "numeric": sql.Decimal, "date": sql.Date, "timestamp": sql.Timestamp, "bytea": sql.Binary,
+	"int2": sql.Integer, "int4": sql.Integer, "int8": sql.Integer, "numeric": sql.Decimal, "date": sql.Date,
+	"timestamp": sql.Timestamp, "bytea": sql.Binary,
 }
 
 func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
@@ -82,7 +85,8 @@ WHERE a.attrelid = to_regclass($1) AND a.attnum > 0 AND NOT a.attisdropped ORDER
 }
 
 func hasIDIndex(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
-	rows, err := s.Query(ctx, `SELECT 1 FROM pg_catalog.pg_class c WHERE c.oid = to_regclass($1) AND (c.relkind NOT IN ('r', 'p') OR EXISTS (
+	rows, err := s.Query(ctx,
+		`SELECT 1 FROM pg_catalog.pg_class c WHERE c.oid = to_regclass($1) AND (c.relkind NOT IN ('r', 'p') OR EXISTS (
 SELECT FROM pg_catalog.pg_index i JOIN pg_catalog.pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = i.indkey[0]
 WHERE i.indrelid = c.oid AND i.indisvalid AND i.indpred IS NULL AND a.attname = $2))`, t.Quoted, t.IDColumn)
 	return len(rows) > 0, err

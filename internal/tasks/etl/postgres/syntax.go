@@ -35,7 +35,8 @@ var syntax = sql.Syntax{
 			return err
 		}
 		s.TLS, err = sql.Choose(s, sql.SSLMode, "Disable, Prefer, Require, VerifyCA or VerifyFull", map[string]sql.TLSMode{
-			"": sql.Prefer, "disable": sql.Disable, "allow": sql.Prefer, "prefer": sql.Prefer, "require": sql.Require, "verifyca": sql.VerifyCA, "verifyfull": sql.VerifyFull,
+			"": sql.Prefer, "disable": sql.Disable, "allow": sql.Prefer, "prefer": sql.Prefer, "require": sql.Require,
+			"verifyca": sql.VerifyCA, "verifyfull": sql.VerifyFull,
 		})
 		if s.TLS == sql.Require && s.Values[sql.RootCertificate] != "" {
 			s.TLS = sql.VerifyCA // as libpq does

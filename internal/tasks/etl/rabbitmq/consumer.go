@@ -235,7 +235,9 @@ func (c *consumer) countMessages(ctx context.Context) (waiting map[string]int, e
 }
 
 func messageOf(queue string, d *amqp.Delivery) consume.Message {
-	m := consume.Message{Queue: queue, ID: d.MessageId, Key: d.RoutingKey, Headers: headerStrings(d.Headers), Time: d.Timestamp, Body: d.Body}
+	m := consume.Message{
+		Queue: queue, ID: d.MessageId, Key: d.RoutingKey, Headers: headerStrings(d.Headers), Time: d.Timestamp, Body: d.Body,
+	}
 	for name, value := range map[string]string{"content-type": d.ContentType, "correlation-id": d.CorrelationId, "type": d.Type} {
 		if value != "" {
 			m.Headers[name] = cmp.Or(m.Headers[name], value)

@@ -87,7 +87,8 @@ func (d *destination) declareAll(ctx context.Context, events rendered) error {
 		if err == nil {
 			continue
 		}
-		inDefinition := r.exchange != "" && (slices.Contains(d.o.Targets, r.exchange) || slices.Contains(d.o.Transform.Collections, r.exchange))
+		inDefinition := r.exchange != "" &&
+			(slices.Contains(d.o.Targets, r.exchange) || slices.Contains(d.o.Transform.Collections, r.exchange))
 		switch {
 		case hasReplyCode(err, amqp.NotFound):
 			err = fmt.Errorf("%s does not exist: declare it, or turn off SkipAutomaticQueueDeclaration", r)
@@ -112,7 +113,9 @@ func (d *destination) Check(ctx context.Context) load.Report {
 		return load.Report{Error: err.Error()}
 	}
 	defer s.close()
-	report := load.Report{Reachable: true, Server: fmt.Sprint(s.conn.Properties["product"], " ", s.conn.Properties["version"]), Guarantee: load.AtLeastOnce}
+	report := load.Report{
+		Reachable: true, Server: fmt.Sprint(s.conn.Properties["product"], " ", s.conn.Properties["version"]), Guarantee: load.AtLeastOnce,
+	}
 	for _, exchange := range d.o.Targets {
 		var missing string
 		err := s.withTimeout(ctx, requestTimeout, func() (err error) {
@@ -159,7 +162,8 @@ func (d *destination) checkExchangeAccess(s *session, exchange string) (string, 
 	})
 	switch {
 	case hasReplyCode(err, amqp.AccessRefused):
-		return fmt.Sprintf("The account may not publish to exchange %q: give it the write permission with rabbitmqctl set_permissions.", exchange), nil
+		return fmt.Sprintf("The account may not publish to exchange %q: give it the write permission with rabbitmqctl set_permissions.",
+			exchange), nil
 	case hasReplyCode(err, amqp.NotFound): // the task will declare it
 		return "", nil
 	}

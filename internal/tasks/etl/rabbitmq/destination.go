@@ -133,7 +133,8 @@ func (d *destination) collectReturned(events rendered, unroutable cloudevent.Ref
 	}
 	for i := range events {
 		if e := &events[i]; returned[[3]string{e.Target, e.RoutingKey, messageID(e)}] {
-			unroutable[e.Change] = fmt.Errorf("exchange %q has no queue for the routing key %q: bind one, and retry the dead letter", e.Target, e.RoutingKey)
+			unroutable[e.Change] = fmt.Errorf("exchange %q has no queue for the routing key %q: bind one, and retry the dead letter",
+				e.Target, e.RoutingKey)
 		}
 	}
 }

@@ -54,7 +54,9 @@ func messageID(e *cloudevent.Event) string {
 }
 
 func publishingOf(e *cloudevent.Event) amqp.Publishing {
-	p := amqp.Publishing{Headers: amqp.Table{}, ContentType: cloudevent.ContentType, DeliveryMode: amqp.Persistent, MessageId: messageID(e), Body: e.Body}
+	p := amqp.Publishing{
+		Headers: amqp.Table{}, ContentType: cloudevent.ContentType, DeliveryMode: amqp.Persistent, MessageId: messageID(e), Body: e.Body,
+	}
 	for _, h := range e.Headers(headerPrefix) {
 		p.Headers[h.Name] = h.Value
 	}

@@ -24,7 +24,8 @@ type session struct {
 // connect opens a connection and logs in. name is the connection name that operators see.
 func (a *address) connect(ctx context.Context, name string) (*session, error) {
 	config := amqp.Config{
-		SASL: []amqp.Authentication{a.PlainAuth()}, Vhost: a.Vhost, Heartbeat: a.heartbeat, ChannelMax: a.ChannelMax, FrameSize: 128 << 10, Locale: "en_US",
+		SASL: []amqp.Authentication{a.PlainAuth()}, Vhost: a.Vhost, Heartbeat: a.heartbeat, ChannelMax: a.ChannelMax,
+		FrameSize: 128 << 10, Locale: "en_US",
 		Properties: amqp.Table{"product": "Rookery", "connection_name": name},
 	}
 	tlsConfig := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: a.node.RootCAs, ServerName: cmp.Or(a.ServerName, a.Host)}

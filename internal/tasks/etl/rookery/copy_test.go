@@ -51,7 +51,8 @@ func (td *testDatabase) put(id, collection, properties string) {
 
 func (td *testDatabase) changeCounter(id, operation, name string) {
 	td.t.Helper()
-	td.commands(fmt.Sprintf(`{"Type":"Counters","Id":%q,"Counters":{"DocumentId":%[1]q,"Operations":[{"Type":%q,"CounterName":%q,"Delta":2}]}}`, id, operation, name))
+	td.commands(fmt.Sprintf(`{"Type":"Counters","Id":%q,"Counters":{"DocumentId":%[1]q,"Operations":[{"Type":%q,"CounterName":%q,"Delta":2}]}}`,
+		id, operation, name))
 }
 
 // changeSeries applies an operation to the entry on the given day of January 2030. The value of the
@@ -59,7 +60,8 @@ func (td *testDatabase) changeCounter(id, operation, name string) {
 func (td *testDatabase) changeSeries(id, name, operation string, day int) {
 	td.t.Helper()
 	at := fmt.Sprintf(`"2030-01-%02dT00:00:00Z"`, day)
-	td.commands(fmt.Sprintf(`{"Type":"TimeSeries","Id":%q,"TimeSeries":{"Name":%q,%q:[{"Timestamp":%s,"From":%[4]s,"To":%[4]s,"Values":[%d]}]}}`, id, name, operation, at, day))
+	td.commands(fmt.Sprintf(`{"Type":"TimeSeries","Id":%q,"TimeSeries":{"Name":%q,%q:[{"Timestamp":%s,"From":%[4]s,"To":%[4]s,"Values":[%d]}]}}`,
+		id, name, operation, at, day))
 }
 
 func testCopy(to *testDatabase) {

@@ -27,10 +27,14 @@ type destination struct {
 func New(o load.Options) (load.Destination, error) {
 	settings := o.Connection.RavenSettings
 	if settings.Database == "" || len(settings.URLs) == 0 {
-		return nil, &remote.SettingsError{Reason: "the connection string needs a Database, and at least one address in TopologyDiscoveryUrls"}
+		return nil, &remote.SettingsError{
+			Reason: "the connection string needs a Database, and at least one address in TopologyDiscoveryUrls",
+		}
 	}
 	if postfix := o.Transform.DocumentIDPostfix; idProblem("a"+postfix) != "" {
-		return nil, &remote.SettingsError{Reason: fmt.Sprintf("with the DocumentIdPostfix %.100q an ID %s", postfix, idProblem("a"+postfix))}
+		return nil, &remote.SettingsError{
+			Reason: fmt.Sprintf("with the DocumentIdPostfix %.100q an ID %s", postfix, idProblem("a"+postfix)),
+		}
 	}
 	client, err := remote.New(settings, o.Node)
 	if err != nil {
@@ -82,7 +86,11 @@ func (d *destination) Check(ctx context.Context) (report load.Report) {
 	refused, isRefused := errors.AsType[*remote.RefusedError](err)
 	switch {
 	case isRefused && hasErrorType(refused, "DatabaseDoesNotExistException"):
-		return load.Report{Reachable: true, Missing: []string{fmt.Sprintf("There is no database %q at the destination: create it there.", d.o.Connection.Database)}}
+		return load.Report{
+			Reachable: true, Missing: []string{
+				fmt.Sprintf("There is no database %q at the destination: create it there.", d.o.Connection.Database),
+			},
+		}
 	case err != nil:
 		return load.Report{Error: err.Error()}
 	}
@@ -90,7 +98,9 @@ func (d *destination) Check(ctx context.Context) (report load.Report) {
 		err = d.requestJSON(ctx, http.MethodPost, d.url(node, "/bulk_docs"), []byte(`{"Commands":[]}`), nil)
 		refused, isRefused := errors.AsType[*remote.RefusedError](err)
 		if isRefused && refused.Status == http.StatusForbidden {
-			report.Missing = append(report.Missing, fmt.Sprintf("The key or certificate may not write to %q: give it ReadWrite access at the destination.", d.o.Connection.Database))
+			report.Missing = append(report.Missing,
+				fmt.Sprintf("The key or certificate may not write to %q: give it ReadWrite access at the destination.",
+					d.o.Connection.Database))
 		} else if err != nil {
 			continue
 		}
@@ -120,7 +130,8 @@ func (d *destination) serverVersion(ctx context.Context, node string) string {
 // checkNoLoop returns an error if the destination is the source database itself and the transform
 // would read the documents that it writes.
 func (d *destination) checkNoLoop(ctx context.Context) error {
-	if d.o.SourceID == "" || !d.ids.mayKeepIDs() || !strings.HasPrefix(strings.ToLower(d.o.Source), strings.ToLower("/databases/"+d.o.Connection.Database+"/")) {
+	if d.o.SourceID == "" || !d.ids.mayKeepIDs() ||
+		!strings.HasPrefix(strings.ToLower(d.o.Source), strings.ToLower("/databases/"+d.o.Connection.Database+"/")) {
 		return nil
 	}
 	isSource := func(node string) bool {

@@ -38,7 +38,8 @@ func testRepeat(s *testDatabase) {
 	first.Rows[1].Series = []load.Series{{Name: "INC:views", Entries: []load.Entry{{At: time.Unix(1, 0), Values: []float64{2}}}}}
 	for range 2 {
 		must(t, o.send("1", first, order("o/10", `{}`, "Lines")))
-		s.wantContents(`o/1/eu Orders{"n":1.50} likes=5 INC:views[{[2]}]`, `o/1/eu/lines/1 Lines{"n":1.50}`, `o/1/eu/lines/2 Lines{"n":1.50}`, `o/10/eu/lines/1 Lines{}`)
+		s.wantContents(`o/1/eu Orders{"n":1.50} likes=5 INC:views[{[2]}]`, `o/1/eu/lines/1 Lines{"n":1.50}`,
+			`o/1/eu/lines/2 Lines{"n":1.50}`, `o/10/eu/lines/1 Lines{}`)
 	}
 	must(t, o.send("2", order("o/1", `{"n":2}`, "Lines")))
 	s.wantContents(`o/1/eu/lines/1 Lines{"n":2}`, `o/10/eu/lines/1 Lines{}`)
@@ -83,7 +84,8 @@ func testRefused(s *testDatabase) {
 	f := func(wrong load.Change, isNamed bool, want string) {
 		t.Helper()
 		err := o.send("moved", order("good", `{}`, "Orders"), wrong)
-		if refused, ok := errors.AsType[*load.RefusedError](err); !ok || !strings.Contains(err.Error(), want) || refused.Changes[0] != nil || isNamed && refused.Changes[1] == nil {
+		if refused, ok := errors.AsType[*load.RefusedError](err); !ok || !strings.Contains(err.Error(), want) ||
+			refused.Changes[0] != nil || isNamed && refused.Changes[1] == nil {
 			t.Errorf("got %#v: %[1]v, want %s", err, want)
 		}
 	}
@@ -165,7 +167,8 @@ func testCheck(s *testDatabase) {
 	f(func(o *load.Options) { o.Connection.Certificate = "" }, "Reachable:false")
 	f(func(o *load.Options) { o.Policy.AllowLoopback = false }, "Reachable:false")
 
-	created := s.node.Want(s.node.Admin, 201, "POST", "/admin/api-keys", `{"Account":"etl","Name":"reader","SecurityClearance":"ValidUser","Permissions":{"`+s.name+`":"Read"}}`)
+	created := s.node.Want(s.node.Admin, 201, "POST", "/admin/api-keys",
+		`{"Account":"etl","Name":"reader","SecurityClearance":"ValidUser","Permissions":{"`+s.name+`":"Read"}}`)
 	key, _, _ := strings.Cut(created[strings.Index(created, "rk1-"):], `"`)
 	f(func(o *load.Options) { o.Connection.Certificate, o.Connection.APIKey = "", key }, "Missing:[The key or certificate may not write")
 

@@ -28,7 +28,8 @@ func isServerError(err error, names ...string) bool {
 }
 
 func wrapIfBusy(e *remote.RefusedError, retryAfter string) error {
-	if e.Status != http.StatusTooManyRequests && e.Status != http.StatusServiceUnavailable || hasErrorType(e, "DatabaseDoesNotExistException", "DatabaseDisabledException") {
+	if e.Status != http.StatusTooManyRequests && e.Status != http.StatusServiceUnavailable ||
+		hasErrorType(e, "DatabaseDoesNotExistException", "DatabaseDisabledException") {
 		return e
 	}
 	seconds, _ := strconv.ParseUint(retryAfter, 10, 16)
@@ -38,8 +39,10 @@ func wrapIfBusy(e *remote.RefusedError, retryAfter string) error {
 // isContentError reports whether e was caused by the content of the batch, so that a retry would
 // fail again. RavenDB responds to many such errors with status 500.
 func isContentError(e *remote.RefusedError) bool {
-	return e.Status == http.StatusRequestEntityTooLarge || e.Status == http.StatusBadRequest && e.Type != "" && !hasErrorType(e, "RouteNotFoundException") ||
-		hasErrorType(e, collectionMismatch, "CounterOverflowException", "ArgumentException", "ArgumentOutOfRangeException", "InvalidDataException", "NotSupportedException")
+	return e.Status == http.StatusRequestEntityTooLarge ||
+		e.Status == http.StatusBadRequest && e.Type != "" && !hasErrorType(e, "RouteNotFoundException") ||
+		hasErrorType(e, collectionMismatch, "CounterOverflowException", "ArgumentException",
+			"ArgumentOutOfRangeException", "InvalidDataException", "NotSupportedException")
 }
 
 var entryNumber = regexp.MustCompile(`^entry (\d+) of Commands: `)

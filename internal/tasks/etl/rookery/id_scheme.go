@@ -31,7 +31,8 @@ func newIDScheme(o *load.Options) idScheme {
 			n.keptCollections = append(n.keptCollections, target)
 		}
 		isOther := func(collection string) bool { return !strings.EqualFold(collection, target) }
-		derives := strings.TrimSpace(o.Transform.Script) != "" && (o.Transform.ApplyToAllDocuments || slices.ContainsFunc(o.Transform.Collections, isOther))
+		derives := strings.TrimSpace(o.Transform.Script) != "" &&
+			(o.Transform.ApplyToAllDocuments || slices.ContainsFunc(o.Transform.Collections, isOther))
 		if derives && !slices.Contains(n.derivedInfixes, infix(target)) {
 			n.derivedInfixes = append(n.derivedInfixes, infix(target))
 		}

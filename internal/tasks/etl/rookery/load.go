@@ -60,7 +60,8 @@ func (d *destination) tryLoad(ctx context.Context, c *commands, at load.Checkpoi
 func (d *destination) postBatch(ctx context.Context, node string, prefix []byte, c *commands) error {
 	address := d.url(node, "/bulk_docs")
 	if len(d.nodes) > 1 { // Wait for replicas, so that the node that takes over has the batch.
-		address += "?numberOfReplicasToWaitFor=majority&throwOnTimeoutInWaitForReplicas=false&waitForReplicasTimeout=" + waitForReplicasTimeout
+		address += "?numberOfReplicasToWaitFor=majority&throwOnTimeoutInWaitForReplicas=false&waitForReplicasTimeout=" +
+			waitForReplicasTimeout
 	}
 	body := io.MultiReader(bytes.NewReader(prefix), bytes.NewReader(c.text), strings.NewReader(batchSuffix))
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, body)

@@ -44,7 +44,8 @@ func (d *destination) topology(ctx context.Context, address string) (nodes []str
 	var response struct {
 		Nodes []struct{ URL, ServerRole string }
 	}
-	if err := d.requestJSON(ctx, http.MethodGet, address+"/topology?name="+url.QueryEscape(d.o.Connection.Database), nil, &response); err != nil {
+	if err := d.requestJSON(ctx, http.MethodGet, address+"/topology?name="+url.QueryEscape(d.o.Connection.Database), nil,
+		&response); err != nil {
 		return nil, err
 	}
 	if len(response.Nodes) == 0 {
@@ -53,7 +54,8 @@ func (d *destination) topology(ctx context.Context, address string) (nodes []str
 	for _, members := range []bool{true, false} {
 		for _, n := range response.Nodes {
 			u, err := url.Parse(n.URL)
-			isSafe := err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http" && !strings.HasPrefix(strings.ToLower(address), "https:"))
+			isSafe := err == nil && u.Host != "" &&
+				(u.Scheme == "https" || u.Scheme == "http" && !strings.HasPrefix(strings.ToLower(address), "https:"))
 			if isSafe && (n.ServerRole == "Member") == members && len(nodes) < nodesMax {
 				nodes = append(nodes, u.Scheme+"://"+u.Host+strings.TrimRight(u.EscapedPath(), "/"))
 			}

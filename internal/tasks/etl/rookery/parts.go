@@ -33,7 +33,8 @@ func (r *renderer) deleteStaleParts(id string, c *load.Change, row *load.Row, ex
 	r.writeCounters(id, c.Collection, deleted, existing)
 	for _, name := range namesNotIn(existing.series, row.Series, func(s *load.Series) string { return s.Name }) {
 		// Keep the rollups of a series that the row has: the destination created them.
-		if raw, _, isRollup := timeseries.SplitRollup(name); !isRollup || !slices.ContainsFunc(row.Series, func(s load.Series) bool { return fold(s.Name) == raw }) {
+		if raw, _, isRollup := timeseries.SplitRollup(name); !isRollup ||
+			!slices.ContainsFunc(row.Series, func(s load.Series) bool { return fold(s.Name) == raw }) {
 			r.writeSeries(id, c.Collection, &load.Series{Name: name, Deleted: []load.Range{allTime}})
 			delete(existing.series, name)
 		}
@@ -70,7 +71,9 @@ func (r *renderer) putAttachments(id, collection string, all []load.Attachment, 
 
 // putCountersAndSeries writes the commands for counters and time series. A series that the
 // destination lacks is sent whole.
-func (r *renderer) putCountersAndSeries(id, collection string, counters []load.Counter, series []load.Series, existing *existingDocument) error {
+func (r *renderer) putCountersAndSeries(
+	id, collection string, counters []load.Counter, series []load.Series, existing *existingDocument,
+) error {
 	r.writeCounters(id, collection, counters, existing)
 	for _, s := range series {
 		if existing != nil && !existing.series[fold(s.Name)] {
@@ -120,7 +123,8 @@ func (r *renderer) writeSeries(id, collection string, s *load.Series) {
 	}
 	deleted, property := s.Deleted, `],"Appends":[`
 	if timeseries.KindOf(s.Name) != timeseries.Plain && len(s.Entries) > 0 {
-		deleted, property = append(slices.Clip(deleted), load.Range{From: s.Entries[0].At, To: s.Entries[len(s.Entries)-1].At}), `],"Increments":[`
+		deleted, property = append(slices.Clip(deleted),
+			load.Range{From: s.Entries[0].At, To: s.Entries[len(s.Entries)-1].At}), `],"Increments":[`
 	}
 	r.beginCommand("TimeSeries", collection, id)
 	text := append(jsondoc.AppendString(append(r.text, `,"TimeSeries":{"Name":`...), s.Name), `,"Deletes":[`...)

@@ -36,7 +36,8 @@ func (d *destination) positionID() string { return docstore.EtlCollection + "/" 
 func (d *destination) readPosition(ctx context.Context, node string) (position, error) {
 	var found struct{ Results []position }
 	err := d.requestJSON(ctx, http.MethodGet, d.url(node, "/docs?id="+url.QueryEscape(d.positionID())), nil, &found)
-	if refused, ok := errors.AsType[*remote.RefusedError](err); ok && refused.Status == http.StatusNotFound || err == nil && len(found.Results) == 0 {
+	if refused, ok := errors.AsType[*remote.RefusedError](err); ok && refused.Status == http.StatusNotFound ||
+		err == nil && len(found.Results) == 0 {
 		return position{}, nil
 	} else if err != nil {
 		return position{}, err

@@ -71,7 +71,9 @@ func (d *destination) render(b *load.Batch, existing existingDocuments) (*comman
 			size += len(b.Changes[i].Rows[k].Body.Text()) + len(b.Changes[i].ID) + 96
 		}
 	}
-	r := renderer{commands: &commands{batch: b, text: make([]byte, 0, size), list: make([]command, 0, len(b.Changes))}, d: d, existing: existing}
+	r := renderer{
+		commands: &commands{batch: b, text: make([]byte, 0, size), list: make([]command, 0, len(b.Changes))}, d: d, existing: existing,
+	}
 	refused := &load.RefusedError{Changes: map[int]error{}}
 	for r.change = range b.Changes {
 		if err := r.add(&b.Changes[r.change]); err != nil && fault.Of(err) == fault.Invalid {
@@ -193,7 +195,9 @@ func (r *renderer) put(id, collection string, row *load.Row, existing *existingD
 
 // serverMetadata lists the metadata properties that describe a document in the source database.
 // They are not copied.
-var serverMetadata = []string{`"@collection"`, `"@id"`, `"@change-vector"`, `"@last-modified"`, `"@flags"`, `"@attachments"`, `"@counters"`, `"@timeseries"`}
+var serverMetadata = []string{
+	`"@collection"`, `"@id"`, `"@change-vector"`, `"@last-modified"`, `"@flags"`, `"@attachments"`, `"@counters"`, `"@timeseries"`,
+}
 
 // appendDocument appends body to dst, with the given collection in its metadata.
 func appendDocument(dst []byte, body jsondoc.Doc, collection string) []byte {

@@ -98,8 +98,9 @@ func (c *checker) checkTable(ctx context.Context, t *Table) error {
 	}
 	indexed, err := c.dialect.HasIDIndex(ctx, c.session, t)
 	if err == nil && !indexed {
-		c.notes = append(c.notes, fmt.Sprintf("Each batch scans the table %s, as its ID column has no index: CREATE INDEX %s ON %[1]s (%[3]s);",
-			t.Quoted, c.dialect.Quote(t.Parts[len(t.Parts)-1]+"_document"), t.QuotedID))
+		c.notes = append(c.notes,
+			fmt.Sprintf("Each batch scans the table %s, as its ID column has no index: CREATE INDEX %s ON %[1]s (%[3]s);",
+				t.Quoted, c.dialect.Quote(t.Parts[len(t.Parts)-1]+"_document"), t.QuotedID))
 	}
 	return err
 }
@@ -113,7 +114,8 @@ func (c *checker) checkPrivileges(ctx context.Context, t *Table, privileges []pr
 			return fmt.Errorf("try %s on %s: %w", p.name, t.Quoted, err)
 		}
 		if !allowed {
-			c.report.Missing = append(c.report.Missing, fmt.Sprintf("The account lacks the %s privilege on %s: GRANT %[1]s ON %[2]s TO %[3]s;", p.name, t.Quoted, c.account))
+			c.report.Missing = append(c.report.Missing,
+				fmt.Sprintf("The account lacks the %s privilege on %s: GRANT %[1]s ON %[2]s TO %[3]s;", p.name, t.Quoted, c.account))
 		}
 	}
 	return nil

@@ -96,7 +96,9 @@ func (t timeoutSession) withTimeout(ctx context.Context, run func(context.Contex
 	defer cancel()
 	err := run(timeoutCtx)
 	if err != nil && timeoutCtx.Err() != nil && ctx.Err() == nil {
-		return &load.BusyError{Err: fmt.Errorf("no answer within the CommandTimeout of %v: look for locks, and for an index on the ID column", t.timeout)}
+		return &load.BusyError{
+			Err: fmt.Errorf("no answer within the CommandTimeout of %v: look for locks, and for an index on the ID column", t.timeout),
+		}
 	}
 	return err
 }

@@ -153,7 +153,10 @@ func (s *DriverSession) argument(row int, c Column, v Value) (_ any, err error) 
 	}
 	switch {
 	case s.ValueBytesMax > 0 && len(text) > s.ValueBytesMax:
-		return nil, &RowError{row, fmt.Errorf("column %q: the value has %d bytes, and the server takes %d: %s", c.Name, len(text), s.ValueBytesMax, s.ValueLimitHint)}
+		return nil, &RowError{
+			row, fmt.Errorf("column %q: the value has %d bytes, and the server takes %d: %s", c.Name, len(text),
+				s.ValueBytesMax, s.ValueLimitHint),
+		}
 	case c.Kind == Binary:
 		return text, nil
 	case c.Kind == Integer: // Given a string, a MySQL BIT column would store its bytes.

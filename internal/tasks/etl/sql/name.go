@@ -89,7 +89,8 @@ func cutQuoted(text, quote string) (inside, rest string, ok bool) {
 func (d *Dialect) parseTable(t etldef.Table, keepCase bool) (*Table, error) {
 	parts, ok := d.splitName(t.TableName, keepCase)
 	if !ok || len(parts) > 2 {
-		return nil, Invalidf("SqlTables: %q is not the name of a table: use table or schema.table, with %s around a part that has a dot", t.TableName, d.Quotes)
+		return nil, Invalidf("SqlTables: %q is not the name of a table: use table or schema.table, with %s around a part that has a dot",
+			t.TableName, d.Quotes)
 	}
 	id, ok := d.splitName(t.DocumentIDColumn, keepCase)
 	if !ok || len(id) > 1 {
@@ -100,7 +101,8 @@ func (d *Dialect) parseTable(t etldef.Table, keepCase bool) (*Table, error) {
 		quoted[i] = d.Quote(part)
 	}
 	return &Table{
-		Declared: t.TableName, Parts: parts, IDColumn: id[0], InsertOnly: t.InsertOnlyMode, Quoted: strings.Join(quoted, "."), QuotedID: d.Quote(id[0]),
+		Declared: t.TableName, Parts: parts, IDColumn: id[0], InsertOnly: t.InsertOnlyMode,
+		Quoted: strings.Join(quoted, "."), QuotedID: d.Quote(id[0]),
 	}, nil
 }
 

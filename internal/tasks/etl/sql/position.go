@@ -105,7 +105,9 @@ func (d *destination) claim(ctx context.Context, term uint64) (position string, 
 		if _, err := d.session.Exec(ctx, d.dialect.AddPosition, d.task); err != nil {
 			return err
 		}
-		n, err := d.session.Exec(ctx, d.dialect.bind("UPDATE "+PositionTable+" SET term = ?, batch = 0 WHERE task = ? AND term <= ?"), int64(term), d.task, int64(term))
+		n, err := d.session.Exec(ctx,
+			d.dialect.bind("UPDATE "+PositionTable+" SET term = ?, batch = 0 WHERE task = ? AND term <= ?"), int64(term),
+			d.task, int64(term))
 		if err != nil {
 			return err
 		}
@@ -133,7 +135,8 @@ func (d *destination) savePosition(ctx context.Context, at load.Checkpoint) erro
 	if !d.hasPositionTable {
 		return nil
 	}
-	n, err := d.session.Exec(ctx, d.dialect.bind("UPDATE "+PositionTable+" SET batch = ?, position = ? WHERE task = ? AND term = ? AND batch < ?"),
+	n, err := d.session.Exec(ctx,
+		d.dialect.bind("UPDATE "+PositionTable+" SET batch = ?, position = ? WHERE task = ? AND term = ? AND batch < ?"),
 		int64(at.Number), at.Position, d.task, int64(at.Term), int64(at.Number))
 	if err == nil && n > 0 {
 		return nil
@@ -164,7 +167,8 @@ func (d *destination) guarantee(ctx context.Context, hasPositionTable bool) (_ l
 	var unprotected []*Table // tables that keep the rows of a batch that is sent again
 	if !hasPositionTable {
 		unprotected = slices.Clone(d.catalog.used)
-		notes = append(notes, "The account may not create the table "+PositionTable+", so a batch can be sent twice and a former owner is not shut out. "+
+		notes = append(notes, "The account may not create the table "+PositionTable+
+			", so a batch can be sent twice and a former owner is not shut out. "+
 			"Create it, grant SELECT, INSERT and UPDATE on it, then pause and resume the task: "+d.dialect.CreatePosition+";")
 	}
 	if d.dialect.NonTransactionalEngine != nil {
@@ -175,7 +179,8 @@ func (d *destination) guarantee(ctx context.Context, hasPositionTable bool) (_ l
 			}
 			if engine != "" {
 				unprotected = append(unprotected, t)
-				notes = append(notes, fmt.Sprintf("The engine %s cannot roll back a failed batch: ALTER TABLE %s ENGINE = InnoDB;", engine, t.Quoted))
+				notes = append(notes, fmt.Sprintf("The engine %s cannot roll back a failed batch: ALTER TABLE %s ENGINE = InnoDB;",
+					engine, t.Quoted))
 			}
 		}
 	}

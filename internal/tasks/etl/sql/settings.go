@@ -104,7 +104,10 @@ func (x *Syntax) Parse(o load.Options) (*Settings, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Settings{Database: v[Database], User: v[User], Password: v[Password], Application: cmp.Or(v[Application], "Rookery ETL"), roots: o.RootCAs, Values: v}
+	s := &Settings{
+		Database: v[Database], User: v[User], Password: v[Password], Application: cmp.Or(v[Application], "Rookery ETL"),
+		roots: o.RootCAs, Values: v,
+	}
 	for _, key := range []Key{Host, User, Database} {
 		if v[key] == "" && (key != Database || x.NeedsDatabase) {
 			return nil, connection.Invalidf("ConnectionString has no %s: write it like %s", key, x.Example)
@@ -136,12 +139,14 @@ func (x *Syntax) parsePairs(text string) ([]connection.Pair, error) {
 	if !isURL || strings.ContainsAny(scheme, "=;") {
 		return connection.Pairs(text)
 	}
-	bad := connection.Invalidf("ConnectionString is not a URL such as %s://user:password@host:%d/database: percent-encode special characters", x.Schemes[0], x.Port)
+	bad := connection.Invalidf("ConnectionString is not a URL such as %s://user:password@host:%d/database: percent-encode special characters",
+		x.Schemes[0], x.Port)
 	// The host part may be a list, which package url cannot parse.
 	end := strings.IndexAny(rest+"/", "/?#")
 	start := strings.LastIndexByte(rest[:end], '@') + 1
 	u, err := url.Parse(scheme + "://" + rest[:start] + "host" + rest[end:])
-	if err != nil || !slices.Contains(x.Schemes, u.Scheme) || strings.ContainsAny(rest[end:], "#") || strings.Contains(u.EscapedPath(), "@") {
+	if err != nil || !slices.Contains(x.Schemes, u.Scheme) || strings.ContainsAny(rest[end:], "#") ||
+		strings.Contains(u.EscapedPath(), "@") {
 		return nil, bad
 	}
 	hosts, err1 := url.PathUnescape(rest[start:end])
@@ -151,7 +156,10 @@ func (x *Syntax) parsePairs(text string) ([]connection.Pair, error) {
 		return nil, bad
 	}
 	password, _ := u.User.Password()
-	pairs := []connection.Pair{{Key: "host", Value: hosts}, {Key: "user", Value: u.User.Username()}, {Key: "password", Value: password}, {Key: "db", Value: strings.TrimPrefix(u.Path, "/")}}
+	pairs := []connection.Pair{
+		{Key: "host", Value: hosts}, {Key: "user", Value: u.User.Username()}, {Key: "password", Value: password},
+		{Key: "db", Value: strings.TrimPrefix(u.Path, "/")},
+	}
 	for _, key := range slices.Sorted(maps.Keys(query)) {
 		pairs = append(pairs, connection.Pair{Key: key, Value: query[key][len(query[key])-1]})
 	}
@@ -177,9 +185,11 @@ func (x *Syntax) resolveKeys(pairs []connection.Pair) (map[Key]string, error) {
 		case strings.Contains(p.Value, "\x00"):
 			return nil, connection.Invalidf("%s has a NUL character", p.Key)
 		case key == File && p.Value != "":
-			return nil, connection.Invalidf("%s is not supported: a connection string cannot use files, sockets or client certificates of the node", p.Key)
+			return nil, connection.Invalidf("%s is not supported: a connection string cannot use files, sockets or client certificates of the node",
+				p.Key)
 		case key == IntegratedLogin && !IsFalse(p.Value):
-			return nil, connection.Invalidf("%s is not supported: the node does not log in as itself; give a user name and a password", p.Key)
+			return nil, connection.Invalidf("%s is not supported: the node does not log in as itself; give a user name and a password",
+				p.Key)
 		case key == Unsupported && !IsFalse(p.Value):
 			return nil, connection.Invalidf("%s is not supported: remove it", p.Key)
 		default:
@@ -234,7 +244,8 @@ func (s *Settings) parseRootCertificate() error {
 		return nil
 	}
 	if s.roots = x509.NewCertPool(); !s.roots.AppendCertsFromPEM([]byte(s.Values[RootCertificate])) {
-		return connection.Invalidf("%s cannot name a file of the node: give the certificate itself, from -----BEGIN CERTIFICATE----- on", RootCertificate)
+		return connection.Invalidf("%s cannot name a file of the node: give the certificate itself, from -----BEGIN CERTIFICATE----- on",
+			RootCertificate)
 	}
 	return nil
 }
@@ -260,7 +271,8 @@ func ParseAddress(text, port string) (Address, error) {
 		host, port = h, p
 	}
 	host = strings.Trim(host, "[]")
-	if _, err := netip.ParseAddr(host); err != nil && (host == "" || strings.Trim(strings.ToLower(host), "abcdefghijklmnopqrstuvwxyz0123456789-_.") != "") {
+	if _, err := netip.ParseAddr(host); err != nil &&
+		(host == "" || strings.Trim(strings.ToLower(host), "abcdefghijklmnopqrstuvwxyz0123456789-_.") != "") {
 		return Address{}, connection.Invalidf("Host must be a host name or an IP address: sockets and pipes of the node are not supported")
 	}
 	n, err := strconv.ParseUint(strings.TrimSpace(port), 10, 16)

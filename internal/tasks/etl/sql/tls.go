@@ -23,7 +23,9 @@ func (s *Settings) TLSConfig(host string) *tls.Config {
 	if s.TLS == Disable {
 		return nil
 	}
-	config := &tls.Config{ServerName: cmp.Or(s.ServerName, host), RootCAs: s.roots, InsecureSkipVerify: s.TLS < VerifyFull, MinVersion: tls.VersionTLS12}
+	config := &tls.Config{
+		ServerName: cmp.Or(s.ServerName, host), RootCAs: s.roots, InsecureSkipVerify: s.TLS < VerifyFull, MinVersion: tls.VersionTLS12,
+	}
 	if s.TLS == VerifyCA {
 		config.VerifyConnection = func(state tls.ConnectionState) error {
 			o := x509.VerifyOptions{Roots: s.roots, Intermediates: x509.NewCertPool()}

@@ -75,8 +75,10 @@ func (d dialer) HostName() string { return d.host }
 
 func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
 	config := msdsn.Config{
-		Host: address.Host, Port: uint64(address.Port), Instance: address.Instance, Protocols: []string{"tcp"}, BrowserMessage: msdsn.BrowserAllInstances,
-		Database: s.Database, User: s.User, Password: s.Password, AppName: s.Application, DisableRetry: true, DialTimeout: -1, PacketSize: 16383,
+		Host: address.Host, Port: uint64(address.Port), Instance: address.Instance, Protocols: []string{"tcp"},
+		BrowserMessage: msdsn.BrowserAllInstances,
+		Database:       s.Database, User: s.User, Password: s.Password, AppName: s.Application, DisableRetry: true,
+		DialTimeout: -1, PacketSize: 16383,
 		TLSConfig: s.TLSConfig(address.Host), HostInCertificateProvided: s.ServerName != "", Encryption: msdsn.EncryptionRequired,
 	}
 	switch {
@@ -103,7 +105,9 @@ var kinds = map[string]sql.Kind{
 }
 
 func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
-	rows, err := s.Query(ctx, "SELECT name, TYPE_NAME(system_type_id), scale FROM sys.columns WHERE object_id = OBJECT_ID(@p1) ORDER BY column_id", t.Quoted)
+	rows, err := s.Query(ctx,
+		"SELECT name, TYPE_NAME(system_type_id), scale FROM sys.columns WHERE object_id = OBJECT_ID(@p1) ORDER BY column_id",
+		t.Quoted)
 	for _, row := range rows {
 		if len(row) < 3 {
 			break

@@ -35,7 +35,8 @@ func TestRender_RespectsServerLimits(t *testing.T) {
 			b.Changes = append(b.Changes, sqltest.Change(t, fmt.Sprint(i), row))
 		}
 		text := sqltest.Steps(t, New, sqltest.Options(baseConnectionString), b)
-		if got := strings.Count(text, "INSERT"); got != want || strings.Count(text, "(@p") != count+strings.Count(text, "DELETE") || strings.Contains(text, "@p2001") {
+		if got := strings.Count(text, "INSERT"); got != want ||
+			strings.Count(text, "(@p") != count+strings.Count(text, "DELETE") || strings.Contains(text, "@p2001") {
 			t.Errorf("%d rows %.30s make %d inserts, want %d", count, row, got, want)
 		}
 	}
@@ -77,7 +78,9 @@ type fakeServer struct {
 func newFakeServer(t *testing.T, extraSettings string) (*fakeServer, load.Destination) {
 	t.Helper()
 	s := &fakeServer{replies: map[string]reply{
-		"SELECT name":     {rows: [][]string{{"Id", "nvarchar", "0"}, {"At", "datetime", "3"}, {"Paid", "bit", "0"}, {"Total", "decimal", "2"}, {"File", "varbinary", "0"}}},
+		"SELECT name": {
+			rows: [][]string{{"Id", "nvarchar", "0"}, {"At", "datetime", "3"}, {"Paid", "bit", "0"}, {"Total", "decimal", "2"}, {"File", "varbinary", "0"}},
+		},
 		"SELECT position": {rows: [][]string{{"stored"}}},
 		"SELECT term":     {rows: [][]string{{"8"}}},
 		"SELECT N'SQL":    {rows: [][]string{{"SQL Server 16.0", "[etl]"}}},
@@ -128,8 +131,11 @@ func TestLoad_OverTheWire(t *testing.T) {
 	if resume, err := d.Begin(t.Context(), 7); err != nil || resume != (load.Resume{Position: "stored", Guarantee: load.ExactlyOnce}) {
 		t.Fatalf("begin: %+v, %v", resume, err)
 	}
-	c := sqltest.Change(t, "é/1", `Orders {"At":"2024-02-29T23:30:00.1234567Z","Paid":true,"Total":1e21,"File":null}`, `Orders {"At":null,"Paid":false,"Total":0.10,"File":null}`)
-	c.Rows[0].Blobs = map[string]load.Attachment{"File": {Size: 2, Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("\x00\xff")), nil }}}
+	c := sqltest.Change(t, "é/1", `Orders {"At":"2024-02-29T23:30:00.1234567Z","Paid":true,"Total":1e21,"File":null}`,
+		`Orders {"At":null,"Paid":false,"Total":0.10,"File":null}`)
+	c.Rows[0].Blobs = map[string]load.Attachment{
+		"File": {Size: 2, Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("\x00\xff")), nil }},
+	}
 	r, _ := d.Render(&load.Batch{Changes: []load.Change{c}})
 	send := func(prefix string, answer reply) error {
 		s.setReply(prefix, answer)
@@ -165,7 +171,9 @@ func TestCheck_OverTheWire(t *testing.T) {
 	s, d := newFakeServer(t, "Encrypt=False")
 	s.setReply("DELETE", reply{errorNumber: 229})
 	r := d.Check(t.Context())
-	if r.Server != "SQL Server 16.0" || len(r.Missing) != 1 || !strings.Contains(r.Missing[0], "GRANT DELETE ON [Orders] TO [etl]") || !strings.Contains(r.Note, "CREATE INDEX") {
+	if r.Server != "SQL Server 16.0" || len(r.Missing) != 1 ||
+		!strings.Contains(r.Missing[0], "GRANT DELETE ON [Orders] TO [etl]") ||
+		!strings.Contains(r.Note, "CREATE INDEX") {
 		t.Errorf("got %+v", r)
 	}
 	if _, d := newFakeServer(t, ""); !strings.Contains(d.Check(t.Context()).Error, "does not support encryption") {

@@ -25,7 +25,8 @@ var syntax = sql.Syntax{
 	Schemes: []string{"sqlserver", "mssql"},
 	Port:    1433,
 	Keys: map[sql.Key]string{
-		encrypt: "encrypt", trustServerCertificate: "trustservercertificate", serverName: "hostnameincertificate", failoverPartner: "failoverpartner", authentication: "authentication",
+		encrypt: "encrypt", trustServerCertificate: "trustservercertificate", serverName: "hostnameincertificate",
+		failoverPartner: "failoverpartner", authentication: "authentication",
 		sql.RootCertificate: "rootcertificate certificate",
 		sql.File:            "attachdbfilename extendedproperties initialfilename servercertificate",
 		sql.Ignored: `multipleactiveresultsets multisubnetfailover applicationintent connectretrycount connectretryinterval loadbalancetimeout packetsize
@@ -33,7 +34,8 @@ var syntax = sql.Syntax{
 		sql.Unsupported: "userinstance replication contextconnection columnencryptionsetting",
 	},
 	Finish: func(s *sql.Settings, o *load.Options) error {
-		_, err := sql.Choose(s, authentication, "Sql Password, as Microsoft Entra ID is not supported", map[string]bool{"": true, "sqlpassword": true})
+		_, err := sql.Choose(s, authentication, "Sql Password, as Microsoft Entra ID is not supported",
+			map[string]bool{"": true, "sqlpassword": true})
 		return cmp.Or(err, parseHosts(s), parseTLS(s, o))
 	},
 }

@@ -58,7 +58,10 @@ func (t *Transformer) Apply(ctx context.Context, db *database.DB, tx storage.Tx,
 		r = new(run)
 	}
 	r.t, r.ctx, r.db, r.tx, r.row = t, ctx, db, tx, row
-	change := load.Change{ID: row.ID, Collection: row.Collection, ChangeVector: row.ChangeVector, LastModified: row.LastModified, Deleted: row.Deleted, Revision: t.transform.Revisions}
+	change := load.Change{
+		ID: row.ID, Collection: row.Collection, ChangeVector: row.ChangeVector, LastModified: row.LastModified,
+		Deleted: row.Deleted, Revision: t.transform.Revisions,
+	}
 	r.out.Change = change
 	var err error
 	switch {

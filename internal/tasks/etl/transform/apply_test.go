@@ -26,11 +26,13 @@ func TestApply_Rows(t *testing.T) {
 		`=Orders/1 Orders{"id":"Orders/1","big":12345678901234567890.10,"twice":3,"none":null,"company":"Acme","of":"Orders"}`)
 	f(sql, "const row = {}; for (const l of this.Lines) { row.n = l.n; loadToLines(row) }", `=Orders/1 Lines{"n":1} Lines{"n":2}`)
 	f(sql, "if (this.Price > 2) loadToOrders(this)", `=Orders/1`)
-	f(sql, "loadToOrders({a: varchar(this.Company), b: nvarchar(null, 9), c: [varchar('x')]})", `=Orders/1 Orders{"a":"companies/1","b":null,"c":["x"]} map[a:{varchar 50} b:{nvarchar 9}]`)
+	f(sql, "loadToOrders({a: varchar(this.Company), b: nvarchar(null, 9), c: [varchar('x')]})",
+		`=Orders/1 Orders{"a":"companies/1","b":null,"c":["x"]} map[a:{varchar 50} b:{nvarchar 9}]`)
 	f(elastic, "loadTo('orders-' + this.Lines.length, {a: undefined})", `=Orders/1 orders-2{}`)
 	f(olap, "loadToA(partitionBy(['year', 2026], ['at', $customPartitionValue], ['x', this.No]), {}); loadToB(noPartition(), {}); loadToC(partitionBy(new Date(0)), {})",
 		`+Orders/1 A{} [{year 2026} {at eu} {x __HIVE_DEFAULT_PARTITION__}] B{} C{} [{_partition 1970-01-01-00-00}]`)
-	f(rabbit, "loadToA({}, 'key', {Id: id(this), Type: 't', Time: new Date(0)}); loadToB({}, {PartitionKey: 7})", `+Orders/1 A{} key Orders/1|t||1970 B{} ||7|1`)
+	f(rabbit, "loadToA({}, 'key', {Id: id(this), Type: 't', Time: new Date(0)}); loadToB({}, {PartitionKey: 7})",
+		`+Orders/1 A{} key Orders/1|t||1970 B{} ||7|1`)
 
 	const failed = "*transform.Error "
 	f(sql, "loadToOrders({});\nif (this.Lines[0].n) throw new RangeError('no')", failed+"script, line 2, column 42: RangeError: no")
@@ -38,8 +40,10 @@ func TestApply_Rows(t *testing.T) {
 	f(sql, "loadTo(this.Company, {})", failed+`script, line 1, column 7: SqlTables has no "companies/1": add it there`)
 	f(sql, "loadToOrders({}); for (;;);", failed+"script stopped: over the limit on steps of 1000000 steps")
 	f(kafka, "loadToA({}, 'key')", failed+"script, line 1, column 8: only RabbitMQ has routing keys: give {PartitionKey: ...} to choose a partition")
-	f(kafka, "loadToA({}, {Key: 1})", failed+`script, line 1, column 8: a message has no attribute "Key": there are Id, Type, Source, PartitionKey, DataSchema, Subject, Time`)
-	f(raven, "loadToOrders({}); loadToorders({})", failed+"script, line 1, column 31: the document is loaded to its own collection orders twice, and both would have its ID: load the others to another collection")
+	f(kafka, "loadToA({}, {Key: 1})",
+		failed+`script, line 1, column 8: a message has no attribute "Key": there are Id, Type, Source, PartitionKey, DataSchema, Subject, Time`)
+	f(raven, "loadToOrders({}); loadToorders({})",
+		failed+"script, line 1, column 31: the document is loaded to its own collection orders twice, and both would have its ID: load the others to another collection")
 
 	k := s.task(sql, ordersTransform("console.log('at', this.Lines[0]); loadToOrders()"))
 	if k.want(failed + "script, line 1, column 47: loadTo() takes an object, not undefined"); !slices.Equal(k.last.Output, []string{`at {"n":1}`}) {

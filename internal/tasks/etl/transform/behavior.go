@@ -33,7 +33,8 @@ type behavior struct {
 func (t *Transformer) resolveBehaviors(info *scriptInfo) error {
 	for _, f := range info.functions {
 		m := behaviorName.FindStringSubmatch(f.Text)
-		if lower := strings.ToLower(f.Text); m == nil && info.uses[f.Text] == 1 && (strings.HasSuffix(lower, "behavior") || strings.HasSuffix(lower, "behaviour")) {
+		if lower := strings.ToLower(f.Text); m == nil && info.uses[f.Text] == 1 &&
+			(strings.HasSuffix(lower, "behavior") || strings.HasSuffix(lower, "behaviour")) {
 			return t.errorAt(f, "nothing calls %s. Behavior functions are named deleteDocumentsBehavior, deleteDocumentsOf<Collection>Behavior, "+
 				"loadCountersOf<Collection>Behavior and loadTimeSeriesOf<Collection>Behavior", f.Text)
 		}
@@ -58,16 +59,19 @@ func (t *Transformer) checkBehavior(f javascript.Token, b behavior) error {
 	isCollection := func(name string) bool { return strings.EqualFold(name, b.collection) }
 	switch {
 	case b.collection != "" && !t.transform.ApplyToAllDocuments && !slices.ContainsFunc(t.transform.Collections, isCollection):
-		return t.errorAt(f, "the transform does not read the collection %s%s", b.collection, didYouMean(b.collection, t.transform.Collections...))
+		return t.errorAt(f, "the transform does not read the collection %s%s", b.collection,
+			didYouMean(b.collection, t.transform.Collections...))
 	case b.kind == deleteBehavior && !t.sendsDeletes():
 		return t.errorAt(f, "%s has no use: this task sends no deletes", f.Text)
 	case b.kind == deleteBehavior:
 	case !t.isRaven():
-		return t.errorAt(f, "%s belongs to ETL of the type %s. Here, loadCounter() and loadTimeSeries() read values when the document changes", f.Text, connection.Raven)
+		return t.errorAt(f, "%s belongs to ETL of the type %s. Here, loadCounter() and loadTimeSeries() read values when the document changes",
+			f.Text, connection.Raven)
 	case t.transform.Revisions:
 		return t.errorAt(f, "%s does not go with Revisions", f.Text)
 	case b.collection != "" && !slices.ContainsFunc(t.targets, isCollection):
-		return t.errorAt(f, "%s needs a call of loadTo%s: it is for documents that keep their ID. For others, use addCounter() and addTimeSeries()", f.Text, b.collection)
+		return t.errorAt(f, "%s needs a call of loadTo%s: it is for documents that keep their ID. For others, use addCounter() and addTimeSeries()",
+			f.Text, b.collection)
 	}
 	return nil
 }

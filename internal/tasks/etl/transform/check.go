@@ -19,11 +19,13 @@ import (
 var (
 	addFunctions  = []string{"addAttachment", "addCounter", "addTimeSeries"}
 	readFunctions = []string{
-		"getAttachments", "hasAttachment", "loadAttachment", "getCounters", "hasCounter", "loadCounter", "getTimeSeries", "hasTimeSeries", "loadTimeSeries",
+		"getAttachments", "hasAttachment", "loadAttachment", "getCounters", "hasCounter", "loadCounter", "getTimeSeries",
+		"hasTimeSeries", "loadTimeSeries",
 	}
 	// typeFunctions maps the functions that exist for only one type of ETL to that type.
 	typeFunctions = map[string]connection.Type{
-		"varchar": connection.SQL, "nvarchar": connection.SQL, "partitionBy": connection.Olap, "noPartition": connection.Olap, "$customPartitionValue": connection.Olap,
+		"varchar": connection.SQL, "nvarchar": connection.SQL, "partitionBy": connection.Olap,
+		"noPartition": connection.Olap, "$customPartitionValue": connection.Olap,
 		"addAttachment": connection.Raven, "addCounter": connection.Raven, "addTimeSeries": connection.Raven,
 	}
 	// patchFunctions exist in every script runtime, but a transform rejects calls to them.
@@ -37,7 +39,9 @@ var (
 func (t *Transformer) errorAt(at javascript.Token, format string, args ...any) error {
 	before := t.transform.Script[:at.Off]
 	column := utf8.RuneCountInString(before[strings.LastIndexByte(before, '\n')+1:]) + 1
-	return &script.ParseError{Line: strings.Count(before, "\n") + 1, Col: column, Msg: fmt.Sprintf(format, args...), Source: t.transform.Script}
+	return &script.ParseError{
+		Line: strings.Count(before, "\n") + 1, Col: column, Msg: fmt.Sprintf(format, args...), Source: t.transform.Script,
+	}
 }
 
 func didYouMean(word string, candidates ...string) string {
@@ -50,9 +54,12 @@ func didYouMean(word string, candidates ...string) string {
 // checkFunctions rejects calls to functions that do not exist or are not available to this task.
 func (t *Transformer) checkFunctions(info *scriptInfo) error {
 	for _, name := range slices.Sorted(maps.Keys(typeFunctions)) {
-		isCalled := slices.ContainsFunc(info.calls, func(c javascript.Token) bool { return c.Text == name }) || name[0] == '$' || slices.Contains(addFunctions, name) && !info.maybeDefined[name]
-		if etlType := typeFunctions[name]; info.mentions(name) && isCalled && etlType != t.def.EtlType && (!info.maybeDefined[name] || name[0] == '$') {
-			return t.errorAt(info.first[name], "%s belongs to ETL of the type %s, and this task is of the type %s", name, etlType, t.def.EtlType)
+		isCalled := slices.ContainsFunc(info.calls, func(c javascript.Token) bool { return c.Text == name }) ||
+			name[0] == '$' || slices.Contains(addFunctions, name) && !info.maybeDefined[name]
+		if etlType := typeFunctions[name]; info.mentions(name) && isCalled && etlType != t.def.EtlType &&
+			(!info.maybeDefined[name] || name[0] == '$') {
+			return t.errorAt(info.first[name], "%s belongs to ETL of the type %s, and this task is of the type %s", name,
+				etlType, t.def.EtlType)
 		}
 	}
 	known, err := t.globals()
@@ -97,10 +104,13 @@ func (t *Transformer) globals() (names []string, err error) {
 // resolveTargets validates and records the targets that the script loads to.
 func (t *Transformer) resolveTargets(info *scriptInfo) error {
 	if t.anyTarget = info.computedTarget != nil; t.anyTarget && t.isRaven() {
-		return t.errorAt(*info.computedTarget, "the collection must be written out, as in loadTo('Orders', ...): the task has to know where to delete what a document has made")
+		return t.errorAt(*info.computedTarget,
+			"the collection must be written out, as in loadTo('Orders', ...): the task has to know where to delete what a document has made")
 	}
 	if len(info.targets) == 0 && !t.anyTarget {
-		return t.errorAt(javascript.Token{}, "the script never calls loadTo, so nothing would be sent: add a call such as %s, or leave the script empty to send documents as they are", t.exampleCall())
+		return t.errorAt(javascript.Token{},
+			"the script never calls loadTo, so nothing would be sent: add a call such as %s, or leave the script empty to send documents as they are",
+			t.exampleCall())
 	}
 	for _, target := range info.targets {
 		if err := t.checkTarget(target.name); err != nil {

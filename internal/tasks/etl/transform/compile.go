@@ -77,7 +77,8 @@ func (t *Transformer) prepare() error {
 func (t *Transformer) prepareWithoutScript() error {
 	t.targets, t.anyTarget = t.transform.Collections, t.transform.ApplyToAllDocuments
 	if _, property := t.declaredTargets(); property != "" && t.anyTarget {
-		return errorf("without a script each collection needs its entry in %s: name the collections in the place of ApplyToAllDocuments", property)
+		return errorf("without a script each collection needs its entry in %s: name the collections in the place of ApplyToAllDocuments",
+			property)
 	}
 	for _, name := range t.targets {
 		if err := t.checkTarget(name); err != nil {
@@ -117,7 +118,8 @@ func (t *Transformer) Source() feed.Source {
 
 // Reads reports whether Source includes the documents of a collection.
 func (t *Transformer) Reads(collection string) bool {
-	return t.listsCollection(collection) || t.transform.ApplyToAllDocuments && (!strings.HasPrefix(collection, "@") || collection == docrow.EmptyCollection)
+	return t.listsCollection(collection) ||
+		t.transform.ApplyToAllDocuments && (!strings.HasPrefix(collection, "@") || collection == docrow.EmptyCollection)
 }
 
 // Targets returns the targets that are known before the script runs. isAny reports whether there

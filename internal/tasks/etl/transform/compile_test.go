@@ -13,7 +13,8 @@ import (
 func TestCompile_RejectsInvalidScripts(t *testing.T) {
 	f := func(def etldef.Definition, source, want string) {
 		t.Helper()
-		if _, err := transform.Compile(engine, def, ordersTransform(source)); err == nil || !strings.Contains(err.Error(), want) || fault.Of(err) != fault.Invalid {
+		if _, err := transform.Compile(engine, def, ordersTransform(source)); err == nil ||
+			!strings.Contains(err.Error(), want) || fault.Of(err) != fault.Invalid {
 			t.Errorf("%s:\n got %v\nwant %s", source, err, want)
 		}
 	}

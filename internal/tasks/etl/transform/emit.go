@@ -65,7 +65,8 @@ func (r *run) addRow(target string, body jsondoc.Doc) (err error) {
 		return errorf("a document can become at most %d rows", rowsMax)
 	}
 	if r.t.isRaven() && strings.EqualFold(target, r.row.Collection) && r.ownRow() != nil {
-		return errorf("the document is loaded to its own collection %s twice, and both would have its ID: load the others to another collection", target)
+		return errorf("the document is loaded to its own collection %s twice, and both would have its ID: load the others to another collection",
+			target)
 	}
 	row := load.Row{Target: target}
 	_, hasMetadata := body.Root().Field(docrow.MetadataName)

@@ -32,7 +32,8 @@ type tokenStream []javascript.Token
 
 // accept consumes the given tokens if the stream starts with them, and reports whether it did.
 func (ts *tokenStream) accept(texts ...string) bool {
-	if len(*ts) < len(texts) || !slices.EqualFunc((*ts)[:len(texts)], texts, func(t javascript.Token, text string) bool { return t.Text == text }) {
+	if len(*ts) < len(texts) ||
+		!slices.EqualFunc((*ts)[:len(texts)], texts, func(t javascript.Token, text string) bool { return t.Text == text }) {
 		return false
 	}
 	*ts = (*ts)[len(texts):]

@@ -14,7 +14,10 @@ func TestApply_FastPathMatchesEngine(t *testing.T) {
 		t.Skip("the engine reformats short numbers on 32-bit platforms")
 	}
 	s := newSource(t)
-	values := []string{`null`, `1.50`, `1.0`, `-0`, `1e3`, `3000000000`, `12345678901234567890.10`, `"a\né"`, `"2030-01-02T03:04:05"`, `[1.0,{}]`, `{}`, `{"length":2.0,"b":{"1":1,"0":null}}`, `false`}
+	values := []string{
+		`null`, `1.50`, `1.0`, `-0`, `1e3`, `3000000000`, `12345678901234567890.10`, `"a\né"`, `"2030-01-02T03:04:05"`,
+		`[1.0,{}]`, `{}`, `{"length":2.0,"b":{"1":1,"0":null}}`, `false`,
+	}
 	for i, v := range values {
 		s.put(fmt.Sprint("o/", i), "Orders", `"a":`+v)
 	}

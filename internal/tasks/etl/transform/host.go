@@ -203,7 +203,8 @@ func (r *run) callAddFunction(c hostCall) (err error) {
 		rename(&row.Counters[len(row.Counters)-1].Name)
 	case c.name == "addTimeSeries" && l.series != nil:
 		added := *l.series
-		if rename(&added.Name); r.out.Change.Replaces && !slices.ContainsFunc(row.Series, func(s load.Series) bool { return strings.EqualFold(s.Name, added.Name) }) {
+		if rename(&added.Name); r.out.Change.Replaces &&
+			!slices.ContainsFunc(row.Series, func(s load.Series) bool { return strings.EqualFold(s.Name, added.Name) }) {
 			added.Deleted = []load.Range{allTime.toRange()}
 		}
 		row.Series = append(row.Series, added)

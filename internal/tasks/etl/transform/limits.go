@@ -27,4 +27,6 @@ const (
 // scratchBytesMax limits the scratch memory that is kept for the next document.
 const scratchBytesMax = 1 << 20
 
-var scriptLimits = script.Limits{Steps: stepsMax, Time: timeMax, HostCalls: callsMax, ResultBytes: rowBytesMax, MemoryBytes: 2 * rowBytesMax}
+var scriptLimits = script.Limits{
+	Steps: stepsMax, Time: timeMax, HostCalls: callsMax, ResultBytes: rowBytesMax, MemoryBytes: 2 * rowBytesMax,
+}

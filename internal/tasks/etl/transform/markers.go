@@ -135,7 +135,8 @@ func (r *run) appendMarker(dst []byte, v jsondoc.Value) ([]byte, error) {
 
 func appendBase64(dst []byte, a *load.Attachment) ([]byte, error) {
 	if int64(len(dst))+a.Size/3*4 > rowBytesMax {
-		return dst, errorf("the attachment %q has %d bytes, and a document can become at most %d MiB of JSON", a.Name, a.Size, rowBytesMax>>20)
+		return dst, errorf("the attachment %q has %d bytes, and a document can become at most %d MiB of JSON", a.Name,
+			a.Size, rowBytesMax>>20)
 	}
 	content, err := a.Open()
 	if err != nil {

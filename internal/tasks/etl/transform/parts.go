@@ -94,7 +94,8 @@ func (r *run) addSeries(own *load.Row) error {
 func (r *run) applyPart() error {
 	change, part := &r.out.Change, r.row.Part
 	r.out.Skip = true
-	if r.t.program != nil && !slices.ContainsFunc(r.t.targets, func(name string) bool { return strings.EqualFold(name, r.row.Collection) }) {
+	if r.t.program != nil &&
+		!slices.ContainsFunc(r.t.targets, func(name string) bool { return strings.EqualFold(name, r.row.Collection) }) {
 		return nil
 	}
 	for i := range part.Counters {

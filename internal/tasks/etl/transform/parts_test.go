@@ -19,7 +19,9 @@ func TestApply_Parts(t *testing.T) {
 	}
 	s.put("o", "Orders", `"a":1`)
 	count(counter.Increment)
-	s.do(&database.ChangeSeries{In: bundle.SeriesChange{ID: "o", Name: "Heat", Appends: []timeseries.Entry{{At: 0, Values: []float64{1}, Tag: "t"}, {At: 1000, Values: []float64{2}}}}})
+	s.do(&database.ChangeSeries{
+		In: bundle.SeriesChange{ID: "o", Name: "Heat", Appends: []timeseries.Entry{{At: 0, Values: []float64{1}, Tag: "t"}, {At: 1000, Values: []float64{2}}}},
+	})
 	uploads := s.NewUploads()
 	defer uploads.Close()
 	content, err := uploads.Read(t.Context(), strings.NewReader("one"))

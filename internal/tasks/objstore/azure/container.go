@@ -33,7 +33,9 @@ type Container struct {
 
 // New returns the target without connecting to it.
 func New(session *objstore.Session) *Container {
-	return &Container{session: session, transport: transport.New(session), prefix: objstore.Prefix(session.Destination.Azure.RemoteFolderName)}
+	return &Container{
+		session: session, transport: transport.New(session), prefix: objstore.Prefix(session.Destination.Azure.RemoteFolderName),
+	}
 }
 
 // sender sends requests without an http.Client, which would follow redirects and put the URL, with
@@ -48,8 +50,11 @@ func (c *Container) clientFor(s objstore.AzureSettings) (*container.Client, erro
 	if c.client != nil && c.settings == s {
 		return c.client, nil
 	}
-	address := strings.TrimRight(cmp.Or(s.CustomServerURL, "https://"+s.AccountName+".blob.core.windows.net"), "/") + "/" + s.StorageContainer
-	options := &container.ClientOptions{ClientOptions: policy.ClientOptions{Transport: sender{c.transport}, Retry: policy.RetryOptions{MaxRetries: -1}}}
+	address := strings.TrimRight(cmp.Or(s.CustomServerURL, "https://"+s.AccountName+".blob.core.windows.net"), "/") +
+		"/" + s.StorageContainer
+	options := &container.ClientOptions{
+		ClientOptions: policy.ClientOptions{Transport: sender{c.transport}, Retry: policy.RetryOptions{MaxRetries: -1}},
+	}
 	c.settings, c.client = s, nil
 	key, err := container.NewSharedKeyCredential(s.AccountName, s.AccountKey)
 	if s.SasToken != "" {
@@ -152,7 +157,9 @@ func (c *Container) Remove(ctx context.Context, name string) error {
 	info, err := c.stat(ctx, "delete", name)
 	switch until := valueOf(info.ImmutabilityPolicyExpiresOn); {
 	case time.Now().Before(until):
-		return &objstore.RefusedError{Location: c.Location(), Action: "delete", Name: name, Reason: "it is locked until " + until.UTC().Format(time.RFC3339)}
+		return &objstore.RefusedError{
+			Location: c.Location(), Action: "delete", Name: name, Reason: "it is locked until " + until.UTC().Format(time.RFC3339),
+		}
 	case valueOf(info.LegalHold):
 		return &objstore.RefusedError{Location: c.Location(), Action: "delete", Name: name, Reason: "it is under a legal hold"}
 	case err == nil:

@@ -30,7 +30,9 @@ func (c *Container) convertError(action, name string, err error) error {
 	switch {
 	case code == "BlobNotFound":
 		return &objstore.MissingError{Location: c.Location(), Name: name}
-	case action == "write" && (code == "BlobAlreadyExists" || code == "ConditionNotMet" || code == "UnauthorizedBlobOverwrite" || code == "BlobImmutableDueToPolicy"):
+	case action == "write" &&
+		(code == "BlobAlreadyExists" || code == "ConditionNotMet" || code == "UnauthorizedBlobOverwrite" ||
+			code == "BlobImmutableDueToPolicy"):
 		return errNameTaken
 	case code == "InvalidBlockList": // a concurrent writer's commit has dropped our blocks
 		return errNameTaken

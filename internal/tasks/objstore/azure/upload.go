@@ -26,7 +26,9 @@ func (c *Container) Put(ctx context.Context, name string, content objstore.Conte
 	// the upload may still be allowed, and if not, its response has the reason
 	_, refused := errors.AsType[*objstore.RefusedError](err)
 	options := blockblob.CommitBlockListOptions{
-		AccessConditions: &blob.AccessConditions{ModifiedAccessConditions: &blob.ModifiedAccessConditions{IfNoneMatch: new(azcore.ETagAny)}},
+		AccessConditions: &blob.AccessConditions{
+			ModifiedAccessConditions: &blob.ModifiedAccessConditions{IfNoneMatch: new(azcore.ETagAny)},
+		},
 	}
 	if time.Until(keepUntil) > 0 {
 		options.ImmutabilityPolicyMode = new(blob.ImmutabilityPolicySettingLocked)

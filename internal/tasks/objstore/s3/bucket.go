@@ -147,7 +147,9 @@ func (b *Bucket) Remove(ctx context.Context, name string) error {
 	info, err := b.stat(ctx, "delete", name)
 	if err == nil {
 		if until, _ := time.Parse(time.RFC3339, info.Metadata.Get("X-Amz-Object-Lock-Retain-Until-Date")); time.Now().Before(until) {
-			return &objstore.RefusedError{Location: b.Location(), Action: "delete", Name: name, Reason: "it is locked until " + until.UTC().Format(time.RFC3339)}
+			return &objstore.RefusedError{
+				Location: b.Location(), Action: "delete", Name: name, Reason: "it is locked until " + until.UTC().Format(time.RFC3339),
+			}
 		}
 		err = b.do(ctx, "delete", name, func(c *minio.Core) error {
 			return c.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{VersionID: info.VersionID})

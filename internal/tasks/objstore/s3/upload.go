@@ -50,7 +50,9 @@ func (b *Bucket) Put(ctx context.Context, name string, c objstore.Content, keepU
 
 // create makes the request that creates an object, conditional on the object not existing if the
 // server supports that.
-func (b *Bucket) create(ctx context.Context, name string, options minio.PutObjectOptions, request func(*minio.Core, minio.PutObjectOptions) error) error {
+func (b *Bucket) create(
+	ctx context.Context, name string, options minio.PutObjectOptions, request func(*minio.Core, minio.PutObjectOptions) error,
+) error {
 	return b.do(ctx, "write", name, func(c *minio.Core) error {
 		if b.unconditional.Load() {
 			return request(c, options)
@@ -73,7 +75,8 @@ func (b *Bucket) putWhole(ctx context.Context, name string, c objstore.Content, 
 		return err
 	}
 	return b.create(ctx, name, options, func(client *minio.Core, options minio.PutObjectOptions) error {
-		_, err := client.PutObject(ctx, b.name, b.prefix+name, c.Reader(), c.Size, base64.StdEncoding.EncodeToString(md5), hex.EncodeToString(c.SHA256[:]), options)
+		_, err := client.PutObject(ctx, b.name, b.prefix+name, c.Reader(), c.Size,
+			base64.StdEncoding.EncodeToString(md5), hex.EncodeToString(c.SHA256[:]), options)
 		return err
 	})
 }

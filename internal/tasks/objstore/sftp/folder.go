@@ -38,7 +38,10 @@ type Folder struct {
 
 // New returns the target without connecting to it.
 func New(remote *objstore.Session) *Folder {
-	return &Folder{remote: remote, root: cmp.Or(remote.Destination.SFTP.RemoteFolderName, "."), renameSem: make(chan struct{}, 1), sem: make(chan struct{}, 1)}
+	return &Folder{
+		remote: remote, root: cmp.Or(remote.Destination.SFTP.RemoteFolderName, "."), renameSem: make(chan struct{}, 1),
+		sem: make(chan struct{}, 1),
+	}
 }
 
 func (f *Folder) path(name string) string { return path.Join(f.root, name) }
@@ -222,7 +225,10 @@ func (f *Folder) convertError(ctx context.Context, action, name string, err erro
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case errors.Is(err, fs.ErrPermission) && !network:
-		return &objstore.RefusedError{Location: f.Location(), Action: action, Name: name, Reason: "permission denied. Give the user access to RemoteFolderName on that server"}
+		return &objstore.RefusedError{
+			Location: f.Location(), Action: action, Name: name,
+			Reason: "permission denied. Give the user access to RemoteFolderName on that server",
+		}
 	case status != nil && action == "write": // SFTP has a single status code for all other failures
 		return fmt.Errorf("write %q: %w. The disk or the quota there may be full", name, err)
 	}

@@ -49,7 +49,9 @@ func (f *Folder) login(ctx context.Context, s *objstore.SFTPSettings) (*session,
 		case mismatch != nil:
 			return nil, objstore.Invalidf("%s offers no current algorithm for %s: update the SSH server", f.Location(), mismatch.What)
 		case strings.Contains(err.Error(), "unable to authenticate"): // the library has no error type for this
-			return nil, &objstore.RefusedError{Location: f.Location(), Action: "sign in", Reason: "check UserName, and Password or PrivateKey"}
+			return nil, &objstore.RefusedError{
+				Location: f.Location(), Action: "sign in", Reason: "check UserName, and Password or PrivateKey",
+			}
 		default:
 			return nil, err
 		}
@@ -62,7 +64,8 @@ func (f *Folder) hostKeyError(s *objstore.SFTPSettings, seen string) error {
 	case seen == "":
 		return objstore.Invalidf("%s has no host key of a current type: give it an Ed25519 key", f.Location())
 	case s.HostKeyFingerprint == "":
-		return objstore.Invalidf("%s shows the host key %s. Compare it with what ssh-keygen -l prints on that server, then set SftpSettings.HostKeyFingerprint to it", f.Location(), seen)
+		return objstore.Invalidf("%s shows the host key %s. Compare it with what ssh-keygen -l prints on that server, then set SftpSettings.HostKeyFingerprint to it",
+			f.Location(), seen)
 	}
 	return objstore.Invalidf("%s shows the host key %s, but SftpSettings.HostKeyFingerprint is %s. Another server may be answering in its place: "+
 		"change the fingerprint only if you know that the key was replaced", f.Location(), seen, s.HostKeyFingerprint)
@@ -83,9 +86,10 @@ func authMethods(s *objstore.SFTPSettings) (methods []ssh.AuthMethod, err error)
 	}
 	// servers that use PAM often accept a password only through keyboard-interactive authentication
 	if s.Password != "" {
-		methods = append(methods, ssh.Password(s.Password), ssh.KeyboardInteractive(func(_, _ string, questions []string, _ []bool) ([]string, error) {
-			return slices.Repeat([]string{s.Password}, len(questions)), nil
-		}))
+		methods = append(methods, ssh.Password(s.Password),
+			ssh.KeyboardInteractive(func(_, _ string, questions []string, _ []bool) ([]string, error) {
+				return slices.Repeat([]string{s.Password}, len(questions)), nil
+			}))
 	}
 	return methods, nil
 }

@@ -90,7 +90,8 @@ func (s *session) run(ctx context.Context, requests func(*sftp.Client) error) er
 	s.addWaiting(1)
 	err := requests(s.client)
 	s.addWaiting(-1)
-	if _, isStatus := errors.AsType[*sftp.StatusError](err); err != nil && !isStatus && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
+	if _, isStatus := errors.AsType[*sftp.StatusError](err); err != nil && !isStatus && !errors.Is(err, fs.ErrNotExist) &&
+		!errors.Is(err, fs.ErrPermission) {
 		s.end(err)
 	}
 	// even if err is nil: the library mistakes some errors for the end of a listing

@@ -51,7 +51,9 @@ func (f *Folder) Put(ctx context.Context, name string, c objstore.Content, _ tim
 func (f *Folder) upload(ctx context.Context, name, temp string, c objstore.Content) error {
 	buf, off, backoff := make([]byte, min(c.Size, chunkBytes)), int64(0), f.remote.Backoff
 	for _, p := range c.Parts(f.remote.PartBytes) {
-		err := backoff.Do(ctx, f.Location(), func() error { return f.convertError(ctx, "write", name, f.writePart(ctx, f.path(temp), p, off, buf)) })
+		err := backoff.Do(ctx, f.Location(), func() error {
+			return f.convertError(ctx, "write", name, f.writePart(ctx, f.path(temp), p, off, buf))
+		})
 		if err != nil {
 			return err
 		}

@@ -192,7 +192,9 @@ func (m *Memory) begin(ctx context.Context, v Verb, name string, invalid error) 
 	case FailBefore:
 		return f, ErrInjected
 	case Refuse:
-		return f, &objstore.RefusedError{Location: m.location, Action: strings.ToLower(string(v)), Name: name, Reason: "injected fault: access denied"}
+		return f, &objstore.RefusedError{
+			Location: m.location, Action: strings.ToLower(string(v)), Name: name, Reason: "injected fault: access denied",
+		}
 	case Hang:
 		<-ctx.Done()
 		return f, ctx.Err()
@@ -298,7 +300,9 @@ func (m *Memory) Remove(ctx context.Context, name string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if until := m.files[name].keepUntil; time.Now().Before(until) {
-		return &objstore.RefusedError{Location: m.location, Action: "delete", Name: name, Reason: "it is locked until " + until.UTC().Format(time.RFC3339)}
+		return &objstore.RefusedError{
+			Location: m.location, Action: "delete", Name: name, Reason: "it is locked until " + until.UTC().Format(time.RFC3339),
+		}
 	}
 	delete(m.files, name)
 	return fault.end()

@@ -110,7 +110,8 @@ func ConvertError(err error) error {
 		return refused
 	}
 	if bad, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return objstore.Invalidf("the certificate of the backup target is not trusted (%v). Check its host name, or add its certificate authority to those of this machine", bad.Err)
+		return objstore.Invalidf("the certificate of the backup target is not trusted (%v). Check its host name, or add its certificate authority to those of this machine",
+			bad.Err)
 	}
 	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok || errors.Is(err, http.ErrSchemeMismatch) {
 		return objstore.Invalidf("the backup target does not speak HTTPS on this port: check CustomServerUrl")
@@ -118,7 +119,8 @@ func ConvertError(err error) error {
 	if withURL, ok := errors.AsType[*url.Error](err); ok {
 		err = withURL.Err
 	}
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || strings.HasPrefix(err.Error(), "Connection closed by foreign host") {
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
+		strings.HasPrefix(err.Error(), "Connection closed by foreign host") {
 		return errors.New("the connection was lost") // must not be mistaken for the end of a file
 	}
 	return err
@@ -126,7 +128,8 @@ func ConvertError(err error) error {
 
 // IsRetryableStatus reports whether a request that failed with an HTTP status should be retried.
 func IsRetryableStatus(status int) bool {
-	return status == http.StatusRequestTimeout || status == http.StatusTooManyRequests || status >= 500 && status != http.StatusNotImplemented
+	return status == http.StatusRequestTimeout || status == http.StatusTooManyRequests ||
+		status >= 500 && status != http.StatusNotImplemented
 }
 
 // RangeReader returns the reader for the response body of a Get. It checks the Content-Range

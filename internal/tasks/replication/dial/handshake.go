@@ -43,12 +43,14 @@ func (r Response) Header() string {
 // scheme differs from that of the request, so that a response cannot downgrade the connection.
 func parseResponse(header, scheme string) (a Response, ok bool) {
 	text, err := base64.RawURLEncoding.DecodeString(header)
-	if err != nil || json.Unmarshal(text, &a) != nil || a.DatabaseID == "" || max(len(a.DatabaseID), len(a.NodeTag), len(a.Why)/2) > textBytesMax {
+	if err != nil || json.Unmarshal(text, &a) != nil || a.DatabaseID == "" ||
+		max(len(a.DatabaseID), len(a.NodeTag), len(a.Why)/2) > textBytesMax {
 		return Response{}, false
 	}
 	a.URLs = slices.DeleteFunc(a.URLs[:min(len(a.URLs), LearnedMax)], func(address string) bool {
 		u, err := url.Parse(address)
-		return err != nil || len(address) > textBytesMax || u.Scheme != scheme || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != ""
+		return err != nil || len(address) > textBytesMax || u.Scheme != scheme || u.Host == "" || u.User != nil ||
+			u.RawQuery != "" || u.Fragment != ""
 	})
 	return a, true
 }

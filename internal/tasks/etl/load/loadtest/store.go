@@ -88,7 +88,10 @@ type Record struct {
 func (s *Store) Record() Record {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return Record{Deliveries: slices.Clone(s.deliveries), Sizes: slices.Clone(s.sizes), Begins: s.begins, Open: s.open, Violations: slices.Clone(s.violations)}
+	return Record{
+		Deliveries: slices.Clone(s.deliveries), Sizes: slices.Clone(s.sizes), Begins: s.begins, Open: s.open,
+		Violations: slices.Clone(s.violations),
+	}
 }
 
 // Latest returns a transform's last delivery of each document, by lower-case ID. It omits documents
