@@ -1,4 +1,4 @@
-# Lint of the whole house. A message says the mend, not only the fault.
+# Linters for the whole module. Each message says how to fix the finding.
 version: "2"
 
 run:
@@ -37,7 +37,7 @@ linters:
           files: ["$all"]
           deny:
             - pkg: github.com/stretchr/testify
-              desc: write plain Go and go-cmp
+              desc: use package testing and go-cmp
             - pkg: github.com/pkg/errors
               desc: wrap with fmt.Errorf and %w
             - pkg: math/rand$
@@ -50,7 +50,7 @@ linters:
           files: ["**/internal/**/*.go", "!$test", "!**/*test/*.go"]
           deny:
             - pkg: reflect
-              desc: write it out; reflection has no place on the write or read path
+              desc: write explicit code; reflection is not allowed on the read or write path
         storage:
           files:
             - "**/internal/storage/**/*.go"
@@ -60,11 +60,11 @@ linters:
             - "!**/*test/*.go"
           deny:
             - pkg: os
-              desc: go through vfs, so that a test can pull the plug
+              desc: use vfs, so that tests can simulate a power cut
             - pkg: context
-              desc: storage runs to the end; loops above check ctx between batches
+              desc: storage operations cannot be canceled; check ctx between batches in the caller
             - pkg: net
-              desc: the storage floors know no network
+              desc: storage packages must not use the network; do that in a higher layer
         pure:
           files:
             - "**/internal/base/jsondoc/*.go"
@@ -74,7 +74,7 @@ linters:
             - "!$test"
           deny:
             - pkg: os
-              desc: this package is pure; let the caller read and write
+              desc: this package is pure; do the I/O in the caller
             - pkg: time
               desc: this package is pure; take instants as arguments
 
@@ -90,16 +90,16 @@ linters:
 
     exhaustive:
       default-signifies-exhaustive: true
-      # A parser asks whether the token in hand is one of a few; all the others go the same way.
+      # The parser tests for a few kinds of tokens, and treats all others alike.
       ignore-enum-types: internal/query/rql\.(tokenKind|clauseKind|argShape)$
 
-    thelper: # that helpers say so; not what they call their testing.TB
+    thelper: # require t.Helper(), but accept any parameter name
       test: { first: true, name: false, begin: true }
       benchmark: { first: true, name: false, begin: true }
       fuzz: { first: true, name: false, begin: true }
       tb: { first: true, name: false, begin: true }
 
-    staticcheck: # those in the first line are slow, and left to tools/lint/deep.yml
+    staticcheck: # the checks excluded in the first line are slow; tools/lint/deep.yml runs them
       checks: [all, -SA4017, -SA4018, -SA4023, -SA5012, -S1011,
         -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF1001, -QF1002]
 
@@ -107,16 +107,16 @@ linters:
       analyze-types: true
       forbid:
         - pattern: ^time\.Sleep$
-          msg: wait on a channel, a tick or a condition; a sleep hides the event that is waited for
+          msg: wait for the event itself, with a channel, a ticker or a condition
         - pattern: ^fmt\.Print(|f|ln)$
-          msg: print to a writer that the caller gives; only commands own standard output
+          msg: print to a writer from the caller; only commands may use standard output
         - pattern: ^print(|ln)$
-          msg: log through the *slog.Logger of the constructor
+          msg: use the *slog.Logger that was passed to the constructor
 
     govet:
       enable: [nilness, unusedwrite]
 
-    modernize: # but not where it makes a line harder to read for a gain that nobody could measure
+    modernize: # except for rewrites that hurt readability without a measurable gain
       disable: [fmtappendf, slicesbackward, stringsbuilder]
 
     misspell:
@@ -126,7 +126,7 @@ linters:
       require-explanation: true
       require-specific: true
 
-    revive: # rules that check types once more are in tools/lint/deep.yml
+    revive: # rules that repeat type checking are in tools/lint/deep.yml
       rules:
         - name: blank-imports
         - name: context-as-argument
@@ -156,30 +156,30 @@ linters:
     generated: strict
     presets: []
     rules:
-      # Commands and benchmarks own their output, and wait as a user waits.
+      # Commands, benchmarks and tools may print to standard output.
       - path: ^(cmd|bench|tools)/
         linters: [forbidigo]
         text: fmt\.Print
-      # The end-to-end tests watch a foreign process.
+      # End-to-end tests poll a separate process.
       - path: ^test/e2e/
         linters: [forbidigo]
         text: time\.Sleep
-      # What a test leaves open, its temporary folder takes along.
+      # Tests, commands and benchmarks may ignore errors from cleanup and printing.
       - path: (_test\.go$|^(cmd|bench|test)/)
         linters: [errcheck]
         text: (Close|Remove|RemoveAll|Rollback|Fprint\w*)` is not checked
-      # A test of one kind of thing need not speak of the others.
+      # A test may handle only the enum values that it covers.
       - path: _test\.go$
         linters: [exhaustive]
-      # These tests ask the real temporary folder what file system it is on.
+      # These tests inspect the file system of the real temporary directory.
       - path: ^internal/base/vfs/
         linters: [usetesting]
         text: os\.MkdirTemp
-      # A test is its own documentation.
+      # Exported names in tests need no comments.
       - path: _test\.go$
         linters: [revive]
         text: exported
-      # Standard methods need no sentence of their own.
+      # Standard methods need no comments.
       - linters: [revive]
         text: exported method \S+\.(Error|Kind|String|Unwrap|Close|Is|MarshalJSON|UnmarshalJSON) should have comment
 

@@ -29,45 +29,45 @@ bench-smoke: build ## check that the benchmarks run; the results mean little
 	bin/rookery-bench growth -short -from 1000 -to 10000 -dir bin -bin bin/rookery
 
 .PHONY: bench-peers
-bench-peers: build peers ## rookery and its peers in turn, ROUNDS times; about half an hour a round
+bench-peers: build peers ## compare Rookery with its peers, ROUNDS times; about half an hour per round
 	$(COMPARE) $(BENCHFLAGS)
 
 .PHONY: bench-http
-bench-http: build peers ## rookery over HTTP beside PostgreSQL and bare servers, with TLS, and with followers, ROUNDS times; nine minutes a round, two with SHORT=-short
+bench-http: build peers ## compare Rookery over HTTP with PostgreSQL and bare servers, also with TLS and followers, ROUNDS times; nine minutes per round, two with SHORT=-short
 	$(COMPARE) -kind http $(SHORT) $(BENCHFLAGS)
 
 .PHONY: bench-cluster
-bench-cluster: build peers ## three nodes beside etcd and MongoDB, if these are on PATH, ROUNDS times; two minutes a round
+bench-cluster: build peers ## compare three nodes with etcd and MongoDB, if they are on PATH, ROUNDS times; two minutes per round
 	$(COMPARE) -kind cluster $(SHORT) $(BENCHFLAGS)
 
 .PHONY: bench-subscriptions
-bench-subscriptions: build peers ## subscriptions beside a change stream of MongoDB, if that is on PATH, ROUNDS times; two minutes a round
+bench-subscriptions: build peers ## compare subscriptions with a MongoDB change stream, if MongoDB is on PATH, ROUNDS times; two minutes per round
 	$(COMPARE) -kind subscriptions $(SHORT) $(BENCHFLAGS)
 
 .PHONY: bench-backups
-bench-backups: build peers ## backups and restores beside a copy of the data file, pg_dump and pg_restore, ROUNDS times; two minutes a round
+bench-backups: build peers ## compare backups and restores with a copy of the data file, pg_dump and pg_restore, ROUNDS times; two minutes per round
 	$(COMPARE) -kind backups $(SHORT) $(BENCHFLAGS)
 
 .PHONY: bench-etl
-bench-etl: build peers ## ETL to PostgreSQL beside COPY, to a second server beside a bulk insert, and its cost to clients, ROUNDS times; four minutes a round
+bench-etl: build peers ## compare ETL with PostgreSQL COPY and with a bulk insert, and measure its cost to clients, ROUNDS times; four minutes per round
 	$(COMPARE) -kind etl $(SHORT) $(BENCHFLAGS)
 
 .PHONY: bench-regress
-bench-regress: build ## this build and that of the commit BASE in turn, for five minutes; fails if a hot path is slower by more than the noise
+bench-regress: build ## compare this build with the commit BASE for five minutes; fails if a hot path is slower by more than the noise
 	rm -rf bin/base && mkdir bin/base && git archive $(BASE) | tar -x -C bin/base
 	go build -C bin/base -ldflags '-s -w' -o ../rookery-base ./cmd/rookery
 	rm -rf bin/base
 	bin/rookery-bench regress -dir bin -bin bin/rookery -base bin/rookery-base $(BENCHFLAGS)
 
 .PHONY: bench-history
-bench-history: build peers ## Rookery and its peers, compared with the last run in bench/history.tsv
+bench-history: build peers ## compare Rookery and its peers with the last run in bench/history.tsv
 	$(COMPARE) -history bench/history.tsv $(BENCHFLAGS)
 
 .PHONY: bench-studio
-bench-studio: build studio/ui/node_modules/.package-lock.json test/e2e/node_modules/.package-lock.json ## how long views of the Studio take to open, medians of ROUNDS
+bench-studio: build studio/ui/node_modules/.package-lock.json test/e2e/node_modules/.package-lock.json ## measure the time to open each view of the Studio; medians of ROUNDS runs
 	cd studio/ui && ROUNDS=$(ROUNDS) ROOKERY_BIN=$(BIN) node test/interactive.mjs
 
 .PHONY: peers
-peers: ## bin/peers: the same workloads on other engines and servers
+peers: ## build bin/peers, which runs the same workloads on other engines and servers
 	mkdir -p bin
 	cd bench/peers && go vet ./... && go test -short ./... && go build -o ../../bin/peers .

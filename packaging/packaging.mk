@@ -1,4 +1,4 @@
-# Packages for installation. The Makefile includes this file; see docs/install.md.
+# Installation packages. The Makefile includes this file; see docs/install.md.
 
 IMAGE ?= rookery:latest
 MAINTAINER ?= Rookery maintainers <maintainers@rookery.invalid>
@@ -13,16 +13,16 @@ HOST = bin/$(shell go env GOHOSTOS)-$(shell go env GOHOSTARCH)
 PACK = $(FOR_HOST) go run -C packaging . -out '$(CURDIR)/bin/packages'
 
 .PHONY: deb tar image
-deb: ## a Debian package in bin/packages; GOARCH=arm64 for another processor
-tar: ## a tar file for /usr/local in bin/packages; also with GOOS=darwin or windows
-image: ## an OCI image archive for Docker and Podman in bin/packages, named IMAGE
+deb: ## build a Debian package in bin/packages; GOARCH=arm64 for another architecture
+tar: ## build a tar file for /usr/local in bin/packages; also with GOOS=darwin or windows
+image: ## build an OCI image archive for Docker and Podman in bin/packages, named IMAGE
 deb tar image:
 	$(FOR_HOST) go build -ldflags '$(LDFLAGS)' -o $(HOST)/ ./cmd/rookery
 	GOOS=$(PACKED_OS) go build -ldflags '$(LDFLAGS)' -o $(PACKED)/ ./cmd/rookery
 	$(PACK) -binary '$(CURDIR)/$(PACKED)'/rookery* -host '$(CURDIR)/$(HOST)'/rookery* -time $(SOURCE_DATE_EPOCH) -image '$(IMAGE)' -maintainer '$(MAINTAINER)' $@
 
 .PHONY: systemd
-systemd: ## the systemd unit for /usr/local/bin/rookery, its user and its settings, in bin/packages
+systemd: ## write the systemd unit for /usr/local/bin/rookery, its user and its settings, in bin/packages
 	$(PACK) systemd
 
 # The tests run in their own network namespace, so that servers can use their default addresses.

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Makes sure that there is a browser for the Studio's tests: one of ROOKERY_BROWSER or on PATH, else Debian's Chromium where this may install it.
+# Ensures that the Studio's tests have a browser. If ROOKERY_BROWSER is not set and none is on PATH,
+# installs Debian's Chromium, which requires root.
 set -euo pipefail
 
 [ -z "${ROOKERY_BROWSER:-}" ] || exit 0
@@ -7,7 +8,7 @@ for name in chromium chromium-browser google-chrome google-chrome-stable chrome;
 	! command -v "$name" >/dev/null || exit 0
 done
 if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-	apt-get update -qq || true # lists may be there, and good enough
+	apt-get update -qq || true # the existing package lists may be sufficient
 	apt-get install -y -qq --no-install-recommends chromium >/dev/null
 	exit 0
 fi

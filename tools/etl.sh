@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes sure that there are servers for "make etl", and links them into bin/etl. Those on PATH come first.
+# Installs the servers for "make etl" unless they are on PATH, and links them into bin/etl.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -7,15 +7,16 @@ dir=$PWD/bin/etl
 mkdir -p "$dir"
 PATH=$PATH:/usr/sbin
 
-# debian PACKAGE: installs it as root, but not where systemd runs: there the package would also start a server for everybody.
+# debian PACKAGE installs a package if the script runs as root. It does nothing under systemd, where
+# the package would also start a system-wide server.
 debian() {
 	if [ "$(id -u)" = 0 ] && [ ! -d /run/systemd/system ] && command -v apt-get >/dev/null; then
-		apt-get update -qq || true # lists may be there, and good enough
+		apt-get update -qq || true # the existing package lists may be sufficient
 		DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$1" >/dev/null
 	fi
 }
 
-# link PACKAGE PROGRAM...: links the programs, or says which package has them.
+# link PACKAGE PROGRAM... links the programs. If one is missing, it names the package and exits.
 link() {
 	local package=$1 name found
 	shift
@@ -28,7 +29,7 @@ link() {
 	done
 }
 
-# Debian keeps PostgreSQL's programs off PATH.
+# Debian installs PostgreSQL's programs outside PATH.
 find_postgres() {
 	for folder in /usr/lib/postgresql/*/bin; do PATH=$PATH:$folder; done
 	command -v initdb >/dev/null
@@ -39,7 +40,8 @@ link postgresql initdb postgres
 command -v mariadbd >/dev/null || debian mariadb-server
 link mariadb-server mariadb-install-db mariadbd
 
-# OpenSearch stands in for Elasticsearch, and DuckDB reads Parquet files. OpenSearch is linked as the folder that also has its Java.
+# OpenSearch substitutes for Elasticsearch, and DuckDB reads Parquet files. OpenSearch is used from
+# the conda directory, which also contains its Java runtime.
 if [ ! -x "$dir/conda/bin/duckdb" ]; then
 	if ! command -v micromamba >/dev/null; then
 		echo "the tests of ETL need OpenSearch and DuckDB from conda-forge: install micromamba" >&2
@@ -49,7 +51,8 @@ if [ ! -x "$dir/conda/bin/duckdb" ]; then
 fi
 ln -sf "$dir/conda/bin/duckdb" "$dir/duckdb"
 
-# What Debian has on PATH is a wrapper that runs the system's RabbitMQ node. Kafka's broker runs inside the tests.
+# Debian's rabbitmq-server on PATH is a wrapper for the system's node, so prefer the real program.
+# The Kafka broker runs inside the tests.
 PATH=/usr/lib/rabbitmq/bin:$PATH
 command -v rabbitmq-server >/dev/null || debian rabbitmq-server
 link rabbitmq-server rabbitmq-server epmd

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Runs each fuzz target of the module for FUZZTIME, one after another, and stops at the first that finds something.
-# What it found lies in testdata/fuzz of the package then: fix the bug and commit the file, it runs as a test from then on.
+# Runs each fuzz target for FUZZTIME, one at a time, and stops at the first failure. The failing
+# input is saved in testdata/fuzz of its package. Fix the bug and commit that file, which then runs
+# as a regression test.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -8,8 +9,8 @@ time=${FUZZTIME:-10s}
 out=$(mktemp)
 trap 'rm -f "$out"' EXIT
 
-# fuzz runs one target. When its time is up in the middle of an input, go test may call that a failure ("context deadline
-# exceeded") although nothing was found; only a failing input, or any other failure, is one here.
+# fuzz runs one target. If the time runs out during an input, go test may fail with "context
+# deadline exceeded" although it found nothing. That failure is ignored.
 fuzz() {
 	if go test -tags invariants -run '^$' -fuzz "^$2\$" -fuzztime "$time" -fuzzminimizetime 5s "./$1" 2>&1 | tee "$out"; then
 		return

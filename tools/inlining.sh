@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Reports whether the compiler can inline each function in tools/inlined.txt, and fails if it cannot. One more statement may take a function over the
-# compiler's budget, and nothing else would tell.
+# Checks that the compiler can inline each function in tools/inlined.txt. One added statement can
+# exceed the inlining budget, and no other check would detect it.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Runs golangci-lint in the version that tools/lint/go.mod pins. Compiling it takes two minutes, so where micromamba is installed, conda-forge's build is used.
+# Runs the version of golangci-lint that tools/lint/go.mod pins. Compiling it takes two minutes, so
+# the script uses conda-forge's build if micromamba is installed.
 set -euo pipefail
 
 module=$(dirname "$0")/lint/go.mod
@@ -7,9 +8,11 @@ version=$(sed -n 's|.*golangci-lint/v2 v\([0-9.]*\).*|\1|p' "$module")
 home=${XDG_CACHE_HOME:-$HOME/.cache}/rookery/golangci-lint-$version
 built=$home/bin/golangci-lint
 
-# The linters keep much in memory: collecting garbage half as often, and keeping freed pages, saves a tenth of their time.
+# The linters use much memory. Collecting garbage half as often, and keeping freed pages, saves a
+# tenth of their time.
 export GOGC=200 GODEBUG=madvdontneed=0
-# Cached findings carry absolute paths. In another checkout of the same sources they would match none of the exclusions, so each checkout has its own cache.
+# Each checkout has its own cache, because cached findings have absolute paths, which would match no
+# exclusion in another checkout.
 GOLANGCI_LINT_CACHE=$(cd "$(dirname "$0")/.." && pwd)/bin/lint-cache
 export GOLANGCI_LINT_CACHE
 
@@ -17,7 +20,7 @@ if [ ! -x "$built" ] && command -v micromamba >/dev/null; then
 	micromamba create --quiet --yes --prefix "$home" --override-channels --channel conda-forge "golangci-lint=$version" >&2 ||
 		echo "conda-forge has no golangci-lint $version for this machine: compiling it" >&2
 fi
-# A build cannot read the standard library of a later Go than its own.
+# golangci-lint cannot read the standard library of a newer Go than the one that built it.
 language() { grep -o 'go1\.[0-9]*' | tail -n 1; }
 if [ -x "$built" ] && [ "$("$built" version | language)" = "$(go env GOVERSION | language)" ]; then
 	exec "$built" "$@"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Makes sure that there are tools for "make packages-test", and a small Debian in bin/debian. The tests install into copies of that, never into this system.
+# Installs the tools for "make packages-test", and a minimal Debian in bin/debian. The tests install
+# packages into copies of that directory, never into the host system.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 PATH=$PATH:/usr/sbin
@@ -17,7 +18,7 @@ for name in debootstrap skopeo strace umoci; do
 	command -v "$name" >/dev/null || missing+=("$name")
 done
 if [ ${#missing[@]} -gt 0 ]; then
-	apt-get update -qq || true # lists may be there, and good enough
+	apt-get update -qq || true # the existing package lists may be sufficient
 	DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
 fi
 if [ ! -d bin/debian ]; then

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Plants each fault of internal/base/mutation, runs the tests that should find it, and prints which one did. It fails when a
-# fault is not found, or when the tests fail without one. FAULTS names some of them; SHORT= runs the tests in full.
+# Mutation testing: enables each fault of internal/base/mutation, runs the tests that should detect
+# it, and prints the test that did. Fails if a fault is not detected, or if the tests fail without a
+# fault. FAULTS selects faults; an empty SHORT runs the full tests.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -9,7 +10,7 @@ symbol=github.com/rookerydb/rookery/internal/base/mutation.active
 listed="$(sed -n 's/^\t[A-Za-z]* *Fault = "\([a-z-]*\)".*/\1/p' internal/base/mutation/fault.go) stale-read"
 missed=0 found=0
 
-# Where the tests of a fault are, and with which build tags; the storage package itself for most of them.
+# packages prints the packages whose tests should detect a fault, and tags prints their build tags.
 packages() {
 	case $1 in
 	reuse-nonce) echo "./internal/storage/crypt" ;;
@@ -43,7 +44,8 @@ tags() {
 	*) echo "invariants planted" ;;
 	esac
 }
-# One fault is in a library: that of Raft answers reads as its version 3.6 did. Prints the flag that builds with it.
+# The fault stale-read patches the Raft library to serve reads as its version 3.6 did. library
+# prints the flag that builds with the patched copy.
 library() {
 	[[ $1 == stale-read ]] || return 0
 	cp -r "$(go list -m -f '{{.Dir}}' go.etcd.io/raft/v3)" "$patched/raft"
@@ -53,14 +55,16 @@ library() {
 	go mod edit -print -replace "go.etcd.io/raft/v3=$patched/raft" >"$patched/go.mod"
 	echo "-modfile=$patched/go.mod"
 }
-# Those of the cluster's log and members take simulated clusters.
+# simulated reports whether a fault needs the cluster simulation, as faults in the Raft log and
+# membership do.
 simulated() {
 	case $1 in
 	forget-vote | forget-commit | read-unapplied | forget-members | apply-twice) return 0 ;;
 	esac
 	return 1
 }
-# Those that clients of real processes notice: prints the anomaly that make histories must report.
+# anomaly prints the anomaly that "make histories" must report for a fault that clients of real
+# processes observe. It fails for other faults.
 anomaly() {
 	case $1 in
 	skip-guard) echo "lost update" ;;
@@ -68,7 +72,7 @@ anomaly() {
 	*) return 1 ;;
 	esac
 }
-# Of the many tests of databases, those that should find it.
+# selection prints the flags that select the relevant tests in packages that have many.
 selection() {
 	case $1 in
 	trust-plan) echo "-run TestPatch_" ;;
@@ -86,8 +90,8 @@ selection() {
 	esac
 }
 
-patched=$(mktemp -d) # not in the project, whose checks look at all Go files
-trap 'rm -rf "$patched"; find internal test/model -path "*/testdata/rapid" -prune -exec rm -rf {} +' EXIT # failures that were planted
+patched=$(mktemp -d) # outside the project, whose checks read all Go files
+trap 'rm -rf "$patched"; find internal test/model -path "*/testdata/rapid" -prune -exec rm -rf {} +' EXIT # also removes the failures that rapid saved
 
 printf '%-22s %-8s %s\n' fault seconds "found by"
 for fault in ${FAULTS:-none $listed}; do

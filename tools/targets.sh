@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Makes sure that there are servers for "make targets", and links them into bin/targets: MinIO from conda-forge, Azurite from npm, and OpenSSH. Those on PATH come first.
+# Installs the servers for "make targets" unless they are on PATH, and links them into bin/targets:
+# MinIO from conda-forge, Azurite from npm, and OpenSSH.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -13,9 +14,9 @@ fi
 if ! command -v azurite-blob >/dev/null; then
 	npm install --silent --ignore-scripts --no-audit --no-fund --prefix "$dir/npm" azurite@3.37.0
 fi
-# Not where systemd runs: there the package would also start a server for everybody.
+# Skip this under systemd, where the package would also start a system-wide server.
 if ! command -v sshd >/dev/null && [ "$(id -u)" = 0 ] && [ ! -d /run/systemd/system ] && command -v apt-get >/dev/null; then
-	apt-get update -qq || true # lists may be there, and good enough
+	apt-get update -qq || true # the existing package lists may be sufficient
 	DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends openssh-server >/dev/null
 fi
 [ "$(id -u)" != 0 ] || mkdir -p /run/sshd # sshd does not start as root without it

@@ -1,4 +1,5 @@
-# Rules that analyze all dependencies, or check types once more. They seldom find anything, and would make "make lint" a third longer.
+# Rules that analyze all dependencies or repeat type checking. They rarely find anything, and would
+# make "make lint" take a third longer.
 version: "2"
 
 run:
