@@ -279,7 +279,8 @@ func TestTimeSeries(t *testing.T) {
 		return entries
 	}
 	want(t, read(rates, at(1), time.Time{}), []client.Entry{
-		{At: at(1), Values: []float64{61, math.Inf(-1)}}, {At: at(2), Values: []float64{62, math.Inf(-1)}},
+		{At: at(1), Values: []float64{61, math.Inf(-1)}},
+		{At: at(2), Values: []float64{62, math.Inf(-1)}},
 		{At: at(9), Values: []float64{99}, Tag: "watches/1"},
 	})
 	want(t, len(read(rates, time.Time{}, at(1))), 2)

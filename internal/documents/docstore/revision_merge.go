@@ -23,7 +23,8 @@ func mergeRevision(in *RestoredRevision, stored *table.Row) (replaced []byte, sa
 	merged := in.Flags&^ignored | flags
 	same = merged&^docrow.Late == flags&^docrow.Late
 	for _, list := range [...]struct{ given, stored *[]byte }{
-		{&in.Extensions.Attachments, &lists.Attachments}, {&in.Extensions.Counters, &lists.Counters},
+		{&in.Extensions.Attachments, &lists.Attachments},
+		{&in.Extensions.Counters, &lists.Counters},
 		{&in.Extensions.TimeSeries, &lists.TimeSeries},
 	} {
 		if bytes.Compare(*list.given, *list.stored) > 0 {

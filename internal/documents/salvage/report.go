@@ -133,8 +133,11 @@ func (o *OutputReport) extensionSummary() string {
 		what string
 		n    int64
 	}{
-		{"revisions", o.Revisions}, {"counters", o.Counters}, {"time series", o.TimeSeries},
-		{"attachments", o.Attachments}, {"versions in conflict", o.Versions},
+		{"revisions", o.Revisions},
+		{"counters", o.Counters},
+		{"time series", o.TimeSeries},
+		{"attachments", o.Attachments},
+		{"versions in conflict", o.Versions},
 		{"deleted ranges of time series", o.DeletedRanges},
 	} {
 		if part.n > 0 {

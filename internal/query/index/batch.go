@@ -115,8 +115,12 @@ func (b *batch) processChanges(ctx context.Context, tx *storage.ReadTx) error {
 		is  Step
 		run func(context.Context, *storage.ReadTx) error
 	}{
-		{StepRemove, b.processTombstones}, {StepRefer, b.findChangedReferences}, {StepRefer, b.findChangedValues},
-		{StepMap, b.processRemaps}, {StepMap, b.mapChangedExtensions}, {StepMap, b.mapChangedDocuments},
+		{StepRemove, b.processTombstones},
+		{StepRefer, b.findChangedReferences},
+		{StepRefer, b.findChangedValues},
+		{StepMap, b.processRemaps},
+		{StepMap, b.mapChangedExtensions},
+		{StepMap, b.mapChangedDocuments},
 	} {
 		err := step.run(ctx, tx)
 		if b.meter.lap(step.is); err != nil || b.full {

@@ -45,8 +45,13 @@ type functionSet struct {
 var (
 	conditionFunctions = functionSet{
 		[]valueFunction{
-			{"id", optionalAlias}, {"key", noArgs}, {"count", noArgs}, {"sum", onePath}, {"cmpxchg", oneValue},
-			{"now", noArgs}, {"today", noArgs},
+			{"id", optionalAlias},
+			{"key", noArgs},
+			{"count", noArgs},
+			{"sum", onePath},
+			{"cmpxchg", oneValue},
+			{"now", noArgs},
+			{"today", noArgs},
 		},
 		boolFunctions[:],
 		conditionFunctionHints,

@@ -75,7 +75,8 @@ var (
 			return all, true
 		}), ""},
 		{
-			"Order", "Id(o)", "id(o)", []string{`"orders/1"`, `"ORDERS/2"`, `"orders/13"`},
+			"Order", "Id(o)", "id(o)",
+			[]string{`"orders/1"`, `"ORDERS/2"`, `"orders/13"`},
 			func(_ *Shop, d document, _ any) (any, bool) { return d.id, true }, "",
 		},
 	}

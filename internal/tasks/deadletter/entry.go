@@ -110,7 +110,10 @@ func (e *Entry) encode() (jsondoc.Doc, error) {
 		text = append(text, `,"Deleted":true`...)
 	}
 	for _, property := range [...][2]string{
-		{`,"OrderingKey":`, e.OrderingKey}, {`,"Script":`, e.Script}, {`,"Step":`, e.Step}, {`,"Input":`, e.Input},
+		{`,"OrderingKey":`, e.OrderingKey},
+		{`,"Script":`, e.Script},
+		{`,"Step":`, e.Step},
+		{`,"Input":`, e.Input},
 		{`,"Origin":`, e.Origin},
 	} {
 		if property[1] != "" {

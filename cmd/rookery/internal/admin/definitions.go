@@ -74,8 +74,12 @@ func (p *definitionPlan) writeTo(out io.Writer) {
 func (p *definitionPlan) summary() string {
 	var parts []string
 	for _, action := range [][2]string{
-		{"Create", "to create"}, {"Update", "to update"}, {"Delete", "to delete"}, {"Keep", "only in the database"},
-		{"Locked", "locked"}, {"Refused", "refused"},
+		{"Create", "to create"},
+		{"Update", "to update"},
+		{"Delete", "to delete"},
+		{"Keep", "only in the database"},
+		{"Locked", "locked"},
+		{"Refused", "refused"},
 	} {
 		if n := p.count(action[0]); n > 0 {
 			parts = append(parts, fmt.Sprint(n, " ", action[1]))

@@ -54,7 +54,8 @@ func connectionSystems() []connectionSystem {
 		sql("sqlserver", "SQL Server", "Microsoft.Data.SqlClient", "User ID"),
 		{
 			"rookery", "a Rookery or RavenDB database: `URL/DATABASE`, or one for each node with commas between",
-			[]string{"target-key-file", "target-cert", "target-ca"}, (*connectionFlags).rookery,
+			[]string{"target-key-file", "target-cert", "target-ca"},
+			(*connectionFlags).rookery,
 		},
 		{"kafka", "a Kafka cluster: `HOST:PORT`, or several with commas between", append(login, "option"), (*connectionFlags).kafka},
 		{"rabbitmq", "a RabbitMQ server: `URL` such as amqps://HOST/VHOST", login, (*connectionFlags).rabbitMQ},

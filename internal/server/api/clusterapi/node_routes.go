@@ -148,7 +148,8 @@ func (h *handler) nodeRoutes() []web.Route {
 			Query: []openapi.Param{
 				{"url", "string", "URL of the node's HTTP API"},
 				{"tag", "string", "its tag, 1 to 4 upper-case letters; by default the next free one"},
-				{"watcher", "bool", "it follows, and does not vote"}, web.RequestIDParam,
+				{"watcher", "bool", "it follows, and does not vote"},
+				web.RequestIDParam,
 			},
 			Responses: []string{"200 MembersChanged", "204"},
 		},
@@ -181,7 +182,8 @@ func (h *handler) nodeRoutes() []web.Route {
 			Summary: "Takes a node out of service: leadership, tasks and clients move to other nodes.",
 			Query: []openapi.Param{
 				{"nodeTag", "string", "tag of the node"},
-				{"moveReplicas", "bool", "also move its replicas to other nodes"}, web.RequestIDParam,
+				{"moveReplicas", "bool", "also move its replicas to other nodes"},
+				web.RequestIDParam,
 			},
 			Responses: []string{"200 DrainProgress"},
 		},
@@ -197,7 +199,8 @@ func (h *handler) nodeRoutes() []web.Route {
 			Handler: h.replaceNode,
 			Summary: "Removes a node that is down, and keeps its tag, role and databases for an empty node that joins from its URL.",
 			Query: []openapi.Param{
-				{"nodeTag", "string", "tag of the node"}, {"url", "string", "URL of the new node, if it differs"},
+				{"nodeTag", "string", "tag of the node"},
+				{"url", "string", "URL of the new node, if it differs"},
 				forceChange, web.RequestIDParam,
 			},
 			Responses: []string{"200 MembersChanged", "204"},

@@ -113,7 +113,8 @@ func (h *handler) databaseAdminRoutes() []web.Route {
 			Handler: h.putReplica,
 			Summary: "Adds a replica of a database on another node. It becomes a member of the group when its data and indexes are up to date.",
 			Query: []openapi.Param{
-				web.DatabaseNameParam, {"node", "string", "tag of the node; by default one without a replica"},
+				web.DatabaseNameParam,
+				{"node", "string", "tag of the node; by default one without a replica"},
 				{"mentor", "string", "tag of the member that feeds it; by default the cluster chooses"},
 				web.RequestIDParam,
 			},

@@ -45,8 +45,10 @@ func (h *handler) idRoutes() []web.Route {
 			Handler: h.postSeedIdentity,
 			Summary: "Sets the latest value of an identity.",
 			Query: []openapi.Param{
-				identity, {"value!", "int", "the number"},
-				{"force", "bool", "set the value even if it is lower than the latest one"}, web.RequestIDParam,
+				identity,
+				{"value!", "int", "the number"},
+				{"force", "bool", "set the value even if it is lower than the latest one"},
+				web.RequestIDParam,
 			},
 			Responses: []string{"200 {NewSeedValue: int}"},
 		},
@@ -62,7 +64,8 @@ func (h *handler) idRoutes() []web.Route {
 			Summary: "Reads compare-exchange values.",
 			Query: []openapi.Param{
 				{"key", "string[]", "the keys of the values"},
-				{"startsWith", "string", "the beginning of the keys, which order the answer"}, web.StartParam,
+				{"startsWith", "string", "the beginning of the keys, which order the answer"},
+				web.StartParam,
 				web.PageSizeAllParam,
 			},
 			Responses: []string{"200 {Results: CompareExchange[]}"},

@@ -89,7 +89,8 @@ func (h *handler) databaseRoutes() []web.Route {
 			Handler: h.getPreview,
 			Summary: "A page of a table of documents, the last written first.",
 			Query: []openapi.Param{
-				collectionParam, {"column", "string[]", "paths of the fields to show, such as Address.City; all when there is none"},
+				collectionParam,
+				{"column", "string[]", "paths of the fields to show, such as Address.City; all when there is none"},
 				web.StartParam, web.PageSizeParam,
 			},
 			Headers: []string{"If-None-Match", "Rookery-Snapshot"},

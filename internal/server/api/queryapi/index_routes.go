@@ -49,7 +49,8 @@ func (h *handler) indexRoutes() []web.Route {
 			Handler: h.resetIndex,
 			Summary: "Resets an index.",
 			Query: []openapi.Param{
-				name, {"mode", "'InPlace' | 'SideBySide'", "SideBySide keeps the old index until the new one is up to date"},
+				name,
+				{"mode", "'InPlace' | 'SideBySide'", "SideBySide keeps the old index until the new one is up to date"},
 				web.RequestIDParam,
 			},
 			Responses: []string{"200 {Index: string}"},
@@ -173,7 +174,9 @@ func (h *handler) indexRoutes() []web.Route {
 			Handler: h.getIndexTerms,
 			Summary: "Lists the terms of an index field.",
 			Query: []openapi.Param{
-				name, {"field!", "string", "the name of a field"}, {"fromValue", "string", "start after this term"},
+				name,
+				{"field!", "string", "the name of a field"},
+				{"fromValue", "string", "start after this term"},
 				{"pageSize", "int | ''", "how many at most"},
 			},
 			Responses: []string{"200 {Terms: string[], ResultEtag: int, IndexName: string}", "404"},

@@ -123,7 +123,8 @@ func (h *handler) getConnectionStrings(r *web.Request) error {
 			redacted := ongoing.RedactedConnection(d, c)
 			driver, _ := redacted.Driver() // it is stored, and so listed, even without a known driver
 			uses = append(uses, connectionUsage{
-				c.Name, c.Type, taskTarget{web.NilIfEmpty(driver), redacted.Location()},
+				c.Name, c.Type,
+				taskTarget{web.NilIfEmpty(driver), redacted.Location()},
 				append([]string{}, d.UsersOf(c.ConnectionName)...), c.ServerWide,
 			})
 		}

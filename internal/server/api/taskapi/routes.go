@@ -100,8 +100,10 @@ func (h *handler) taskRoutes() []web.Route {
 			Handler: h.assignTask,
 			Summary: "Sets or removes the preferred node of a task.",
 			Query: []openapi.Param{
-				name, {"node", "string", "tag of the preferred node; without it, any member"},
-				{"pin", "bool", "never run the task on another node"}, web.RequestIDParam,
+				name,
+				{"node", "string", "tag of the preferred node; without it, any member"},
+				{"pin", "bool", "never run the task on another node"},
+				web.RequestIDParam,
 			},
 			Responses: changed,
 		},

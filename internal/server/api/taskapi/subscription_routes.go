@@ -40,8 +40,11 @@ func (h *handler) subscriptionRoutes() []web.Route {
 			Handler: h.getSubscriptions,
 			Summary: "Lists subscriptions, sorted by name.",
 			Query: []openapi.Param{
-				{"start", "int", "how many to skip"}, {"pageSize", "int", "how many to return; all by default"}, name,
-				id, {"running", "bool", "only those that have a worker"},
+				{"start", "int", "how many to skip"},
+				{"pageSize", "int", "how many to return; all by default"},
+				name,
+				id,
+				{"running", "bool", "only those that have a worker"},
 			},
 			Responses: []string{"200 {Results: SubscriptionState[]}"},
 		},
@@ -169,7 +172,9 @@ func (h *handler) workerRoutes() []web.Route {
 			Handler: deadLetters.list,
 			Summary: "Lists the dead letters of a subscription, or the documents that wait for a retry, newest first.",
 			Query: []openapi.Param{
-				name, {"state", "'Dead' | 'Retrying'", "Dead by default"}, {"start", "int", "how many to skip"},
+				name,
+				{"state", "'Dead' | 'Retrying'", "Dead by default"},
+				{"start", "int", "how many to skip"},
 				{"pageSize", "int", "how many to return, at most 10,000"},
 			},
 			Responses: []string{

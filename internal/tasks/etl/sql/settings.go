@@ -157,7 +157,9 @@ func (x *Syntax) parsePairs(text string) ([]connection.Pair, error) {
 	}
 	password, _ := u.User.Password()
 	pairs := []connection.Pair{
-		{Key: "host", Value: hosts}, {Key: "user", Value: u.User.Username()}, {Key: "password", Value: password},
+		{Key: "host", Value: hosts},
+		{Key: "user", Value: u.User.Username()},
+		{Key: "password", Value: password},
 		{Key: "db", Value: strings.TrimPrefix(u.Path, "/")},
 	}
 	for _, key := range slices.Sorted(maps.Keys(query)) {

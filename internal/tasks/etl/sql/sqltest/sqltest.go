@@ -19,7 +19,8 @@ func Options(connectionString string) load.Options {
 	o := load.Options{Task: "task", AnyTarget: true}
 	o.Connection.ConnectionString = connectionString
 	o.Definition.Tables = []etldef.Table{
-		{TableName: "Orders", DocumentIDColumn: "Id"}, {TableName: "Sales.Lines", DocumentIDColumn: "OrderId"},
+		{TableName: "Orders", DocumentIDColumn: "Id"},
+		{TableName: "Sales.Lines", DocumentIDColumn: "OrderId"},
 		{TableName: "Log", DocumentIDColumn: "Id", InsertOnlyMode: true},
 	}
 	return o
