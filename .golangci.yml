@@ -91,7 +91,7 @@ linters:
     exhaustive:
       default-signifies-exhaustive: true
       # The parser tests for a few kinds of tokens, and treats all others alike.
-      ignore-enum-types: internal/query/rql\.(tokenKind|clauseKind|argShape)$
+      ignore-enum-types: internal/query/rql\.(tokenKind|clauseKind|signature)$
 
     thelper: # require t.Helper(), but accept any parameter name
       test: { first: true, name: false, begin: true }

@@ -175,9 +175,9 @@ func isScriptError(err error) bool {
 // and corruption, with the stack trace if err came from a panic.
 func (h *Handler) fail(r *web.Request, err error) {
 	status := statusFor(err)
-	header := r.Response.ExtraHeaders
+	header := r.ExtraHeaders
 	r.Reset()
-	r.Response.ExtraHeaders = header[:0]
+	r.ExtraHeaders = header[:0]
 	r.Status = status.Code
 	if r.DBName != "" {
 		h.addRefreshHeaders(r)

@@ -78,7 +78,7 @@ func filterInactiveTasks(d *state.Database, tasks jsondoc.Value) ([]byte, error)
 		task, _ := backupdef.Parse(item.Raw())
 		b, isActive := d.BackupByID(task.TaskID)
 		isInactive := slices.Contains(taskconfig.InactiveTasks(d, state.RecordBackups),
-			taskconfig.InactiveTask{task.TaskID, task.Name, task.Disabled})
+			taskconfig.InactiveTask{TaskID: task.TaskID, Name: task.Name, Disabled: task.Disabled})
 		switch {
 		case !isActive || isInactive && task.Name != b.Name:
 			inactive = append(inactive, item.Raw())

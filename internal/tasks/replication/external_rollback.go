@@ -114,7 +114,7 @@ func (e *exporter) beginResend(last int64) error {
 	}
 	e.reader.resendUpTo = last
 	return e.set.o.DB.View(func(tx *storage.ReadTx) error {
-		purged, err := e.set.o.DB.Store().Store.PurgedEtag(tx)
+		purged, err := e.set.o.DB.Store().PurgedEtag(tx)
 		if purged > e.reader.at && !e.lastAck.IsEmpty {
 			e.updatePeer(func(p *peer) { p.MissedDeletes, p.isChanged = true, true })
 		}

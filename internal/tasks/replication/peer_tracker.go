@@ -120,7 +120,7 @@ func (t *peerTracker) sweepLocked() {
 // etag after which tombstones must be retained. The caller must hold k.mu.
 func (t *peerTracker) measureLocked(tx *storage.ReadTx) (holds map[string]int64, err error) {
 	store, limit := t.set.o.DB.Store(), t.set.o.HeldTombstonesMax
-	purged, err := store.Store.PurgedEtag(tx)
+	purged, err := store.PurgedEtag(tx)
 	if err != nil {
 		return nil, err
 	}

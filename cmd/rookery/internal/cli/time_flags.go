@@ -13,8 +13,10 @@ type TimeFlag struct{ time.Time }
 // TimeFlagHelp describes the syntax of a [TimeFlag] in help texts.
 const TimeFlagHelp = `such as "2030-05-01 14:30", or 2h for two hours ago`
 
+// Type returns the name of the value in help texts.
 func (m *TimeFlag) Type() string { return "time" }
 
+// Set parses text with ParseTime.
 func (m *TimeFlag) Set(text string) (err error) {
 	if m.Time, err = ParseTime(text, time.Now()); err != nil {
 		return Usagef("expected a time %s", TimeFlagHelp)
@@ -41,6 +43,7 @@ func (m *TimeFlag) MarshalJSON() ([]byte, error) {
 // DurationFlag is a flag value for a duration that also accepts days, such as 30d.
 type DurationFlag time.Duration
 
+// Type returns the name of the value in help texts.
 func (d *DurationFlag) Type() string { return "duration" }
 
 func (d *DurationFlag) String() string {
@@ -50,6 +53,7 @@ func (d *DurationFlag) String() string {
 	return time.Duration(*d).String()
 }
 
+// Set parses a Go duration, or a number of days such as "30d".
 func (d *DurationFlag) Set(text string) error {
 	value, err := time.ParseDuration(text)
 	if count, inDays := strings.CutSuffix(text, "d"); inDays {

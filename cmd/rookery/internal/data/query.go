@@ -190,7 +190,7 @@ func withTimings(text string) string {
 	return q.String()
 }
 
-func (n *queryNotes) print(w io.Writer) {
+func (n *queryNotes) writeTo(w io.Writer) {
 	cli.PrintWarnings(w, n.Warnings)
 	for _, hint := range n.Hints {
 		fmt.Fprintln(w, "hint:", cli.OneLine(hint.Message))
@@ -208,9 +208,9 @@ func (qr *queryRunner) printSummary(got *queryResponse) {
 		fmt.Fprintf(qr.notes, "%d documents included\n", len(got.Includes))
 	}
 	if got.Timings != nil {
-		got.Timings.print(qr.notes, "all", 0)
+		got.Timings.writeTo(qr.notes, "all", 0)
 	}
-	got.print(qr.notes)
+	got.writeTo(qr.notes)
 }
 
 // post sends a query with its parameters, and calls read with the body of a successful response.
@@ -248,7 +248,7 @@ func (qr *queryRunner) stream(ctx context.Context, text string) error {
 			if err != nil {
 				return errors.Join(out.Flush(), fmt.Errorf("the response ended early: %w", err))
 			}
-			line.Stats.print(qr.notes)
+			line.Stats.writeTo(qr.notes)
 			if line.Item != nil {
 				_, _ = out.Write(line.Item)
 				if err := out.WriteByte('\n'); err != nil {
@@ -284,8 +284,8 @@ func (qr *queryRunner) explain(ctx context.Context, text string) error {
 	return nil
 }
 
-// print writes t and its substeps as an indented tree, with the slowest substep first.
-func (t *timing) print(w io.Writer, name string, depth int) {
+// writeTo writes t and its substeps as an indented tree, with the slowest substep first.
+func (t *timing) writeTo(w io.Writer, name string, depth int) {
 	fmt.Fprintf(w, "%*s%-*s %8.2f ms\n", 2*depth, "", 24-2*depth, name, t.DurationInMs)
 	steps := make([]string, 0, len(t.Timings))
 	for step := range t.Timings {
@@ -295,6 +295,6 @@ func (t *timing) print(w io.Writer, name string, depth int) {
 		return cmp.Or(cmp.Compare(t.Timings[b].DurationInMs, t.Timings[a].DurationInMs), strings.Compare(a, b))
 	})
 	for _, step := range steps {
-		t.Timings[step].print(w, step, depth+1)
+		t.Timings[step].writeTo(w, step, depth+1)
 	}
 }

@@ -154,12 +154,12 @@ func (n *Node) Want(status int, method, path, body string, headers ...string) Re
 	return a
 }
 
-// Options and Handler let the tests of a feature package configure the API without importing
-// package api, which is a layer above them.
-type (
-	Options = api.Options
-	Handler = api.Handler
-)
+// Options lets the tests of a feature package configure the API without importing package api,
+// which is a layer above them.
+type Options = api.Options
+
+// Handler is an alias for the same reason as Options.
+type Handler = api.Handler
 
 // NewHandler returns the API with all routes.
 func NewHandler(o Options) *Handler { return api.New(o) }

@@ -110,7 +110,7 @@ func TestBulkInsert_RespondsAtEndOfArray(t *testing.T) {
 func TestBulkInsert_DrainsBodyAfterResponse(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	c, _ := openInsert(n, t, "")
+	c, _ := openInsert(t, n, "")
 	body := "[" + insertPut("a") + ",7"
 	c.Send(fmt.Sprintf("%x\r\n%s\r\n", len(body), body))
 	c.Want(http.StatusBadRequest, "POST")
@@ -124,7 +124,7 @@ func TestBulkInsert_DrainsBodyAfterResponse(t *testing.T) {
 
 // openInsert starts a bulk insert whose body stays open. It returns the connection and the
 // operation ID.
-func openInsert(n *apitest.Node, t *testing.T, query string) (c *apitest.RawConn, id string) {
+func openInsert(t *testing.T, n *apitest.Node, query string) (c *apitest.RawConn, id string) {
 	t.Helper()
 	c, id = n.Dial(t), n.NextOperationID()
 	c.Send("POST " + bulkInsertPath + "?id=" + id + query + " HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n")
@@ -153,7 +153,7 @@ func TestBulkInsert_TruncatedStreamKeepsCompleteCommands(t *testing.T) {
 		"a": len(parts[0]+parts[1]) - 1, "b": len(strings.Join(parts[:4], "")), "c": len(stream) - 1,
 	}
 	for cut := range len(stream) {
-		c, id := openInsert(n, t, "")
+		c, id := openInsert(t, n, "")
 		if cut > 0 {
 			c.SendChunk(stream[:cut])
 		}
@@ -191,7 +191,7 @@ func mustFloat(t *testing.T, text string) float64 {
 func TestBulkInsert_CancelEndsIdleStream(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	c, id := openInsert(n, t, "")
+	c, id := openInsert(t, n, "")
 	c.SendChunk("[" + insertPut("a") + `,{"Id":"half`)
 	awaitDocument(n, "a")
 	s := n.Want(http.StatusOK, "GET", "/databases/db1/operations/state?id="+id, "")
@@ -208,7 +208,7 @@ func TestBulkInsert_CancelEndsIdleStream(t *testing.T) {
 func TestBulkInsert_EndsWhenDatabaseCloses(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	c, _ := openInsert(n, t, "")
+	c, _ := openInsert(t, n, "")
 	c.SendChunk("[" + insertPut("a"))
 	awaitDocument(n, "a")
 	n.Want(http.StatusOK, "POST", "/admin/databases/disable", `{"DatabaseNames":["db1"]}`)

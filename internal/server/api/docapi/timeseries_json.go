@@ -209,7 +209,7 @@ func (w *seriesWriter) writeIncludes(tx *storage.ReadTx) error {
 			found = append(found, f)
 		}
 	}
-	return render.Includes(w.Request.Response, found)
+	return render.Includes(w.Response, found)
 }
 
 func writeInstant(r *web.Response, name string, at timeseries.Instant) {

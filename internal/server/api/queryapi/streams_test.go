@@ -17,7 +17,7 @@ const streamsPath = "/databases/db1/streams"
 
 // lineIDs returns the document IDs in a JSON Lines response. If item is not empty, each document is
 // in the property with that name.
-func lineIDs(a apitest.Response, t *testing.T, item string) (ids []string) {
+func lineIDs(t *testing.T, a apitest.Response, item string) (ids []string) {
 	t.Helper()
 	for line := range strings.Lines(a.Body) {
 		var doc map[string]any
@@ -43,7 +43,7 @@ func TestStreams_Documents(t *testing.T) {
 	f := func(query string, want ...string) {
 		t.Helper()
 		a := n.Want(http.StatusOK, "GET", streamsPath+"/docs?format=jsonl&"+query, "")
-		if diff := cmp.Diff(want, lineIDs(a, t, "")); diff != "" {
+		if diff := cmp.Diff(want, lineIDs(t, a, "")); diff != "" {
 			t.Errorf("%s: %s", query, diff)
 		}
 	}
@@ -116,7 +116,7 @@ func TestStreams_Queries(t *testing.T) {
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, `{"@metadata":{"@collection":"Users"}}`)
 	}
 	a := n.Want(http.StatusOK, "POST", streamsPath+"/queries?format=jsonl", `{"Query":"from 'Users'","PageSize":2147483647,"QueryParameters":{}}`)
-	if diff := cmp.Diff([]string{"users/2", "users/1"}, lineIDs(a, t, "Item")); diff != "" {
+	if diff := cmp.Diff([]string{"users/2", "users/1"}, lineIDs(t, a, "Item")); diff != "" {
 		t.Error(diff)
 	}
 	if !strings.HasPrefix(a.Body, `{"Stats":{"ResultEtag":`) {
@@ -125,7 +125,7 @@ func TestStreams_Queries(t *testing.T) {
 	// The formats for files have no envelope around the results.
 	lines, array := n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=lines&query=from+Users", ""), n.Want(http.StatusOK,
 		"GET", streamsPath+"/queries?format=array&query=from+Users", "")
-	if diff := cmp.Diff([]string{"users/2", "users/1"}, lineIDs(lines, t, "")); diff != "" {
+	if diff := cmp.Diff([]string{"users/2", "users/1"}, lineIDs(t, lines, "")); diff != "" {
 		t.Error(diff)
 	}
 	if want := "[" + strings.ReplaceAll(strings.TrimSpace(lines.Body), "\n", ",") + "]"; array.Body != want {

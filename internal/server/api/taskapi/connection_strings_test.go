@@ -61,7 +61,7 @@ func startWithLeakyDestination(t *testing.T, settings ...string) (n *apitest.Nod
 	return apitest.StartWithOptions(t, apitest.NewHandler, o), texts
 }
 
-func wantNoSecret(a apitest.Response, t *testing.T) apitest.Response {
+func wantNoSecret(t *testing.T, a apitest.Response) apitest.Response {
 	t.Helper()
 	if strings.Contains(a.Body, "hunter") {
 		t.Errorf("a secret is in %s", a.Body)
@@ -73,8 +73,9 @@ func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
 	t.Parallel()
 	n, _ := startWithLeakyDestination(t)
 	n.Want(http.StatusBadRequest, "DELETE", connectionStringsPath+"?connectionString=dw&type=Sql", "")
-	wantNoSecret(n.Want(http.StatusBadRequest, "PUT", connectionStringsPath, strings.Replace(warehouse, "=hunter2", "=a;hunter2", 1)),
-		t).WantError(t, "BadRequestException", "at byte 32")
+	wantNoSecret(
+		t, n.Want(http.StatusBadRequest, "PUT", connectionStringsPath, strings.Replace(warehouse, "=hunter2", "=a;hunter2", 1))).
+		WantError(t, "BadRequestException", "at byte 32")
 	if v := n.Server.Cluster().State().ClusterVersion(); v != state.FirstVersion {
 		t.Errorf("rejected requests raised the cluster version to %d", v)
 	}
@@ -85,8 +86,8 @@ func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
 
 	masked := strings.Replace(warehouse, "hunter2", "***", 1)
 	n.Want(http.StatusOK, "PUT", connectionStringsPath, strings.Replace(masked, "=dw", "=other", 1))
-	wantNoSecret(n.Want(http.StatusOK, "POST", connectionStringsPath+"/test?name=dw", ""), t).WantField(t, true, "Reachable")
-	wantNoSecret(n.Want(http.StatusOK, "POST", connectionStringsPath+"/test", masked), t).WantField(t, true, "Reachable")
+	wantNoSecret(t, n.Want(http.StatusOK, "POST", connectionStringsPath+"/test?name=dw", "")).WantField(t, true, "Reachable")
+	wantNoSecret(t, n.Want(http.StatusOK, "POST", connectionStringsPath+"/test", masked)).WantField(t, true, "Reachable")
 	elsewhere := strings.Replace(masked, "=db", "=elsewhere", 1)
 	n.Want(http.StatusBadRequest, "PUT", connectionStringsPath, elsewhere).WantError(t, "BadRequestException", "send the secret itself")
 	n.Want(http.StatusBadRequest, "POST", connectionStringsPath+"/test", elsewhere)
@@ -122,11 +123,11 @@ func TestOngoingTasks_LifeCycle(t *testing.T) {
 	n.Want(http.StatusNotFound, "GET", fmt.Sprint(db, "/task?type=SqlEtl&key=", first), "")
 	n.Want(http.StatusNotFound, "GET", db+"/task?type=RavenEtl&taskName=sales", "")
 	n.Want(http.StatusOK, "POST", db+"/admin/tasks/state?type=SqlEtl&key=undefined&taskName=sales&disable=true", "").WantField(t, id, "TaskId")
-	info := wantNoSecret(n.Want(http.StatusOK, "GET", fmt.Sprint(db, "/task?type=SqlEtl&key=", id), ""), t)
+	info := wantNoSecret(t, n.Want(http.StatusOK, "GET", fmt.Sprint(db, "/task?type=SqlEtl&key=", id), ""))
 	info.WantField(t, "Disabled", "TaskState")
 	info.WantField(t, 1.0, "Configuration", "Novel", "a")
-	wantNoSecret(n.Want(http.StatusOK, "GET", db+"/tasks", ""), t).WantField(t, "db:5432", "OngoingTasks", 0, "DestinationServer")
-	status := wantNoSecret(n.Want(http.StatusOK, "GET", db+"/tasks/status", ""), t)
+	wantNoSecret(t, n.Want(http.StatusOK, "GET", db+"/tasks", "")).WantField(t, "db:5432", "OngoingTasks", 0, "DestinationServer")
+	status := wantNoSecret(t, n.Want(http.StatusOK, "GET", db+"/tasks/status", ""))
 	status.WantField(t, "db:5432/dw", "Tasks", 0, "Target", "Location")
 	status.WantField(t, "Paused", "Tasks", 0, "Details", "Status")
 	n.Want(http.StatusOK, "POST", db+"/admin/tasks/restart?name=sales", "").WantField(t, id, "Task", "TaskId")
@@ -151,7 +152,7 @@ func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 	}
 	putBack := func(status int, from, to string) (stored *state.Database) {
 		t.Helper()
-		read := wantNoSecret(n.Want(http.StatusOK, "GET", record, ""), t)
+		read := wantNoSecret(t, n.Want(http.StatusOK, "GET", record, ""))
 		if !strings.Contains(read.Body, from) {
 			t.Fatalf("%s is not in %s", from, read.Body)
 		}
@@ -188,7 +189,7 @@ func TestTransfer_ImportsOngoingTasksDisabled(t *testing.T) {
 	n, _ := startWithLeakyDestination(t)
 	n.Want(http.StatusOK, "PUT", connectionStringsPath, warehouse)
 	n.Do("PUT", "/databases/db1/admin/etl", warehouseTask)
-	file := wantNoSecret(n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", ""), t).Body
+	file := wantNoSecret(t, n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", "")).Body
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{}`)
 	for _, want := range []string{"was imported disabled", "already exists"} {
 		if done := n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import", file); !strings.Contains(done.Body, want) {
@@ -243,7 +244,7 @@ func TestConnectionStrings_UsingNodeResourcesRequiresOperator(t *testing.T) {
 	if d, _ := n.Server.Cluster().State().Database("db1"); strings.Contains(string(d.ConnectionStrings[1].Secrets), "hunter") {
 		t.Error("the cluster's state has the password in clear")
 	}
-	if log := wantNoSecret(as("cluster admin", 200, "GET", "/admin/audit", ""), t).Body; !strings.Contains(log, "db:5432/dw") {
+	if log := wantNoSecret(t, as("cluster admin", 200, "GET", "/admin/audit", "")).Body; !strings.Contains(log, "db:5432/dw") {
 		t.Errorf("the audit log does not say where the data goes: %.500s", log)
 	}
 }

@@ -49,7 +49,7 @@ func (d deployment) policies() *deploy.Kind {
 }
 
 func (d deployment) normalizePolicy(name string, text []byte, _ *deploy.Stored) ([]byte, error) {
-	return dbdef.CheckPolicy(d.handler.env, name, text)
+	return dbdef.CheckPolicy(d.env, name, text)
 }
 
 func (d deployment) analyzers() *deploy.Kind {
