@@ -1,6 +1,7 @@
 package released
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -54,9 +55,30 @@ func runCalls(binary, dir string, calls []string, done func(call)) error {
 		if err != nil {
 			return err
 		}
+		if err := s.awaitPatch(text, out); err != nil {
+			return err
+		}
 		done(one)
 	}
 	return nil
+}
+
+// patchByQuery matches a call that starts a patch by query, and captures the database's path.
+var patchByQuery = regexp.MustCompile(`^curl -X PATCH \$U(/databases/\w+)/queries `)
+
+// awaitPatch waits for the operation if the call has started a patch by query, because later calls
+// read the patched documents.
+func (s *server) awaitPatch(text string, output []byte) error {
+	match := patchByQuery.FindStringSubmatch(text)
+	var started struct{ OperationID int64 }
+	if match == nil || json.NewDecoder(bytes.NewReader(output)).Decode(&started) != nil || started.OperationID == 0 {
+		return nil
+	}
+	return wait(func() bool {
+		var state struct{ Status string }
+		err := s.read(fmt.Sprint(match[1], "/operations/state?id=", started.OperationID), &state)
+		return err == nil && state.Status != "InProgress"
+	})
 }
 
 // parseOutcome converts the output of the shell into a call.
