@@ -142,11 +142,12 @@ func TestRetention_KeepsBackupThatAnotherNodeReads(t *testing.T) {
 	s.backUp(true)
 	wantBackups("after B has finished", 1)
 
+	tag := b.Server.NodeTag() // The nodes join concurrently, so the second one may get either tag.
 	b.kill()
 	s.backUp(true)
 	wantBackups("while B does not respond", 2)
 	await(t, "B is away", func() bool {
-		node, _ := a.Server.Cluster().State().Node("B")
+		node, _ := a.Server.Cluster().State().Node(tag)
 		return node.IsAway()
 	})
 	clockOffset.Store(int64(2 * time.Hour))
