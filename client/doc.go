@@ -24,7 +24,7 @@
 //
 // Things that are looked for and not there are answers (ok is false, a nil entry in a map), never
 // errors. Errors of the server are typed, see errors.go; all of them hold a *ServerError.
-// Optimistic concurrency is on: what somebody else has changed meanwhile is not overwritten,
+// Optimistic concurrency is on: a concurrent change by another client is not overwritten,
 // SaveChanges gives a *ConcurrencyError. Store.Transact (transact.go) also guards what was only
 // read, on one snapshot.
 //

@@ -1,7 +1,7 @@
 // Package fault says what kind of failure an error is, from a small closed set.
 //
 // An error gets its kind from Errorf, or from a method Kind() fault.Kind; Of finds it through any
-// wrapping. The table from kinds to HTTP statuses stands in package api, nowhere else.
+// wrapping. The table from kinds to HTTP statuses is in package api.
 package fault
 
 import (
