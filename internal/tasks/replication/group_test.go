@@ -167,8 +167,6 @@ func (g *group) start(c *testReplica) {
 			}},
 		},
 	})
-	endpoint := c.endpoint
-	go func() { _ = endpoint.Serve(port) }() // returns when port is closed
 	var others []replication.Member
 	for _, other := range g.replicas {
 		if other != c {
@@ -177,6 +175,10 @@ func (g *group) start(c *testReplica) {
 	}
 	set.SetMembers(others)
 	set.SetLinks(g.links)
+
+	// Like the server, accept sessions only after the set knows its members.
+	endpoint := c.endpoint
+	go func() { _ = endpoint.Serve(port) }() // returns when port is closed
 }
 
 func (g *group) stop(c *testReplica) {

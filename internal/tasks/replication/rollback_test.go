@@ -144,6 +144,7 @@ func TestSet_ContinuesEpochAfterOrdinaryRestart(t *testing.T) {
 		for i := range 3 {
 			c.put(t, "docs/1", `{}`)
 			g.stop(c)
+			synctest.Wait() // a peer confirms nothing until it has closed the replica's previous session
 			a.put(t, fmt.Sprint("other/", i), `{}`) // this write is pending when the replica returns
 			g.start(c)
 			g.wantSame()
