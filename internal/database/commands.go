@@ -188,7 +188,7 @@ type NextHiLo struct {
 
 // Run implements Command.
 func (c *NextHiLo) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.Out, err = store.NextHiLo(tx, c.In)
+	c.Out, err = store.HiLo().Next(tx, c.In)
 	return err
 }
 
@@ -203,7 +203,7 @@ type ReturnHiLo struct {
 
 // Run implements Command.
 func (c *ReturnHiLo) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	return store.ReturnHiLo(tx, c.Tag, c.Last, c.End)
+	return store.HiLo().Return(tx, c.Tag, c.Last, c.End)
 }
 
 // SizeBytes implements Command.

@@ -84,7 +84,7 @@ func (r *ReadSet) check(tx storage.Tx, store *docstore.Store) error {
 	}
 	rolledBack := r.Since > last // the database was replaced by an older copy, which never had the state that was read
 	for _, prefix := range r.Prefixes {
-		changed, err := store.PrefixChanged(tx, prefix, r.Since, prefixChangesMax)
+		changed, err := store.ChangeFeed().PrefixChanged(tx, prefix, r.Since, prefixChangesMax)
 		if err != nil {
 			return err
 		}
@@ -109,7 +109,7 @@ func (r *ReadSet) check(tx storage.Tx, store *docstore.Store) error {
 
 func (r *ReadSet) collectionChanged(tx storage.Tx, store *docstore.Store, name string) (bool, error) {
 	if strings.EqualFold(name, AllDocuments) {
-		return store.PrefixChanged(tx, "", r.Since, 1)
+		return store.ChangeFeed().PrefixChanged(tx, "", r.Since, 1)
 	}
-	return store.CollectionChanged(tx, name, r.Since)
+	return store.ChangeFeed().CollectionChanged(tx, name, r.Since)
 }

@@ -165,7 +165,7 @@ func wantConflictSeenAsChange(t rapid.TB, store *bundle.Store, tx *storage.ReadT
 	if same, actual, err := store.Matches(tx, id, docstore.Missing()); same || actual != all.String() || err != nil {
 		t.Fatalf("%s is missing: %v, it is %s, %v; want %s", id, same, actual, err, all)
 	}
-	if changed, err := store.PrefixChanged(tx, id, 0, 1000); !changed || err != nil {
+	if changed, err := store.ChangeFeed().PrefixChanged(tx, id, 0, 1000); !changed || err != nil {
 		t.Fatalf("documents under %s have changed: %v, %v", id, changed, err)
 	}
 }

@@ -70,7 +70,7 @@ func (s *Store) Receive(tx *storage.WriteTx, batch *ExternalBatch) error {
 
 func (s *Store) receive(tx *storage.WriteTx, a *ValidatedItem, startEtag int64) error {
 	if docstore.IsHiLo(a.DocumentID) {
-		return s.RaiseHiLo(tx, a.ID, a.Data)
+		return s.HiLo().Raise(tx, a.ID, a.Data)
 	}
 	if a.isCleanup { // if the document exists here, the sender's delete has lost
 		if exists, err := s.Exists(tx, foldID(a.DocumentID)); err != nil || exists {

@@ -45,10 +45,18 @@ func KindsOf(list ...Kind) (set Kinds) {
 
 // rowsByKind has, for each kind, a function that returns its rows in etag order.
 var rowsByKind = [kindCount]func(s *Store, tx storage.Tx, after int64) (table.Sequence, error){
-	Documents:  (*Store).DocumentRows,
-	Tombstones: (*Store).TombstoneRows,
-	Revisions:  (*Store).RevisionRows,
-	Conflicts:  (*Store).ConflictRows,
+	Documents: func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) {
+		return s.ChangeFeed().DocumentRows(tx, after)
+	},
+	Tombstones: func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) {
+		return s.ChangeFeed().TombstoneRows(tx, after)
+	},
+	Revisions: func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) {
+		return s.ChangeFeed().RevisionRows(tx, after)
+	},
+	Conflicts: func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) {
+		return s.ChangeFeed().ConflictRows(tx, after)
+	},
 	Attachments: func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) {
 		return s.attachments.Rows(tx, after)
 	},
@@ -59,8 +67,10 @@ var rowsByKind = [kindCount]func(s *Store, tx storage.Tx, after int64) (table.Se
 	DeletedRanges: func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) {
 		return s.series.DeletedRows(tx, after)
 	},
-	RemovedRevisions: (*Store).RemovedRevisionRows,
-	Receipts:         func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) { return s.receipts.Rows(tx, after) },
+	RemovedRevisions: func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) {
+		return s.ChangeFeed().RemovedRevisionRows(tx, after)
+	},
+	Receipts: func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) { return s.receipts.Rows(tx, after) },
 }
 
 // Change is the current state of a row in the change feed.

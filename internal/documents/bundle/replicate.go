@@ -77,7 +77,7 @@ func (s *Store) ItemOf(tx storage.Tx, c Change) (item Item, ok bool, err error) 
 		return item, err == nil, err
 	default:
 	}
-	d, err := s.DocumentOfRow(tx, &c.Row)
+	d, err := s.ChangeFeed().DocumentOfRow(tx, &c.Row)
 	if err != nil || d.Flags&docstore.FromIndex != 0 && c.Kind != Revisions {
 		return item, false, err
 	}

@@ -63,10 +63,10 @@ func TestChanged_MatchesComparison(t *testing.T) {
 				for id := range written {
 					want = want || id != "" && strings.HasPrefix(id, strings.ToLower(prefix))
 				}
-				if got, err := f.store.PrefixChanged(tx, prefix, since, math.MaxInt); got != want || err != nil {
+				if got, err := f.store.ChangeFeed().PrefixChanged(tx, prefix, since, math.MaxInt); got != want || err != nil {
 					t.Errorf("prefix %q changed: %v, %v; written: %v", prefix, got, err, written)
 				}
-				if got, err := f.store.CollectionChanged(tx, prefix[:min(1, len(prefix))], since); prefix != "" && prefix != "none" && (got != want || err != nil) {
+				if got, err := f.store.ChangeFeed().CollectionChanged(tx, prefix[:min(1, len(prefix))], since); prefix != "" && prefix != "none" && (got != want || err != nil) {
 					t.Errorf("collection of %q changed: %v, %v; written: %v", prefix, got, err, written)
 				}
 			}
@@ -100,7 +100,7 @@ func TestPrefixChanged_Bound(t *testing.T) {
 	}
 	f.MustView(t, func(tx storage.Tx) {
 		for limit, want := range map[int]bool{4: true, 5: false} {
-			if got, err := f.store.PrefixChanged(tx, "b/", 0, limit); got != want || err != nil {
+			if got, err := f.store.ChangeFeed().PrefixChanged(tx, "b/", 0, limit); got != want || err != nil {
 				t.Errorf("looking at %d of 5: %v, %v", limit, got, err)
 			}
 		}

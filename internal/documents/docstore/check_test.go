@@ -198,7 +198,7 @@ func TestStore_ReportsCorruption(t *testing.T) {
 	stats := func(tx *storage.WriteTx) error { _, err := f.store.Stats(tx); return err }
 	collections := func(tx *storage.WriteTx) error { _, err := f.store.Collections(tx); return err }
 	hiLo := func(tx *storage.WriteTx) error {
-		_, err := f.store.NextHiLo(tx, docstore.HiLoRequest{Tag: "x"})
+		_, err := f.store.HiLo().Next(tx, docstore.HiLoRequest{Tag: "x"})
 		return err
 	}
 

@@ -1,6 +1,7 @@
 // Package docstore stores documents as table rows, indexed by ID, etag and collection.
 //
-// Start at Store.Put (write.go) and Store.Get (read.go).
+// Start at Store.Put (write.go) and Store.Get (read.go). ChangeFeed (feed.go) reads what has changed
+// since an etag, and HiLoAllocator (hilo.go) issues ranges of numbers for IDs.
 //
 // The package generates IDs, checks optimistic concurrency, assigns etags and change vectors, and
 // maintains collections, tombstones, revisions and conflicts. It removes server-owned metadata when

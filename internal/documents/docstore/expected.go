@@ -1,6 +1,9 @@
 package docstore
 
-import "github.com/rookerydb/rookery/internal/base/changevector"
+import (
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/storage"
+)
 
 // Expected is the precondition of a write, for optimistic concurrency. The zero value matches
 // anything.
@@ -97,4 +100,22 @@ func sameVector(a, b string) bool {
 	}
 	vb, err := changevector.Parse(b)
 	return err == nil && changevector.Compare(va, vb) == changevector.Equal
+}
+
+// Matches reports whether a document matches expected. If not, it also returns the actual change
+// vector, which is empty for a missing document. The change vector of a document in conflict is the
+// merge of all its versions.
+func (s *Store) Matches(tx storage.Tx, id string, expected Expected) (ok bool, actual string, err error) {
+	var buf [128]byte // longer IDs are allocated on the heap
+	row, found, err := s.documents.Get(tx, appendFolded(buf[:0], id))
+	switch {
+	case err != nil:
+		return false, "", err
+	case !found:
+		vector, err := s.conflictVector(tx, id)
+		return err == nil && expected.matches(vector), string(vector), err
+	case expected.matches(row.Field(fieldVector)):
+		return true, "", nil
+	}
+	return false, string(row.Field(fieldVector)), nil
 }

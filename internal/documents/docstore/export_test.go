@@ -10,10 +10,6 @@ import (
 
 // This file exports internals to the tests in package docstore_test.
 
-// Match reports whether the pattern text, in the syntax of PrefixQuery.Matches, matches the
-// lower-case form of s.
-func Match(text, s string) bool { return parsePattern(text).matches(appendFolded(nil, s)) }
-
 // Fold returns s in the form in which IDs are compared.
 func Fold(s string) string { return string(appendFolded(nil, s)) }
 

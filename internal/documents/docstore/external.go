@@ -3,7 +3,6 @@ package docstore
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"slices"
 	"strings"
 
@@ -211,20 +210,6 @@ func ExternalRemovalScope(field []byte) ([]byte, error) {
 // IsHiLo reports whether id is the ID of a HiLo document.
 func IsHiLo(id string) bool {
 	return len(id) >= len(hiLoPrefix) && strings.EqualFold(id[:len(hiLoPrefix)], hiLoPrefix)
-}
-
-// RaiseHiLo adopts the maximum of an external HiLo document if it is higher than the local one. It
-// does so with an ordinary local write: every group writes these documents, so replicating them
-// would make their change vectors name all groups.
-func (s *Store) RaiseHiLo(tx *storage.WriteTx, id string, data jsondoc.Doc) error {
-	h, err := s.loadHiLo(tx, id[len(hiLoPrefix):])
-	if highest := hiLoOf(id, data); err == nil && highest > h.max {
-		return s.putHiLo(tx, h, highest)
-	}
-	if _, invalid := errors.AsType[*HiLoError](err); invalid {
-		return nil // an invalid HiLo document issues no numbers until it is repaired
-	}
-	return err
 }
 
 // WithoutSchedules returns data without its @expires and @refresh metadata.

@@ -6,39 +6,52 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// These methods give the change feed the undecoded rows of each table in etag order. Package bundle
-// merges them.
+// ChangeFeed reads the changes of a Store in etag order. It offers three levels of detail:
+//   - whether anything has changed since an etag (changes_since.go);
+//   - the latest change to each document of a collection (step.go);
+//   - the undecoded rows of each table, which package bundle merges for replication and backups.
+//
+// It keeps no position: the caller passes the etag after which to continue.
+type ChangeFeed struct{ store *Store }
+
+// ChangeFeed returns the change feed of the store.
+func (s *Store) ChangeFeed() ChangeFeed { return ChangeFeed{store: s} }
 
 // DocumentRows returns the rows of the documents written after the given etag.
-func (s *Store) DocumentRows(tx storage.Tx, after int64) (table.Sequence, error) {
-	return s.documents.Sequence(tx, etagIndex, uint64(after)+1)
+func (f ChangeFeed) DocumentRows(tx storage.Tx, after int64) (table.Sequence, error) {
+	return f.store.documents.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
 // TombstoneRows is like DocumentRows for tombstones.
-func (s *Store) TombstoneRows(tx storage.Tx, after int64) (table.Sequence, error) {
-	return s.tombstones.Sequence(tx, etagIndex, uint64(after)+1)
+func (f ChangeFeed) TombstoneRows(tx storage.Tx, after int64) (table.Sequence, error) {
+	return f.store.tombstones.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
 // RevisionRows is like DocumentRows for revisions.
-func (s *Store) RevisionRows(tx storage.Tx, after int64) (table.Sequence, error) {
-	return s.revisions.Sequence(tx, etagIndex, uint64(after)+1)
+func (f ChangeFeed) RevisionRows(tx storage.Tx, after int64) (table.Sequence, error) {
+	return f.store.revisions.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
 // ConflictRows is like DocumentRows for conflicting versions.
-func (s *Store) ConflictRows(tx storage.Tx, after int64) (table.Sequence, error) {
-	return s.conflicts.Sequence(tx, etagIndex, uint64(after)+1)
+func (f ChangeFeed) ConflictRows(tx storage.Tx, after int64) (table.Sequence, error) {
+	return f.store.conflicts.Sequence(tx, etagIndex, uint64(after)+1)
+}
+
+// RemovedRevisionRows is like DocumentRows for removal records.
+func (f ChangeFeed) RemovedRevisionRows(tx storage.Tx, after int64) (table.Sequence, error) {
+	return f.store.removed.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
 // DocumentOfRow decodes the row of a document, tombstone, revision or conflicting version. The body
 // is decompressed if necessary, and may otherwise point into a page.
-func (s *Store) DocumentOfRow(tx storage.Tx, row *table.Row) (Document, error) {
+func (f ChangeFeed) DocumentOfRow(tx storage.Tx, row *table.Row) (Document, error) {
 	if row.Kind() == tombstoneKind {
-		t, err := s.decodeTombstone(row)
+		t, err := f.store.decodeTombstone(row)
 		return Document{
 			ID: t.ID, Etag: t.Etag, ChangeVector: t.ChangeVector, LastModified: t.DeletedAt, Collection: t.Collection, Flags: flagsOf(row),
 		}, err
 	}
-	return s.decodeDocument(tx, row, "")
+	return f.store.decodeDocument(tx, row, "")
 }
 
 func flagsOf(row *table.Row) Flags {

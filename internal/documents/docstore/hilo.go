@@ -2,6 +2,7 @@ package docstore
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -46,32 +47,39 @@ type HiLoRange struct {
 	At        time.Time
 }
 
-// NextHiLo issues the next range for a tag. The highest issued number is stored in the document
+// HiLoAllocator issues ranges of numbers to clients, and records them in the HiLo documents of a
+// Store.
+type HiLoAllocator struct{ store *Store }
+
+// HiLo returns the store's allocator of HiLo ranges.
+func (s *Store) HiLo() HiLoAllocator { return HiLoAllocator{store: s} }
+
+// Next issues the next range for a tag. The highest issued number is stored in the document
 // Raven/Hilo/<tag>.
 //
 // It returns an *InvalidIDError for an empty or invalid tag, a *HiLoError, or one of the errors of
 // Put.
-func (s *Store) NextHiLo(tx *storage.WriteTx, r HiLoRequest) (HiLoRange, error) {
-	h, err := s.loadHiLo(tx, r.Tag)
+func (a HiLoAllocator) Next(tx *storage.WriteTx, r HiLoRequest) (HiLoRange, error) {
+	h, err := a.load(tx, r.Tag)
 	if err != nil {
 		return HiLoRange{}, err
 	}
-	floor, err := s.hiLoFloor(tx, h)
+	floor, err := a.floor(tx, h)
 	if err != nil {
 		return HiLoRange{}, err
 	}
-	now := timeOf(ticksOf(s.now()))
+	now := timeOf(ticksOf(a.store.now()))
 	used, size := max(h.max, floor, r.LastMax, 0), nextHiLoSize(r, now)
 	if used > math.MaxInt64-size {
 		return HiLoRange{}, &HiLoError{ID: h.id, Why: "there are no numbers left"}
 	}
-	if err := s.putIssued(tx, h, used+1, used+size); err != nil {
+	if err := a.putIssued(tx, h, used+1, used+size); err != nil {
 		return HiLoRange{}, err
 	}
 	return HiLoRange{Low: used + 1, High: used + size, Size: size, At: now}, nil
 }
 
-// ReturnHiLo takes back the unused end of a client's last range: last is the highest number used,
+// Return takes back the unused end of a client's last range: last is the highest number used,
 // and end is the range's High. It changes nothing unless the range is provably the last one that
 // this replica issued.
 //
@@ -79,8 +87,8 @@ func (s *Store) NextHiLo(tx *storage.WriteTx, r HiLoRequest) (HiLoRange, error) 
 // numbers. So a replicated database never takes a range back. Elsewhere, last must be inside the
 // recorded range. Each range starts above the last number used of all earlier ones, so a request
 // that is repeated or arrives late cannot match a newer range with the same end.
-func (s *Store) ReturnHiLo(tx *storage.WriteTx, tag string, last, end int64) error {
-	h, err := s.loadHiLo(tx, tag)
+func (a HiLoAllocator) Return(tx *storage.WriteTx, tag string, last, end int64) error {
+	h, err := a.load(tx, tag)
 	if err != nil || !h.exists {
 		return err
 	}
@@ -91,17 +99,31 @@ func (s *Store) ReturnHiLo(tx *storage.WriteTx, tag string, last, end int64) err
 	if issued.etag != h.etag || issued.high != end || last < issued.low || last >= end {
 		return nil
 	}
-	if replicated, err := s.isReplicated(tx); err != nil || replicated {
+	if replicated, err := a.isReplicated(tx); err != nil || replicated {
 		return err
 	}
-	return s.putIssued(tx, h, last+1, last) // An empty range cannot be returned again.
+	return a.putIssued(tx, h, last+1, last) // An empty range cannot be returned again.
 }
 
-// hiLoFloor returns the number that the next range must start above, whatever the document says.
+// Raise adopts the maximum of an external HiLo document if it is higher than the local one. It
+// does so with an ordinary local write: every group writes these documents, so replicating them
+// would make their change vectors name all groups.
+func (a HiLoAllocator) Raise(tx *storage.WriteTx, id string, data jsondoc.Doc) error {
+	h, err := a.load(tx, id[len(hiLoPrefix):])
+	if highest := hiLoOf(id, data); err == nil && highest > h.max {
+		return a.put(tx, h, highest)
+	}
+	if _, invalid := errors.AsType[*HiLoError](err); invalid {
+		return nil // an invalid HiLo document issues no numbers until it is repaired
+	}
+	return err
+}
+
+// floor returns the number that the next range must start above, whatever the document says.
 // Another replica can lower the document's Max, but this one must not repeat its own numbers.
 // Deleting the document starts the numbers over.
-func (s *Store) hiLoFloor(tx storage.Tx, h hiLo) (int64, error) {
-	replicated, err := s.isReplicated(tx)
+func (a HiLoAllocator) floor(tx storage.Tx, h hiLo) (int64, error) {
+	replicated, err := a.isReplicated(tx)
 	if err != nil || !replicated || !h.exists {
 		return 0, err
 	}
@@ -110,12 +132,12 @@ func (s *Store) hiLoFloor(tx storage.Tx, h hiLo) (int64, error) {
 }
 
 // isReplicated reports whether other nodes accept writes for this database, or have done so.
-func (s *Store) isReplicated(tx storage.Tx) (bool, error) {
-	if s.hasPeers() {
+func (a HiLoAllocator) isReplicated(tx storage.Tx) (bool, error) {
+	if a.store.hasPeers() {
 		return true, nil
 	}
 	known, err := vectorAt(tx, knownKey)
-	return slices.ContainsFunc(known, func(e changevector.Entry) bool { return e.Tag != s.tag }), err
+	return slices.ContainsFunc(known, func(e changevector.Entry) bool { return e.Tag != a.store.tag }), err
 }
 
 // issuedRange records the last range that this replica issued for a tag. It is not replicated.
@@ -153,11 +175,11 @@ func loadIssued(tx storage.Tx, id string) (issuedRange, error) {
 }
 
 // putIssued stores high in the HiLo document, and records the range as this replica's last one.
-func (s *Store) putIssued(tx *storage.WriteTx, h hiLo, low, high int64) error {
-	if err := s.putHiLo(tx, h, high); err != nil {
+func (a HiLoAllocator) putIssued(tx *storage.WriteTx, h hiLo, low, high int64) error {
+	if err := a.put(tx, h, high); err != nil {
 		return err
 	}
-	d, _, err := s.Get(tx, h.id)
+	d, _, err := a.store.Get(tx, h.id)
 	if err != nil {
 		return err
 	}
@@ -197,13 +219,13 @@ type hiLo struct {
 	data   jsondoc.Doc // points into a page
 }
 
-// loadHiLo reads the HiLo document of tag. If the document does not exist, max is 0.
-func (s *Store) loadHiLo(tx storage.Tx, tag string) (hiLo, error) {
+// load reads the HiLo document of tag. If the document does not exist, max is 0.
+func (a HiLoAllocator) load(tx storage.Tx, tag string) (hiLo, error) {
 	h := hiLo{id: hiLoPrefix + tag}
 	if tag == "" {
 		return h, &InvalidIDError{ID: h.id, Why: "the tag is empty"}
 	}
-	d, ok, err := s.Get(tx, h.id)
+	d, ok, err := a.store.Get(tx, h.id)
 	if err != nil || !ok {
 		return h, err
 	}
@@ -215,8 +237,8 @@ func (s *Store) loadHiLo(tx storage.Tx, tag string) (hiLo, error) {
 	return h, nil
 }
 
-// putHiLo records that all numbers up to highest have been issued.
-func (s *Store) putHiLo(tx *storage.WriteTx, h hiLo, highest int64) error {
+// put records that all numbers up to highest have been issued.
+func (a HiLoAllocator) put(tx *storage.WriteTx, h hiLo, highest int64) error {
 	text := strconv.AppendInt(nil, highest, 10)
 	var data jsondoc.Doc
 	var err error
@@ -226,7 +248,7 @@ func (s *Store) putHiLo(tx *storage.WriteTx, h hiLo, highest int64) error {
 		data, err = jsondoc.Parse([]byte(`{"Max":` + string(text) + `,"@metadata":{"@collection":"` + HiLoCollection + `"}}`))
 	}
 	if err == nil {
-		_, err = s.Put(tx, Put{ID: h.id, Data: data, Separator: NoSeparator})
+		_, err = a.store.Put(tx, Put{ID: h.id, Data: data, Separator: NoSeparator})
 	}
 	return err
 }

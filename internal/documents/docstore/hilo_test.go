@@ -16,7 +16,7 @@ import (
 func (f *fixture) nextHiLo(r docstore.HiLoRequest) (got docstore.HiLoRange, err error) {
 	f.t.Helper()
 	f.MustUpdate(f.t, func(tx *storage.WriteTx) error {
-		got, err = f.store.NextHiLo(tx, r)
+		got, err = f.store.HiLo().Next(tx, r)
 		return nil
 	})
 	return got, err
@@ -33,7 +33,7 @@ func (f *fixture) wantRange(r docstore.HiLoRequest, low, high int64) docstore.Hi
 
 func (f *fixture) returnHiLo(tag string, last, end int64) {
 	f.t.Helper()
-	f.MustUpdate(f.t, func(tx *storage.WriteTx) error { return f.store.ReturnHiLo(tx, tag, last, end) })
+	f.MustUpdate(f.t, func(tx *storage.WriteTx) error { return f.store.HiLo().Return(tx, tag, last, end) })
 }
 
 func TestNextHiLo_PreservesOtherProperties(t *testing.T) {

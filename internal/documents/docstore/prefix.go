@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"iter"
 
+	"github.com/rookerydb/rookery/internal/base/wildcard"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -23,7 +24,7 @@ type PrefixQuery struct {
 // first error.
 func (s *Store) ByPrefix(tx storage.Tx, q PrefixQuery) iter.Seq2[Document, error] {
 	prefix := appendFolded(nil, q.Prefix)
-	matches, exclude := parsePattern(q.Matches), parsePattern(q.Exclude)
+	matches, exclude := wildcard.Parse(string(Folded(q.Matches))), wildcard.Parse(string(Folded(q.Exclude)))
 	return func(yield func(Document, error) bool) {
 		skipped, yielded := 0, 0
 		for row, err := range s.documents.Ascend(tx, "", q.from(prefix)) {
@@ -35,7 +36,7 @@ func (s *Store) ByPrefix(tx storage.Tx, q PrefixQuery) iter.Seq2[Document, error
 			if !ok {
 				return
 			}
-			if matches != nil && !matches.matches(rest) || exclude.matches(rest) {
+			if matches != nil && !matches.Matches(rest) || exclude.Matches(rest) {
 				continue
 			}
 			if skipped < q.Start {

@@ -33,6 +33,7 @@ func TestByPrefix(t *testing.T) {
 	g(docstore.PrefixQuery{Prefix: "users/", Matches: "1*|2?"}, "Users/1", "users/10")
 	g(docstore.PrefixQuery{Prefix: "users/", Matches: "?"}, "Users/1", "users/2", "users/3", "users/É")
 	g(docstore.PrefixQuery{Prefix: "users/", Exclude: "1*|é"}, "users/2", "users/3")
+	g(docstore.PrefixQuery{Prefix: "users/", Matches: "É"}, "users/É")
 	g(docstore.PrefixQuery{Prefix: "users/", Matches: "1*", Exclude: "?"}, "users/10")
 	// paging
 	g(docstore.PrefixQuery{Prefix: "users/", StartAfter: "USERS/1"}, "users/10", "users/2", "users/3", "users/É")

@@ -40,7 +40,7 @@ func TestPurgeTombstones_PurgedEtagNeverDecreases(t *testing.T) {
 	purge(6, 1)
 	purge(3, 9)
 	f.MustView(t, func(tx storage.Tx) {
-		if changed, err := f.store.CollectionChanged(tx, "A", 4); !changed || err != nil {
+		if changed, err := f.store.ChangeFeed().CollectionChanged(tx, "A", 4); !changed || err != nil {
 			t.Errorf("CollectionChanged missed a purged departure: %v", err)
 		}
 	})

@@ -93,3 +93,27 @@ func addVector(tx *storage.WriteTx, key []byte, before, more changevector.Vector
 	}
 	return tree.Put(key, merged.AppendText(nil))
 }
+
+// AuthoredVector returns a change vector of all writes made in these files, including those under
+// earlier IDs, and of the cluster-wide transactions applied to them.
+func (s *Store) AuthoredVector(tx storage.Tx) (changevector.Vector, error) {
+	st, err := readState(tx)
+	if err != nil {
+		return nil, err
+	}
+	authored, err := changevector.Parse(string(st.vector))
+	tree, ok := tx.Tree(storeTree)
+	if err != nil || !ok {
+		return nil, err
+	}
+	value, ok, err := tree.Get(lastClusterTxKey())
+	if err != nil || !ok {
+		return authored, err
+	}
+	id := string(value[min(8, len(value)):])
+	index, err := s.LastClusterTx(tx, id)
+	if err != nil {
+		return nil, err
+	}
+	return authored.With(ClusterTxTag, index, id).With(OrderTag, lastOrder(index), id), nil
+}

@@ -215,11 +215,6 @@ func RemovedRevisionOfRow(row *table.Row) (RemovedRevision, error) {
 	}, nil
 }
 
-// RemovedRevisionRows is like DocumentRows for removal records.
-func (s *Store) RemovedRevisionRows(tx storage.Tx, after int64) (table.Sequence, error) {
-	return s.removed.Sequence(tx, etagIndex, uint64(after)+1)
-}
-
 // CountRemovedRevisions counts the removal records written after the given etag, without reading
 // them.
 func (s *Store) CountRemovedRevisions(tx storage.Tx, after int64) (int64, error) {

@@ -92,11 +92,11 @@ const removalReadAhead = 64
 // Steps yields the steps of a collection after the given etag, in etag order. An empty collection
 // name means all documents. Deletes and departures are included only if withRemoved is true. The
 // yielded Step is reused for the next one. The sequence ends at the first error.
-func (s *Store) Steps(tx storage.Tx, collection string, withRemoved bool, after int64) iter.Seq2[*Step, error] {
+func (f ChangeFeed) Steps(tx storage.Tx, collection string, withRemoved bool, after int64) iter.Seq2[*Step, error] {
 	return func(yield func(*Step, error) bool) {
-		removals := removalSteps{store: s, tx: tx, collection: collection, after: after, more: withRemoved}
+		removals := removalSteps{store: f.store, tx: tx, collection: collection, after: after, more: withRemoved}
 		var step Step
-		for row, err := range s.rowsIn(tx, collection, after) {
+		for row, err := range f.rowsSince(tx, collection, after) {
 			if err == nil {
 				err = step.setRow(StepWritten, documentsTable, &row)
 			}
@@ -136,7 +136,7 @@ func (s *removalSteps) yieldBefore(etag int64, yield func(*Step, error) bool) bo
 		}
 		removed := s.next[0]
 		s.next = s.next[1:]
-		step, ok, err := s.store.StepOf(s.tx, s.collection, removed.ID)
+		step, ok, err := s.store.ChangeFeed().StepOf(s.tx, s.collection, removed.ID)
 		if err != nil {
 			yield(nil, err)
 			return false
@@ -163,13 +163,13 @@ func (s *removalSteps) fill() error {
 
 // StepOf returns the step of one document in a collection. A document in conflict has no step as
 // long as all its versions are in that collection.
-func (s *Store) StepOf(tx storage.Tx, collection, id string) (step Step, ok bool, err error) {
+func (f ChangeFeed) StepOf(tx storage.Tx, collection, id string) (step Step, ok bool, err error) {
 	key, wantKey := appendFolded(nil, id), collectionKey(collection)
 	kind, where := StepWritten, documentsTable
-	row, found, err := s.documents.Get(tx, key)
+	row, found, err := f.store.documents.Get(tx, key)
 	if err == nil && !found {
 		kind, where = StepDeleted, tombstonesTable
-		row, found, err = s.tombstones.Get(tx, key)
+		row, found, err = f.store.tombstones.Get(tx, key)
 	}
 	if err == nil && found {
 		err = step.setRow(kind, where, &row)
@@ -182,7 +182,7 @@ func (s *Store) StepOf(tx storage.Tx, collection, id string) (step Step, ok bool
 		return step, step.Etag != 0, err
 	}
 	ok = true
-	for row, err := range s.conflicts.AscendPrefix(tx, "", append(key, 0)) {
+	for row, err := range f.store.conflicts.AscendPrefix(tx, "", append(key, 0)) {
 		if ok = err == nil && !bytes.Equal(row.Field(fieldCollectionKey), wantKey); ok || err != nil {
 			return step, ok, err
 		}
@@ -192,8 +192,8 @@ func (s *Store) StepOf(tx storage.Tx, collection, id string) (step Step, ok bool
 
 // ConflictStep returns a step without a body for a document in conflict. It uses the document's
 // first version in the collection, or in any collection if the name is empty.
-func (s *Store) ConflictStep(tx storage.Tx, collection, id string) (step Step, ok bool, err error) {
-	for row, err := range s.conflicts.AscendPrefix(tx, "", append(appendFolded(nil, id), 0)) {
+func (f ChangeFeed) ConflictStep(tx storage.Tx, collection, id string) (step Step, ok bool, err error) {
+	for row, err := range f.store.conflicts.AscendPrefix(tx, "", append(appendFolded(nil, id), 0)) {
 		if err != nil {
 			return step, false, err
 		}
@@ -206,11 +206,11 @@ func (s *Store) ConflictStep(tx storage.Tx, collection, id string) (step Step, o
 }
 
 // RevisionSteps is like Steps for revisions. Every revision is a step.
-func (s *Store) RevisionSteps(tx storage.Tx, collection string, after int64) iter.Seq2[*Step, error] {
+func (f ChangeFeed) RevisionSteps(tx storage.Tx, collection string, after int64) iter.Seq2[*Step, error] {
 	return func(yield func(*Step, error) bool) {
-		rows := s.revisions.Ascend(tx, etagIndex, etagKey(nil, after+1))
+		rows := f.store.revisions.Ascend(tx, etagIndex, etagKey(nil, after+1))
 		if collection != "" {
-			rows = inCollection(s.revisions, tx, collection, after)
+			rows = inCollection(f.store.revisions, tx, collection, after)
 		}
 		var step Step
 		for row, err := range rows {
@@ -226,12 +226,12 @@ func (s *Store) RevisionSteps(tx storage.Tx, collection string, after int64) ite
 
 // RevisionStep returns the step of a document's revision. It finds the revision by etag if that is
 // positive, and by changeVector otherwise.
-func (s *Store) RevisionStep(tx storage.Tx, id string, etag int64, changeVector string) (step Step, ok bool, err error) {
+func (f ChangeFeed) RevisionStep(tx storage.Tx, id string, etag int64, changeVector string) (step Step, ok bool, err error) {
 	row := new(table.Row)
 	if etag > 0 {
-		*row, ok, err = s.revisions.Get(tx, etagKey(revisionKey(id), etag))
+		*row, ok, err = f.store.revisions.Get(tx, etagKey(revisionKey(id), etag))
 	} else {
-		row, ok, err = s.findRevision(tx, appendFolded(nil, id), []byte(changeVector))
+		row, ok, err = f.store.findRevision(tx, appendFolded(nil, id), []byte(changeVector))
 	}
 	if err == nil && ok {
 		err = step.setRow(StepWritten, revisionsTable, row)
@@ -240,17 +240,17 @@ func (s *Store) RevisionStep(tx storage.Tx, id string, etag int64, changeVector 
 }
 
 // DocumentOfStep decodes a step. Only a StepWritten has a body, which may point into a page.
-func (s *Store) DocumentOfStep(tx storage.Tx, step *Step) (Document, error) {
+func (f ChangeFeed) DocumentOfStep(tx storage.Tx, step *Step) (Document, error) {
 	switch {
 	case step.Kind == StepWritten:
-		return s.decodeDocument(tx, &step.row, "")
+		return f.store.decodeDocument(tx, &step.row, "")
 	case !step.hasRow:
-		tag, id := s.LastWriter()
+		tag, id := f.store.LastWriter()
 		return Document{ID: step.id, Etag: step.Etag, ChangeVector: changevector.Vector{}.With(tag, step.Etag, id).String()}, nil
 	}
 	return Document{
 		ID: string(step.field(fieldID)), Etag: step.Etag, ChangeVector: string(step.Vector()), LastModified: step.Time(),
-		Collection: s.names.intern(step.field(fieldCollection)),
+		Collection: f.store.names.intern(step.field(fieldCollection)),
 	}, nil
 }
 
@@ -258,13 +258,13 @@ func (s *Store) DocumentOfStep(tx storage.Tx, step *Step) (Document, error) {
 const concurrentRevisionsMax = 64
 
 // PreviousRevision returns the last revision stored before r whose version r descends from.
-func (s *Store) PreviousRevision(tx storage.Tx, r *Document) (Document, bool, error) {
+func (f ChangeFeed) PreviousRevision(tx storage.Tx, r *Document) (Document, bool, error) {
 	vector, err := changevector.Parse(r.ChangeVector)
 	if err != nil {
 		return Document{}, false, err
 	}
 	key, skipped := revisionKey(r.ID), 0
-	for row, err := range s.revisions.Descend(tx, "", etagKey(bytes.Clone(key), r.Etag-1)) {
+	for row, err := range f.store.revisions.Descend(tx, "", etagKey(bytes.Clone(key), r.Etag-1)) {
 		if skipped++; err != nil || skipped > concurrentRevisionsMax || !bytes.Equal(row.Field(fieldKey), key) {
 			return Document{}, false, err
 		}
@@ -273,7 +273,7 @@ func (s *Store) PreviousRevision(tx storage.Tx, r *Document) (Document, bool, er
 			return Document{}, false, err
 		}
 		if changevector.CompareVersions(before, vector) == changevector.Before {
-			d, err := s.decodeDocument(tx, &row, "")
+			d, err := f.store.decodeDocument(tx, &row, "")
 			return d, err == nil, err
 		}
 	}
@@ -283,12 +283,12 @@ func (s *Store) PreviousRevision(tx storage.Tx, r *Document) (Document, bool, er
 // CountSteps counts the documents after the given etag, and the tombstones too if withRemoved is
 // true. If revisions is true, it counts the revisions instead. It reads no rows, and may stop at
 // about limit.
-func (s *Store) CountSteps(tx storage.Tx, collection string, withRemoved, revisions bool, after, limit int64) (total int64, err error) {
-	tables := []*table.Table{s.documents}
+func (f ChangeFeed) CountSteps(tx storage.Tx, collection string, withRemoved, revisions bool, after, limit int64) (total int64, err error) {
+	tables := []*table.Table{f.store.documents}
 	if revisions {
-		tables[0] = s.revisions
+		tables[0] = f.store.revisions
 	} else if withRemoved {
-		tables = append(tables, s.tombstones)
+		tables = append(tables, f.store.tombstones)
 	}
 	key := collectionKey(collection)
 	for _, t := range tables {
@@ -304,28 +304,4 @@ func (s *Store) CountSteps(tx storage.Tx, collection string, withRemoved, revisi
 		total += n
 	}
 	return total, nil
-}
-
-// AuthoredVector returns a change vector of all writes made in these files, including those under
-// earlier IDs, and of the cluster-wide transactions applied to them.
-func (s *Store) AuthoredVector(tx storage.Tx) (changevector.Vector, error) {
-	st, err := readState(tx)
-	if err != nil {
-		return nil, err
-	}
-	authored, err := changevector.Parse(string(st.vector))
-	tree, ok := tx.Tree(storeTree)
-	if err != nil || !ok {
-		return nil, err
-	}
-	value, ok, err := tree.Get(lastClusterTxKey())
-	if err != nil || !ok {
-		return authored, err
-	}
-	id := string(value[min(8, len(value)):])
-	index, err := s.LastClusterTx(tx, id)
-	if err != nil {
-		return nil, err
-	}
-	return authored.With(ClusterTxTag, index, id).With(OrderTag, lastOrder(index), id), nil
 }

@@ -76,7 +76,7 @@ func (sn *Snapshot) sourcesChangedAfter(last int64) (changed bool, err error) {
 			}
 		}
 		for _, c := range sn.progress.cursors {
-			if changed, err = x.set.store.CollectionChanged(tx, c.collection, last); changed || err != nil {
+			if changed, err = x.set.store.ChangeFeed().CollectionChanged(tx, c.collection, last); changed || err != nil {
 				return err
 			}
 		}

@@ -109,7 +109,7 @@ func (sn *Snapshot) IsStale(documents storage.Tx) (bool, error) {
 	}
 	for _, s := range sn.index.program.sources {
 		if !sn.progress.follows(s.Collection, false) {
-			if more, err := store.HasChangesSince(documents, s.Collection, 0, 0); more || err != nil {
+			if more, err := store.ChangeFeed().HasChangesSince(documents, s.Collection, 0, 0); more || err != nil {
 				return more, err
 			}
 		}
@@ -120,7 +120,7 @@ func (sn *Snapshot) IsStale(documents storage.Tx) (bool, error) {
 		}
 	}
 	for _, c := range sn.progress.cursors {
-		if more, err := store.HasChangesSince(documents, c.collection, c.documentEtag, c.tombstoneEtag); more || err != nil {
+		if more, err := store.ChangeFeed().HasChangesSince(documents, c.collection, c.documentEtag, c.tombstoneEtag); more || err != nil {
 			return more, err
 		}
 	}

@@ -194,7 +194,7 @@ func (sn *Snapshot) collectionProgress(documents storage.Tx, stale bool) ([]Coll
 		}
 		var err error
 		if stale {
-			p.DocumentLag, p.TombstoneLag, err = store.CountChangesSince(documents, c.collection, c.documentEtag, c.tombstoneEtag, LagMax)
+			p.DocumentLag, p.TombstoneLag, err = store.ChangeFeed().CountChangesSince(documents, c.collection, c.documentEtag, c.tombstoneEtag, LagMax)
 		}
 		list = append(list, p)
 		return err

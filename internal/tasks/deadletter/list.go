@@ -82,10 +82,10 @@ func (l List) Await(ctx context.Context, after int64) error {
 // changed reports whether an entry has changed after an etag. It may return false positives.
 func (l List) changed(tx storage.Tx, after int64) (bool, error) {
 	store := l.DB.Store().Documents()
-	if changed, err := store.CollectionChanged(tx, Collection, after); !changed || err != nil {
+	if changed, err := store.ChangeFeed().CollectionChanged(tx, Collection, after); !changed || err != nil {
 		return false, err
 	}
-	return store.PrefixChanged(tx, l.prefix(), after, changesScannedMax)
+	return store.ChangeFeed().PrefixChanged(tx, l.prefix(), after, changesScannedMax)
 }
 
 func (l List) documents(tx storage.Tx) iter.Seq2[docstore.Document, error] {

@@ -61,7 +61,7 @@ func (s *IndexSnapshot) view(
 	}
 	return view(func(tx *storage.ReadTx) error {
 		if s.emptyIndexName != "" {
-			written, err := db.Store.HasChangesSince(tx, s.emptyCollection, 0, math.MaxInt64)
+			written, err := db.Store.ChangeFeed().HasChangesSince(tx, s.emptyCollection, 0, math.MaxInt64)
 			if err != nil {
 				return err
 			}

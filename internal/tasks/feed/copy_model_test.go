@@ -75,7 +75,7 @@ func (m *copyModel) run() {
 	m.cursor.r.view(func(tx *storage.ReadTx) {
 		for i := range m.docs {
 			id := fmt.Sprint("docs/", i)
-			if _, inConflict, _ := m.cursor.r.Store().ConflictStep(tx, "", id); inConflict {
+			if _, inConflict, _ := m.cursor.r.Store().ChangeFeed().ConflictStep(tx, "", id); inConflict {
 				continue
 			}
 			want := mirroredDoc{}
@@ -107,7 +107,7 @@ func (m *copyModel) run() {
 func (m *copyModel) wasNeverHere(tx storage.Tx, id string) bool {
 	_, isOfSource, err := m.cursor.Get(tx, id, 0)
 	must(m.t, err)
-	step, _, err := m.cursor.r.Store().StepOf(tx, "", id)
+	step, _, err := m.cursor.r.Store().ChangeFeed().StepOf(tx, "", id)
 	must(m.t, err)
 	return !isOfSource && step.IsIn("third")
 }

@@ -261,7 +261,7 @@ func (m *model) readSome(limit int) {
 
 func (m *model) hasLeft(row feed.Row) (left bool) {
 	m.cursor.r.view(func(tx *storage.ReadTx) {
-		step, _, err := m.cursor.r.Store().StepOf(tx, m.source.Collection, row.ID)
+		step, _, err := m.cursor.r.Store().ChangeFeed().StepOf(tx, m.source.Collection, row.ID)
 		must(m.t, err)
 		left = row.Deleted && step.Kind == docstore.StepLeft
 	})
@@ -392,7 +392,7 @@ func (m *model) sawDelete(id string) bool {
 // existed.
 func (m *model) isLateRevision(row feed.Row) (late bool) {
 	m.cursor.r.view(func(tx *storage.ReadTx) {
-		step, ok, err := m.cursor.r.Store().RevisionStep(tx, row.ID, row.Etag, "")
+		step, ok, err := m.cursor.r.Store().ChangeFeed().RevisionStep(tx, row.ID, row.Etag, "")
 		must(m.t, err)
 		late = m.source.Revisions && ok && step.Flags()&docrow.Late != 0 && !m.written[row.ChangeVector]
 	})

@@ -72,7 +72,7 @@ func (s Source) ownerStep(tx storage.Tx, store *bundle.Store, id string) (step, 
 		return found, err
 	}
 	for _, name := range s.collectionNames() {
-		if doc, ok, err := store.ConflictStep(tx, name, id); err != nil || ok {
+		if doc, ok, err := store.ChangeFeed().ConflictStep(tx, name, id); err != nil || ok {
 			return step{doc: &doc, collection: name}, err
 		}
 	}

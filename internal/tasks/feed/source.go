@@ -104,7 +104,7 @@ func isInternal(doc *docstore.Step) bool {
 
 // decode fills row from step. previous provides the memory for row.Previous.
 func (s Source) decode(tx storage.Tx, store *bundle.Store, step *step, row *Row, previous *docstore.Document) (err error) {
-	if row.Document, err = store.DocumentOfStep(tx, step.doc); err != nil {
+	if row.Document, err = store.ChangeFeed().DocumentOfStep(tx, step.doc); err != nil {
 		return err
 	}
 	row.Deleted, row.Previous, row.Part = step.doc.Kind != docstore.StepWritten, nil, nil
@@ -121,7 +121,7 @@ func (s Source) decode(tx storage.Tx, store *bundle.Store, step *step, row *Row,
 		row.Deleted, row.Data = true, nil
 	}
 	var ok bool
-	if *previous, ok, err = store.PreviousRevision(tx, &row.Document); ok && previous.Flags&docstore.DeleteRevision == 0 {
+	if *previous, ok, err = store.ChangeFeed().PreviousRevision(tx, &row.Document); ok && previous.Flags&docstore.DeleteRevision == 0 {
 		row.Previous = previous
 	}
 	return err

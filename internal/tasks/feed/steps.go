@@ -51,9 +51,9 @@ func (s Source) stepsIn(tx storage.Tx, store *bundle.Store, collection string, a
 			return yield(&next, nil)
 		}
 		if s.Revisions {
-			store.RevisionSteps(tx, collection, after)(each)
+			store.ChangeFeed().RevisionSteps(tx, collection, after)(each)
 		} else {
-			store.Steps(tx, collection, s.Deletes, after)(each)
+			store.ChangeFeed().Steps(tx, collection, s.Deletes, after)(each)
 		}
 	}
 }
@@ -150,7 +150,7 @@ func (s Source) hasAfter(tx storage.Tx, store *bundle.Store, after int64) (bool,
 // stepOf returns the latest step of a document in the source's collections.
 func (s Source) stepOf(tx storage.Tx, store *bundle.Store, id string) (last step, found bool, err error) {
 	for _, name := range s.collectionNames() {
-		doc, ok, err := store.StepOf(tx, name, id)
+		doc, ok, err := store.ChangeFeed().StepOf(tx, name, id)
 		if err != nil {
 			return last, false, err
 		}
@@ -162,14 +162,14 @@ func (s Source) stepOf(tx storage.Tx, store *bundle.Store, id string) (last step
 }
 
 func (s Source) revisionStep(tx storage.Tx, store *bundle.Store, id string, etag int64, changeVector string) (step, bool, error) {
-	doc, ok, err := store.RevisionStep(tx, id, etag, changeVector)
+	doc, ok, err := store.ChangeFeed().RevisionStep(tx, id, etag, changeVector)
 	return step{etag: doc.Etag, doc: &doc}, ok, err
 }
 
 // count counts the documents and deletes after an etag, up to about lagDocumentsMax per collection.
 func (s Source) count(tx storage.Tx, store *bundle.Store, after int64) (total int64, err error) {
 	for _, name := range s.collectionNames() {
-		n, err := store.CountSteps(tx, name, s.Deletes, s.Revisions, after, lagDocumentsMax)
+		n, err := store.ChangeFeed().CountSteps(tx, name, s.Deletes, s.Revisions, after, lagDocumentsMax)
 		if err != nil {
 			return 0, err
 		}

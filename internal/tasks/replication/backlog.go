@@ -78,7 +78,7 @@ func (s *Set) lagLocked(etag int64) Lag {
 	if lag.Items >= epochGapMin {
 		lag.Items = 1 // fallback if the database is closing
 		_ = s.o.DB.View(func(tx *storage.ReadTx) error {
-			count, err := s.o.DB.Store().CountSteps(tx, "", true, false, etag, 0)
+			count, err := s.o.DB.Store().ChangeFeed().CountSteps(tx, "", true, false, etag, 0)
 			lag.Items = max(1, count)
 			return err
 		})

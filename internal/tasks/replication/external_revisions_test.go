@@ -36,7 +36,7 @@ func TestExchange_LookupOfMissingRevisionIsCheap(t *testing.T) {
 			a.put(t, "docs/1", fmt.Sprintf(`{"n":%d}`, i))
 		}
 		must(t, a.db.View(func(tx *storage.ReadTx) (err error) {
-			if n := testing.AllocsPerRun(1, func() { _, _, err = a.db.Store().RevisionStep(tx, "docs/1", 0, "A:9999-"+a.db.ID()) }); n >= revisions {
+			if n := testing.AllocsPerRun(1, func() { _, _, err = a.db.Store().ChangeFeed().RevisionStep(tx, "docs/1", 0, "A:9999-"+a.db.ID()) }); n >= revisions {
 				t.Errorf("looking among %d revisions takes %v allocations", revisions, n)
 			}
 			return err

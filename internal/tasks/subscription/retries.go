@@ -46,7 +46,7 @@ func (d *dispatcher) sync(tx storage.Tx) error {
 		return nil
 	}
 	if since > 0 {
-		changed, err := store.Documents().CollectionChanged(tx, deadletter.Collection, since)
+		changed, err := store.Documents().ChangeFeed().CollectionChanged(tx, deadletter.Collection, since)
 		if err != nil {
 			return err
 		}

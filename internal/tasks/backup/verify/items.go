@@ -61,7 +61,7 @@ func (d *drill) compareItems(ctx context.Context, last int64) error {
 func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change, last int64) ([]item, error) {
 	it := item{rowID: rowID{c.Etag, c.Kind}}
 	if c.Kind != bundle.Counters && c.Kind != bundle.TimeSeries {
-		doc, err := s.DocumentOfRow(tx, &c.Row)
+		doc, err := s.ChangeFeed().DocumentOfRow(tx, &c.Row)
 		it.id, it.name, it.sum = doc.ID, doc.ChangeVector, sumOfDocument(c.Kind, &doc)
 		return append(items, it), err
 	}

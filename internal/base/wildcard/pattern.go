@@ -1,28 +1,29 @@
-package docstore
+// Package wildcard matches text against patterns such as "1*|2?". Start at Parse.
+package wildcard
 
 import (
 	"strings"
 	"unicode/utf8"
 )
 
-// pattern is a list of alternatives with wildcards: "*" matches any sequence of characters, and "?"
-// matches exactly one. A pattern is in lower case, and its input must be too.
-type pattern []string
+// Pattern is a list of alternatives with wildcards: "*" matches any sequence of characters, and "?"
+// matches exactly one. Matching is case-sensitive.
+type Pattern []string
 
-// parsePattern splits text at "|" and converts it to lower case. It skips empty alternatives, and
+// Parse splits text at "|". It skips empty alternatives, and
 // returns nil if none remain.
-func parsePattern(text string) pattern {
-	var p pattern
+func Parse(text string) Pattern {
+	var p Pattern
 	for alternative := range strings.SplitSeq(text, "|") {
 		if alternative != "" {
-			p = append(p, string(appendFolded(nil, alternative)))
+			p = append(p, alternative)
 		}
 	}
 	return p
 }
 
-// matches reports whether any alternative matches all of s.
-func (p pattern) matches(s []byte) bool {
+// Matches reports whether any alternative matches all of s.
+func (p Pattern) Matches(s []byte) bool {
 	for _, alternative := range p {
 		if matchWildcards(alternative, s) {
 			return true
