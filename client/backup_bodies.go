@@ -1,5 +1,7 @@
 package client
 
+import "github.com/rookerydb/rookery/client/internal/wiretime"
+
 // An S3Target is a backup destination in Amazon S3 or an S3-compatible service: a folder in a
 // bucket.
 type S3Target struct {
@@ -81,13 +83,13 @@ func (s BackupSchedule) body() map[string]any {
 	body["TaskId"], body["Name"], body["Disabled"], body["MentorNode"] = s.ID, s.Name, s.Disabled, s.MentorNode
 	body["FullBackupFrequency"], body["IncrementalBackupFrequency"], body["TimeZone"], body["Continuous"] = s.Full, s.Incremental, s.TimeZone, s.Continuous
 	if s.ObjectLock != 0 {
-		body["ObjectLockFor"] = span(s.ObjectLock)
+		body["ObjectLockFor"] = wiretime.Span(s.ObjectLock)
 	}
 	if s.Keep != 0 {
 		body["RetentionPolicy"] = struct {
-			MinimumBackupAgeToKeep span
-			PointInTimeFor         span `json:",omitempty"`
-		}{span(s.Keep), span(s.KeepLog)}
+			MinimumBackupAgeToKeep wiretime.Span
+			PointInTimeFor         wiretime.Span `json:",omitempty"`
+		}{wiretime.Span(s.Keep), wiretime.Span(s.KeepLog)}
 	}
 	return body
 }

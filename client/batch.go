@@ -7,6 +7,9 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/rookerydb/rookery/client/internal/batchstream"
+	"github.com/rookerydb/rookery/client/internal/wiretime"
 )
 
 // A Batch is a group of documents that [Consume] passes to its handler.
@@ -17,7 +20,7 @@ type Batch[T any] struct {
 	Items []*Item[T] // at least one item, oldest first
 	Node  string     // tag of the node that sent the batch
 
-	raw      *rawBatch
+	raw      *batchstream.Batch
 	conn     *connection
 	includes func() (map[string]json.RawMessage, error) // by idKey; JSON null marks a missing document
 	counters func() (map[string][]*counterInclude, error)
@@ -31,12 +34,12 @@ type counterInclude struct {
 
 type seriesInclude struct{ Entries []seriesEntry }
 
-func newBatch[T any](conn *connection, raw *rawBatch) *Batch[T] {
+func newBatch[T any](conn *connection, raw *batchstream.Batch) *Batch[T] {
 	return &Batch[T]{
-		Items: decodeItems[T](conn.store, raw.items), Node: conn.node.tag, raw: raw, conn: conn,
-		includes: lazyByDocument[json.RawMessage](conn, raw.includes),
-		counters: lazyByDocument[[]*counterInclude](conn, raw.counters),
-		series:   lazyByDocument[map[string][]seriesInclude](conn, raw.series),
+		Items: decodeItems[T](conn.store, raw.Items), Node: conn.node.tag, raw: raw, conn: conn,
+		includes: lazyByDocument[json.RawMessage](conn, raw.Includes),
+		counters: lazyByDocument[[]*counterInclude](conn, raw.Counters),
+		series:   lazyByDocument[map[string][]seriesInclude](conn, raw.TimeSeries),
 	}
 }
 
@@ -175,7 +178,7 @@ func (b *Batch[T]) Extend(ctx context.Context, by time.Duration) error {
 	if by <= 0 {
 		return &UsageError{"Extend by " + by.String(), "pass a positive duration"}
 	}
-	return b.conn.post(ctx, "/subscriptions/extend", url.Values{"batch": {b.raw.id}, "by": {timeSpan(by)}}, nil)
+	return b.conn.post(ctx, "/subscriptions/extend", url.Values{"batch": {b.raw.ID}, "by": {wiretime.Format(by)}}, nil)
 }
 
 // acknowledgement returns the request body that lists the failed items, or nil if no item has

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 
 	"github.com/rookerydb/rookery/client/internal/jsonedit"
+	"github.com/rookerydb/rookery/client/internal/requestbody"
 )
 
 // A BulkInsert streams documents and their attachments, counters and time series to the server in
@@ -60,7 +61,7 @@ func (s *Store) BulkInsert(ctx context.Context) *BulkInsert {
 		close(b.done)
 		_ = in.Close() // unblocks a pending write
 	}
-	if !s.tasks.start(send) {
+	if !s.goroutines.Start(send) {
 		b.requestErr = ErrClosed
 		close(b.done)
 		_ = in.Close()
@@ -187,9 +188,9 @@ func (b *BulkInsert) PutAttachment(id string, a AttachmentDetails, in io.Reader)
 	if err != nil {
 		return err
 	}
-	content := &borrowedReader{in: in}
+	content := requestbody.Borrow(in, nil)
 	if n, err := io.CopyN(b.out, content, a.Size); err != nil {
-		if readErr := content.release(); readErr != nil {
+		if readErr := content.Release(); readErr != nil {
 			err = &ContentError{readErr}
 		} else if errors.Is(err, io.EOF) {
 			err = &ContentError{fmt.Errorf("%d bytes instead of %d", n, a.Size)}

@@ -8,6 +8,8 @@ import (
 	"iter"
 	"strings"
 	"time"
+
+	"github.com/rookerydb/rookery/client/internal/socket"
 )
 
 // A Watch selects the changes that [Store.Changes] reports.
@@ -130,8 +132,8 @@ func (s *Store) followChanges(ctx context.Context, watches []Watch, emit func(Ch
 
 // isTransient reports whether reconnecting may resolve err.
 func isTransient(err error) bool {
-	if e, ok := errors.AsType[*socketClosedError](err); ok {
-		return !e.isPolicyViolation()
+	if e, ok := errors.AsType[*socket.ClosedError](err); ok {
+		return !e.IsPolicyViolation()
 	}
 	return !is[*DatabaseMissingError](err) && !is[*AuthorizationError](err) && !is[*UnsupportedError](err) && !is[*AnswerError](err)
 }
@@ -139,25 +141,25 @@ func isTransient(err error) bool {
 // listen opens one connection and passes changes to emit until it ends. watched reports whether the
 // server confirmed all watches.
 func (s *Store) listen(ctx context.Context, watches []Watch, emit func(Change) bool) (watched bool, err error) {
-	conn, err := s.dialSocket(ctx, "/changes")
+	conn, url, err := s.dialSocket(ctx, "/changes")
 	if err != nil {
 		return false, err
 	}
-	defer conn.close()
-	defer context.AfterFunc(ctx, conn.close)()
+	defer conn.Close()
+	defer context.AfterFunc(ctx, conn.Close)()
 	for i, w := range watches {
-		if err := conn.write(ctx, w.message(i+1)); err != nil {
+		if err := conn.Write(ctx, w.message(i+1)); err != nil {
 			return false, err
 		}
 	}
 	for confirmed := 0; ; {
-		text, err := conn.read(ctx)
+		text, err := conn.Read(ctx)
 		if err != nil {
 			return watched, err
 		}
 		var list []notification
 		if err := json.Unmarshal(text, &list); err != nil {
-			return watched, &AnswerError{conn.url, err}
+			return watched, &AnswerError{url, err}
 		}
 		for _, n := range list {
 			c, ok := n.change()

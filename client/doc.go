@@ -1,10 +1,10 @@
-// Package client is the Go client of Rookery: it stores, loads and queries documents over HTTP.
+// Package client is the Go client of Rookery. It stores, loads and queries documents over HTTP.
 //
-// Start at Open (store.go), which gives a Store: one for a program and a database, safe for
-// concurrent use. A Session (session.go) is a unit of work: Load, LoadMany and Query hand out
-// pointers to Go values and remember what they looked like; Store and Delete note what shall
-// become; SaveChanges (save.go) sends what changed as one transaction. A session belongs to one
-// goroutine.
+// Start at [Open], which returns a [Store]. A program needs one Store for each database, and may use
+// it from many goroutines. A [Session] is a unit of work, and belongs to one goroutine. [Load],
+// [LoadMany] and [Query] return pointers to Go values, which the session tracks. [Session.Store] and
+// [Session.Delete] add and remove documents, and [Session.SaveChanges] sends all changes as one
+// transaction.
 //
 //	store, err := client.Open(ctx, client.Config{URLs: []string{"http://127.0.0.1:8080"}, Database: "shop"})
 //	s := store.Session()
@@ -14,26 +14,31 @@
 //
 // Package client/rql builds the text and the parameters of a query.
 //
-// What belongs to a document has a value of its own that a session makes: Attachments, Counters,
-// TimeSeries. What they write, and patches, are acts (deferred.go): noted, and sent behind the documents
-// of a save.
+// A session also gives access to the [Attachments], [Counters] and [TimeSeries] of a document. Writes
+// to these, and patches, are deferred: SaveChanges sends them after the changed documents, in the
+// same transaction.
 //
-// Subscriptions (subscriptions.go) are durable feeds of documents. Consume (worker.go) is their
-// worker: it finds the owner (worker_search.go), reads its stream (worker_connection.go,
-// worker_lines.go), and hands each Batch to a handler.
+// A subscription is a durable feed of documents; see [Subscriptions]. [Consume] runs a worker, which
+// connects to the node that owns the subscription and passes each [Batch] to a handler.
 //
-// Things that are looked for and not there are answers (ok is false, a nil entry in a map), never
-// errors. Errors of the server are typed, see errors.go; all of them hold a *ServerError.
-// Optimistic concurrency is on: a concurrent change by another client is not overwritten,
-// SaveChanges gives a *ConcurrencyError. Store.Transact (transact.go) also guards what was only
-// read, on one snapshot.
+// # Errors
 //
-// A request goes Session or Store -> (*Store).do (executor.go), which chooses a node (nodes.go),
-// asks the cache, sends, and goes to the next node when that is safe. The package needs only the
-// standard library and github.com/coder/websocket, and shares no types with the server.
+// A missing document or value is not an error: ok is false, or the entry in a map is nil. Errors
+// that the server reports have their own types, and all of them wrap a [*ServerError].
 //
-// Goroutines: one for each node that failed, which asks until it is well again, one for a refresh
-// of the topology on its way, one for each snapshot that is being given back, for each BulkInsert,
-// and for each loop over Store.Changes. Store.Close ends them and waits. Consume has two of its own
-// while it is connected, which read the stream and watch for silence.
+// Optimistic concurrency is on by default. If another client has changed a document since the
+// session loaded it, SaveChanges returns a [*ConcurrencyError] and writes nothing. [Store.Transact]
+// reads from one snapshot, and also detects changes to documents that were only read.
+//
+// # Implementation
+//
+// Every request goes through Store.do (executor.go). It chooses a node (nodes.go), consults the
+// HTTP cache, sends the request, and fails over to the next node when that is safe. The package
+// depends only on the standard library and github.com/coder/websocket, and shares no types with the
+// server.
+//
+// A Store runs one goroutine for each failed node, which probes the node until it recovers, and one
+// for each topology refresh, snapshot release, [BulkInsert] and loop over [Store.Changes] that is in
+// progress. [Store.Close] stops these goroutines and waits for them. While it is connected, Consume
+// runs two goroutines of its own, which read the stream and watch for missing heartbeats.
 package client

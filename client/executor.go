@@ -13,6 +13,7 @@ import (
 	"strconv"
 
 	"github.com/rookerydb/rookery/client/internal/httpcache"
+	"github.com/rookerydb/rookery/client/internal/requestbody"
 )
 
 // protocolVersion is the version of the wire protocol that this client speaks.
@@ -24,7 +25,7 @@ const protocolVersion = "5.4.0"
 // Every request of a Session or Store takes this path: do chooses a node (nodes.go), watchedAttempt
 // watches that node for silence (silence.go), and attempt consults the cache and sends the request.
 func (s *Store) do(ctx context.Context, c *call) (*response, error) {
-	if s.tasks.isClosed() {
+	if s.goroutines.IsClosed() {
 		return nil, ErrClosed
 	}
 	if !c.serverWide {
@@ -87,11 +88,11 @@ func (s *Store) roundTrip(req *http.Request, c *call) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	body := &borrowedReader{in: in, abort: u.abort}
+	body := requestbody.Borrow(in, u.abort)
 	req.Body, req.ContentLength = body, -1
 	req.Header.Set("Content-Type", u.contentType)
 	resp, err := s.config.HTTPClient.Do(req)
-	if readErr := body.release(); err != nil && readErr != nil {
+	if readErr := body.Release(); err != nil && readErr != nil {
 		return nil, &ContentError{readErr} // the server got an incomplete body, so it applies nothing
 	}
 	return resp, err

@@ -22,7 +22,7 @@ func (s *Store) fastestNode() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.running && (t.version != version || time.Since(t.at) >= speedTestInterval) {
-		t.running = s.tasks.start(func(ctx context.Context) {
+		t.running = s.goroutines.Start(func(ctx context.Context) {
 			winner := s.runSpeedTest(ctx)
 			t.mu.Lock()
 			defer t.mu.Unlock()

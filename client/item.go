@@ -1,15 +1,13 @@
 package client
 
 import (
-	"bytes"
-	"cmp"
 	"encoding/json"
-	"errors"
 	"runtime"
 	"sync"
 	"time"
 
-	"github.com/rookerydb/rookery/client/internal/jsonedit"
+	"github.com/rookerydb/rookery/client/internal/batchstream"
+	"github.com/rookerydb/rookery/client/internal/wiretime"
 )
 
 // An Item is one document of a [Batch]. It remains valid after the handler returns.
@@ -38,7 +36,7 @@ type Item[T any] struct {
 type failure struct {
 	ID         string `json:"Id"`
 	Error      string
-	RetryAfter span `json:",omitempty"`
+	RetryAfter wiretime.Span `json:",omitempty"`
 }
 
 // Fail marks the item as failed; the rest of its batch is still acknowledged. The server delivers
@@ -52,7 +50,7 @@ func (i *Item[T]) RetryAfter(pause time.Duration, reason error) {
 	if reason != nil {
 		text = reason.Error()
 	}
-	i.failure = &failure{i.ID, text[:min(len(text), failureBytesMax)], span(max(pause, 0))}
+	i.failure = &failure{i.ID, text[:min(len(text), failureBytesMax)], wiretime.Span(max(pause, 0))}
 }
 
 // Metadata decodes and returns the item's metadata.
@@ -80,90 +78,9 @@ func (p *RevisionPair[T]) setIDs(c Conventions, id string) error {
 	return nil
 }
 
-// A rawItem is an item that has been scanned but not yet decoded.
-type rawItem struct {
-	text               []byte
-	metaBegin, metaEnd int // range of the @metadata property in text, including one adjacent comma
-
-	id, changeVector, exception string
-	try                         int
-	deleted, projection, pair   bool
-}
-
-// scan reads the next object from s, which is scanning line.
-func (r *rawItem) scan(s *jsonedit.Scanner, line []byte) {
-	s.Enter()
-	if s.Err() != nil {
-		return
-	}
-	begin, members, pairMembers := s.Off()-1, 0, 0
-	for {
-		before := s.Off()
-		name, ok := s.Next()
-		if !ok {
-			break
-		}
-		switch string(name) {
-		case metaKey:
-			r.scanMetadata(s)
-			r.metaBegin, r.metaEnd = before-begin, s.Off()-begin
-			// the first property has its comma after it
-			if rest := bytes.TrimLeft(line[s.Off():], " \t\r\n"); before == begin+1 && len(rest) > 0 && rest[0] == ',' {
-				r.metaEnd = len(line) - len(rest) + 1 - begin
-			}
-			continue
-		case "Previous", "Current":
-			pairMembers++
-		}
-		members++
-		s.Value()
-	}
-	r.text, r.pair = line[begin:s.Off():s.Off()], members == 2 && pairMembers == 2
-}
-
-func (r *rawItem) scanMetadata(s *jsonedit.Scanner) {
-	s.Enter()
-	for name, ok := s.Next(); ok; name, ok = s.Next() {
-		switch string(name) {
-		case metaID:
-			r.id = s.Text()
-		case metaChangeVector:
-			r.changeVector = s.Text()
-		case metaProjection:
-			r.projection = string(s.Value()) == "true"
-		case "@deleted":
-			r.deleted = string(s.Value()) == "true"
-		default:
-			s.Value()
-		}
-	}
-}
-
-var errItemWithoutID = errors.New("an item has no @id")
-
-// parseDryRunResult parses one result of /subscriptions/try, which is either an item or the error
-// for a document.
-func (r *rawItem) parseDryRunResult(text []byte) error {
-	s := jsonedit.Scan(text)
-	if r.scan(&s, text); s.Err() != nil || r.id != "" {
-		return s.Err()
-	}
-	var failed struct{ ID, Exception string }
-	if err := json.Unmarshal(text, &failed); err != nil || failed.ID == "" {
-		return cmp.Or(err, errItemWithoutID)
-	}
-	r.id, r.exception = failed.ID, failed.Exception
-	return nil
-}
-
-// appendContent appends the item's JSON to dst, without its @metadata.
-func (r *rawItem) appendContent(dst []byte) []byte {
-	return append(append(dst, r.text[:r.metaBegin]...), r.text[r.metaEnd:]...)
-}
-
 // decodeItems decodes the items of a batch. Decoding is the slowest step of a worker, and the
 // server waits for it, so a large batch is decoded on all CPUs.
-func decodeItems[T any](s *Store, raw []rawItem) []*Item[T] {
+func decodeItems[T any](s *Store, raw []batchstream.Item) []*Item[T] {
 	items, pointers := make([]Item[T], len(raw)), make([]*Item[T], len(raw))
 	parts := max(1, min(runtime.GOMAXPROCS(0), len(raw)/decodeCountMin))
 	decodePart := func(part int) {
@@ -183,24 +100,24 @@ func decodeItems[T any](s *Store, raw []rawItem) []*Item[T] {
 }
 
 // decode fills i from r. It returns the scratch buffer for reuse with the next item.
-func (i *Item[T]) decode(s *Store, r *rawItem, scratch []byte) []byte {
-	*i = Item[T]{ID: r.id, ChangeVector: r.changeVector, Deleted: r.deleted, Try: max(r.try, 1), JSON: r.text}
-	if r.exception != "" {
-		i.Err = &ScriptError{&ServerError{Message: r.exception}}
+func (i *Item[T]) decode(s *Store, r *batchstream.Item, scratch []byte) []byte {
+	*i = Item[T]{ID: r.ID, ChangeVector: r.ChangeVector, Deleted: r.Deleted, Try: max(r.Try, 1), JSON: r.JSON}
+	if r.Exception != "" {
+		i.Err = &ScriptError{&ServerError{Message: r.Exception}}
 		return scratch
 	}
-	if r.deleted && !r.pair {
+	if r.Deleted && !r.IsRevisionPair {
 		return scratch
 	}
 	doc := new(T)
 	if text, ok := any(doc).(*json.RawMessage); ok {
-		*text = r.appendContent(make([]byte, 0, len(r.text)-(r.metaEnd-r.metaBegin)))
+		*text = r.AppendContent(make([]byte, 0, r.ContentBytes()))
 	} else {
-		scratch = r.appendContent(scratch)
-		i.Err = decodeItem(s.config.Conventions, scratch, doc, r.id)
+		scratch = r.AppendContent(scratch)
+		i.Err = decodeItem(s.config.Conventions, scratch, doc, r.ID)
 	}
 	if i.Err == nil {
-		i.Doc, i.trackable = doc, !r.projection && !r.pair
+		i.Doc, i.trackable = doc, !r.IsProjection && !r.IsRevisionPair
 	}
 	return scratch
 }

@@ -3,6 +3,7 @@ package client
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"net/url"
@@ -21,7 +22,7 @@ import (
 type KeyTransport struct {
 	do     sender
 	now    func() time.Time
-	tokens atomic.Pointer[tokenCache] // tokens for the current key
+	tokens atomic.Pointer[login.TokenCache] // tokens for the current key
 }
 
 type sender func(*http.Request) (*http.Response, error)
@@ -53,7 +54,7 @@ func (t *KeyTransport) UseKey(text string) error {
 	if !ok {
 		return &UsageError{"the API key is incomplete or has a typo", "copy the whole key, which begins with rk1-"}
 	}
-	t.tokens.Store(&tokenCache{key: key, do: t.do, now: func() time.Time { return t.now() }, byOrigin: map[string]*nodeToken{}})
+	t.tokens.Store(login.NewTokenCache(key, t.sendLogin, func() time.Time { return t.now() }))
 	return nil
 }
 
@@ -91,14 +92,38 @@ func (t *KeyTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 func (t *KeyTransport) token(ctx context.Context, u *url.URL, refused string) (string, error) {
 	for {
 		current := t.tokens.Load()
-		token, err := current.get(ctx, u.Scheme+"://"+u.Host, refused)
+		token, err := current.Get(ctx, u.Scheme+"://"+u.Host, refused)
 		if err == nil {
 			return token, nil
+		}
+		if e, ok := errors.AsType[*login.ProtocolError](err); ok {
+			err = &AnswerError{e.URL, e.Err}
 		}
 		if t.tokens.Load() == current { // otherwise the key was replaced, and perhaps revoked, during the login
 			return "", &loginError{err}
 		}
 	}
+}
+
+// sendLogin is the login.Sender of t.
+func (t *KeyTransport) sendLogin(ctx context.Context, method, address string, message []byte) (status int, body []byte, err error) {
+	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(message))
+	if err != nil {
+		return 0, nil, err
+	}
+	if message != nil {
+		req.Header.Set("Content-Type", "application/octet-stream")
+	}
+	resp, err := t.do(req)
+	if err != nil {
+		return 0, nil, err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	body, err = readAll(resp, errorBytesMax)
+	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusMisdirectedRequest {
+		err = serverError(resp.StatusCode, resp.Header, body, address, "")
+	}
+	return resp.StatusCode, body, err
 }
 
 // send sends req with a token. A request with a rejected token has not been executed, so send
@@ -122,7 +147,7 @@ func (t *KeyTransport) send(req *http.Request, do sender, canResend bool) (*http
 			return resp, err
 		}
 		if !canResend || attempt == tokenAttemptsMax {
-			t.tokens.Load().drop(req.URL.Scheme+"://"+req.URL.Host, token)
+			t.tokens.Load().Drop(req.URL.Scheme+"://"+req.URL.Host, token)
 			return resp, nil
 		}
 		refused = token

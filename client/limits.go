@@ -68,16 +68,13 @@ const (
 	// only leaves gaps in the IDs.
 	releaseRangesTimeout = 5 * time.Second
 
-	// Changes reconnects after reconnectDelayMin, doubling the delay up to reconnectDelayMax. The
-	// server sends a ping every five seconds, so a connection that has been silent for silenceMax
-	// is dead.
+	// Changes reconnects after reconnectDelayMin, doubling the delay up to reconnectDelayMax.
 	reconnectDelayMin = 50 * time.Millisecond
 	reconnectDelayMax = 5 * time.Second
-	silenceMax        = 20 * time.Second
 
-	// socketMessageBytesMax limits one WebSocket message. Servers batch changes only briefly, and
-	// disconnect a client that has 8 MiB pending.
-	socketMessageBytesMax = 64 << 20
+	// silenceMax is how long a node may be silent before the client gives up a stream, or a request
+	// that cannot fail over.
+	silenceMax = 20 * time.Second
 
 	// The state of an operation is polled after operationPollMin, and the interval then doubles up
 	// to operationPollMax.
@@ -88,17 +85,6 @@ const (
 	// the cost of a write over many documents.
 	insertBufferBytes = 64 << 10
 
-	// loginTimeout limits a login, and exceeds the delay with which the server rejects one. A token
-	// renewal delays its request by at most renewTimeout. If it fails, it is retried after
-	// renewPause; the old token is still valid for ten minutes.
-	loginTimeout = 15 * time.Second
-	renewTimeout = 2 * time.Second
-	renewPause   = 10 * time.Second
-
-	// loginAttemptsMax limits the requests of one login. The worst case is one request for the
-	// node's public key, one on a closed connection, one with an outdated public key, and one that
-	// succeeds.
-	loginAttemptsMax = 4
 	// tokenAttemptsMax limits how often a request is sent. The worst case is once with an expired
 	// token, once with a token whose key has just been replaced, and once with a valid token.
 	tokenAttemptsMax = 3
@@ -136,10 +122,6 @@ const (
 	// line of the stream, which gives the reason.
 	closeReasonTimeout = 200 * time.Millisecond
 
-	// A worker reads its stream into buffers that the items retain. The buffers grow from
-	// chunkBytesMin to chunkBytesMax, so an idle worker needs little memory.
-	chunkBytesMin = 4 << 10
-	chunkBytesMax = 256 << 10
 	// decodeCountMin is the smallest number of items for which a decoding goroutine is worthwhile.
 	decodeCountMin = 64
 	// failureBytesMax limits the error message that is sent for a failed item.

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/rookerydb/rookery/client/internal/wiretime"
 )
 
 // LockOptions configures a [Lock]. The zero value selects the defaults.
@@ -55,7 +57,7 @@ type lockValue struct {
 // lease returns the lease as a duration. It saturates, because an overflow would make a lock with a
 // very long lease look expired.
 func (v lockValue) lease() time.Duration {
-	return time.Duration(min(max(v.LeaseInMs, 0), spanMax.Milliseconds())) * time.Millisecond
+	return time.Duration(min(max(v.LeaseInMs, 0), wiretime.Max.Milliseconds())) * time.Millisecond
 }
 
 // A LockLostError reports that a lock is no longer held, because it was released, was taken over,
@@ -128,7 +130,7 @@ func (s *Store) newLock(name string, stored Value[lockValue], sent time.Time) (*
 	l := &Lock{store: s, name: name, value: stored.Value, fence: stored.Index, index: stored.Index, sem: make(chan struct{}, 1)}
 	l.ctx, l.cancel = context.WithCancelCause(context.Background())
 	l.extend(sent)
-	if !s.tasks.start(l.renewLoop) {
+	if !s.goroutines.Start(l.renewLoop) {
 		l.expiry.Stop()
 		return nil, ErrClosed
 	}

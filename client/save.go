@@ -10,9 +10,9 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/rookerydb/rookery/client/internal/jsonedit"
+	"github.com/rookerydb/rookery/client/internal/wiretime"
 )
 
 // A command is one entry of a batch, together with the state that is needed to apply its result to
@@ -132,7 +132,7 @@ func (s *Session) batchCall(commands []command, body []byte, last pendingSave) (
 func (o *SessionOptions) waitParams() url.Values {
 	query := url.Values{}
 	if o.WaitForIndexes > 0 {
-		query.Set("waitForIndexesTimeout", timeSpan(o.WaitForIndexes))
+		query.Set("waitForIndexesTimeout", wiretime.Format(o.WaitForIndexes))
 	}
 	switch {
 	case o.Replicas == 0:
@@ -143,14 +143,9 @@ func (o *SessionOptions) waitParams() url.Values {
 		query.Set("numberOfReplicasToWaitFor", strconv.Itoa(o.Replicas))
 	}
 	if o.ReplicasTimeout > 0 {
-		query.Set("waitForReplicasTimeout", timeSpan(o.ReplicasTimeout))
+		query.Set("waitForReplicasTimeout", wiretime.Format(o.ReplicasTimeout))
 	}
 	return query
-}
-
-// timeSpan formats d as a time span of the wire protocol: days.hh:mm:ss.fffffff.
-func timeSpan(d time.Duration) string {
-	return fmt.Sprintf("%d.%02d:%02d:%02d.%07d", d/(24*time.Hour), d/time.Hour%24, d/time.Minute%60, d/time.Second%60, d%time.Second/100)
 }
 
 // commands returns the commands of the next save. Deletions come first, so that new documents can

@@ -79,7 +79,7 @@ func (w *watchedStream) Write(p []byte) (int, error) {
 func (s *Store) watchSilence(n node, silenceMin time.Duration, cancel context.CancelCauseFunc) (stop func()) {
 	interval, alive, done := max(s.config.FailoverTimeout, silenceMin)/4, time.Now(), make(chan struct{})
 	timer := time.AfterFunc(interval, func() {
-		s.tasks.start(func(ctx context.Context) {
+		s.goroutines.Start(func(ctx context.Context) {
 			for {
 				if !s.isSilent(ctx, n) {
 					alive = time.Now()

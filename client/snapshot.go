@@ -79,7 +79,7 @@ func (s *Session) End() {
 	}
 	s.snapshot.ended = true
 	token, home := s.snapshot.token, s.pinnedNode
-	s.store.tasks.start(func(ctx context.Context) {
+	s.store.goroutines.Start(func(ctx context.Context) {
 		// If this fails, the snapshot expires on its own.
 		_, _ = s.store.do(ctx, &call{method: http.MethodDelete, path: "/snapshots", effect: idempotent, snapshot: token, node: home})
 	})

@@ -8,17 +8,18 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/client/internal/background"
 	"github.com/rookerydb/rookery/client/internal/httpcache"
 )
 
 // A Store is a client for one database of a cluster. It is safe for concurrent use by multiple
 // goroutines. A program should open one Store for each database and reuse it.
 type Store struct {
-	config Config
-	nodes  *nodeSelector
-	cache  *httpcache.Cache
-	tasks  *goroutineGroup
-	keys   *KeyTransport // nil if Config.Key is empty
+	config     Config
+	nodes      *nodeSelector
+	cache      *httpcache.Cache
+	goroutines *background.Group
+	keys       *KeyTransport // nil if Config.Key is empty
 
 	writers writerPool
 	probes  probeState
@@ -50,14 +51,14 @@ func Open(ctx context.Context, c Config) (*Store, error) {
 	}
 	s := &Store{
 		config: c, keys: keys, nodes: newNodeSelector(seedTopology(c)), cache: httpcache.New(c.CacheBytes),
-		tasks: newGoroutineGroup(), hilo: map[string]*hilo{},
+		goroutines: background.NewGroup(), hilo: map[string]*hilo{},
 	}
 	s.probes.lastResponse, s.probes.last = map[string]time.Time{}, map[string]*probeResult{}
 	if c.Database == "" {
 		return s, nil
 	}
 	if err := s.refreshTopology(ctx); err != nil && !is[*DatabaseMissingError](err) {
-		s.tasks.close()
+		s.goroutines.Close()
 		return nil, err
 	}
 	return s, nil
@@ -67,13 +68,13 @@ func Open(ctx context.Context, c Config) (*Store, error) {
 // requests from the store and its sessions fail with [ErrClosed]. Close may be called more than
 // once.
 func (s *Store) Close(ctx context.Context) error {
-	if s.tasks.isClosed() {
+	if s.goroutines.IsClosed() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, releaseRangesTimeout)
 	defer cancel()
 	err := s.releaseRanges(ctx)
-	if s.tasks.close() {
+	if s.goroutines.Close() {
 		s.config.HTTPClient.CloseIdleConnections()
 	}
 	if is[*DatabaseMissingError](err) || errors.Is(err, ErrClosed) {

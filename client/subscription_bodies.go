@@ -1,44 +1,10 @@
 package client
 
 import (
-	"encoding/json"
-	"fmt"
-	"regexp"
 	"time"
+
+	"github.com/rookerydb/rookery/client/internal/wiretime"
 )
-
-// span is a duration that is encoded in JSON as a time span, such as "1.02:03:04.5".
-type span time.Duration
-
-// spanMax is the longest duration that the server supports. Longer durations saturate.
-const spanMax = 36_500 * 24 * time.Hour
-
-var spanPattern = regexp.MustCompile(`^(?:(\d+)\.)?(\d+):(\d+):(\d+(?:\.\d+)?)$`)
-
-func (d span) MarshalJSON() ([]byte, error) {
-	if d < 0 { // sent as is, so that the server rejects it
-		return json.Marshal("-" + timeSpan(-time.Duration(d)))
-	}
-	return json.Marshal(timeSpan(time.Duration(d)))
-}
-
-func (d *span) UnmarshalJSON(text []byte) error {
-	var s string
-	if err := json.Unmarshal(text, &s); err != nil || s == "" {
-		return err
-	}
-	m := spanPattern.FindStringSubmatch(s)
-	if m == nil {
-		return fmt.Errorf("%q is not a time span", s)
-	}
-	days, err := time.ParseDuration("0" + m[1] + "h")
-	if err != nil {
-		return err
-	}
-	rest, err := time.ParseDuration(m[2] + "h" + m[3] + "m" + m[4] + "s")
-	*d = span(min(24*min(days, spanMax/24)+min(rest, spanMax), spanMax))
-	return err
-}
 
 // optionsBody holds the fields that subscription requests and responses share. Requests send every
 // field, because an update leaves omitted fields unchanged.
@@ -47,16 +13,16 @@ type optionsBody struct {
 	PinToMentorNode, Disabled, Deletes, Delayed  bool
 	OrderBy                                      string
 	Retries                                      int
-	VisibilityTimeout, RetryAfter, RetryAfterMax span
+	VisibilityTimeout, RetryAfter, RetryAfterMax wiretime.Span
 	// an empty webhookBody removes the webhook
 	Webhook *webhookBody `json:",omitempty"`
 }
 
 type webhookBody struct {
-	URL                            string `json:"Url,omitempty"`
-	SecretName, PreviousSecretName string `json:",omitempty"`
-	MaxDocs                        int    `json:",omitempty"`
-	Timeout                        span   `json:",omitempty"`
+	URL                            string        `json:"Url,omitempty"`
+	SecretName, PreviousSecretName string        `json:",omitempty"`
+	MaxDocs                        int           `json:",omitempty"`
+	Timeout                        wiretime.Span `json:",omitempty"`
 }
 
 type definitionBody struct {
@@ -69,13 +35,13 @@ type definitionBody struct {
 func (d *Subscription) body() definitionBody {
 	hook := &webhookBody{}
 	if w := d.Webhook; w != nil {
-		hook = &webhookBody{w.URL, w.SecretName, w.PreviousSecretName, w.MaxDocs, span(w.Timeout)}
+		hook = &webhookBody{w.URL, w.SecretName, w.PreviousSecretName, w.MaxDocs, wiretime.Span(w.Timeout)}
 	}
 	return definitionBody{Name: d.Name, ChangeVector: d.From, optionsBody: optionsBody{
 		Query: d.Query, MentorNode: d.MentorNode, PinToMentorNode: d.Pinned, Disabled: d.Disabled, Deletes: d.Deletes,
 		Delayed: d.Delayed, OrderBy: d.OrderBy,
-		Retries: d.Retries, VisibilityTimeout: span(d.VisibilityTimeout), RetryAfter: span(d.RetryAfter),
-		RetryAfterMax: span(d.RetryAfterMax), Webhook: hook,
+		Retries: d.Retries, VisibilityTimeout: wiretime.Span(d.VisibilityTimeout), RetryAfter: wiretime.Span(d.RetryAfter),
+		RetryAfterMax: wiretime.Span(d.RetryAfterMax), Webhook: hook,
 	}}
 }
 

@@ -8,6 +8,8 @@ import (
 	"net/url"
 	"strconv"
 	"time"
+
+	"github.com/rookerydb/rookery/client/internal/batchstream"
 )
 
 // SubscriptionStatus describes the current activity of a subscription. For its definition, see
@@ -106,9 +108,9 @@ func TrySubscription[T any](ctx context.Context, s *Store, d Subscription, limit
 	if err := s.Subscriptions().doJSON(ctx, c, &body); err != nil {
 		return Trial[T]{}, err
 	}
-	raw := make([]rawItem, len(body.Results))
+	raw := make([]batchstream.Item, len(body.Results))
 	for i, text := range body.Results {
-		if err := raw[i].parseDryRunResult(text); err != nil {
+		if err := raw[i].ParseDryRunResult(text); err != nil {
 			return Trial[T]{}, &AnswerError{c.path, err}
 		}
 	}

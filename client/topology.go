@@ -109,7 +109,7 @@ func (s *Store) refreshInBackground() {
 	if !s.refreshing.CompareAndSwap(false, true) {
 		return
 	}
-	started := s.tasks.start(func(ctx context.Context) {
+	started := s.goroutines.Start(func(ctx context.Context) {
 		defer s.refreshing.Store(false)
 		_ = s.refreshTopology(ctx)
 	})
@@ -121,7 +121,7 @@ func (s *Store) refreshInBackground() {
 // nodeFailed marks n as failed, and checks its health in the background until it recovers.
 func (s *Store) nodeFailed(n node) {
 	if s.nodes.markFailed(n.url) {
-		s.tasks.start(func(ctx context.Context) { s.watchHealth(ctx, n) })
+		s.goroutines.Start(func(ctx context.Context) { s.watchHealth(ctx, n) })
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"slices"
 	"time"
+
+	"github.com/rookerydb/rookery/client/internal/batchstream"
 )
 
 // A Strategy determines what happens when a worker connects to a subscription that already has
@@ -73,7 +75,7 @@ func Consume[T any](ctx context.Context, s *Store, name string, o WorkerOptions,
 	}
 	o.ID = cmp.Or(o.ID, requestID()[:12])
 	w := &worker{store: s, name: name, options: o, silentSince: map[string]time.Time{}}
-	w.handle = func(ctx context.Context, conn *connection, raw *rawBatch) ([]byte, error) {
+	w.handle = func(ctx context.Context, conn *connection, raw *batchstream.Batch) ([]byte, error) {
 		b := newBatch[T](conn, raw)
 		items := slices.Clone(b.Items) // the handler may reorder or filter its slice
 		if err := handle(ctx, b); err != nil {
@@ -87,7 +89,7 @@ func Consume[T any](ctx context.Context, s *Store, name string, o WorkerOptions,
 // cancelOnClose arranges for cancel to be called with ErrClosed if the store is closed before done
 // is. It returns false if the store is already closed.
 func (s *Store) cancelOnClose(done <-chan struct{}, cancel context.CancelCauseFunc) bool {
-	return s.tasks.start(func(stop context.Context) {
+	return s.goroutines.Start(func(stop context.Context) {
 		select {
 		case <-stop.Done():
 			cancel(ErrClosed)
@@ -101,7 +103,7 @@ type worker struct {
 	store   *Store
 	name    string
 	options WorkerOptions
-	handle  func(context.Context, *connection, *rawBatch) (acknowledgement []byte, err error)
+	handle  func(context.Context, *connection, *batchstream.Batch) (acknowledgement []byte, err error)
 
 	owner       string               // URL of the node to try first
 	lastNode    string               // URL of the previous connection's node, until that is tried again
@@ -181,7 +183,7 @@ func (w *worker) serve(ctx context.Context, c *connection) error {
 }
 
 // deliver passes a batch to the handler and acknowledges it.
-func (w *worker) deliver(ctx context.Context, c *connection, raw *rawBatch) error {
+func (w *worker) deliver(ctx context.Context, c *connection, raw *batchstream.Batch) error {
 	handling, stop := c.whileOpen(ctx, 0)
 	body, err := w.handle(handling, c, raw)
 	stop()
@@ -194,14 +196,14 @@ func (w *worker) deliver(ctx context.Context, c *connection, raw *rawBatch) erro
 	case err != nil:
 		return &handlerError{err}
 	}
-	switch err := c.acknowledge(ctx, raw.id, body); {
+	switch err := c.acknowledge(ctx, raw.ID, body); {
 	case is[*BatchExpiredError](err):
 		w.report(err)
 	case err != nil:
 		return err
 	default:
 		if w.confirmedAt = time.Now(); w.options.OnAcknowledge != nil {
-			w.options.OnAcknowledge(len(raw.items))
+			w.options.OnAcknowledge(len(raw.Items))
 		}
 	}
 	return nil

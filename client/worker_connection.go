@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
@@ -9,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/rookerydb/rookery/client/internal/batchstream"
 )
 
 var errNoHeartbeat = errors.New("the node has stopped sending heartbeats")
@@ -23,7 +26,7 @@ type connection struct {
 
 	// batches holds the newest batch. One slot is enough, because the server sends another batch
 	// only when the previous one has been acknowledged or has expired.
-	batches chan *rawBatch
+	batches chan *batchstream.Batch
 	ended   chan struct{} // closed when err is set
 	err     error
 
@@ -35,9 +38,9 @@ type connection struct {
 // start starts the goroutines that read body and watch for heartbeats. ctx is the context of the
 // stream's request.
 func (c *connection) start(ctx context.Context, body io.ReadCloser) {
-	c.batches, c.ended = make(chan *rawBatch, 1), make(chan struct{})
+	c.batches, c.ended = make(chan *batchstream.Batch, 1), make(chan struct{})
 	c.running.Go(func() {
-		c.err = c.read(&lineReader{in: body, reads: &c.reads})
+		c.err = c.read(batchstream.NewLineReader(body, &c.reads))
 		if ctx.Err() != nil {
 			c.err = context.Cause(ctx)
 		}
@@ -64,19 +67,22 @@ func (c *connection) hasEnded() bool {
 
 // read parses the stream and sends its batches to c.batches. It returns the reason why the stream
 // ended.
-func (c *connection) read(lines *lineReader) error {
-	parser := batchParser{url: c.url, node: c.node.tag}
+func (c *connection) read(lines *batchstream.LineReader) error {
+	var parser batchstream.Parser
 	for {
-		line, err := lines.next()
-		if errors.Is(err, errLineTooLong) {
+		line, err := lines.Next()
+		if errors.Is(err, batchstream.ErrLineTooLong) {
 			return &AnswerError{c.url, err}
 		}
 		if err != nil {
 			return unexpectedEOF(err)
 		}
-		batch, err := parser.parseLine(line)
+		batch, err := parser.ParseLine(line)
+		if errors.Is(err, batchstream.ErrClosed) {
+			return c.closeError(line)
+		}
 		if err != nil {
-			return err
+			return &AnswerError{c.url, err}
 		}
 		if batch != nil {
 			select {
@@ -176,4 +182,25 @@ func (c *connection) post(ctx context.Context, path string, query url.Values, bo
 		return context.Cause(ctx)
 	}
 	return err
+}
+
+// closeError returns the error that the last line of a stream describes.
+func (c *connection) closeError(line []byte) error {
+	var last struct {
+		Closed, Type, URL        string
+		CanReconnect, NoDocsLeft bool
+	}
+	if err := json.Unmarshal(line, &last); err != nil {
+		return &AnswerError{c.url, err}
+	}
+	e := &ServerError{Status: http.StatusOK, Type: last.Type, Message: last.Closed, URL: c.url, Node: c.node.tag}
+	switch typed := errorForClass(e, errorBody{}); {
+	case last.NoDocsLeft:
+		return errNoDocsLeft
+	case last.CanReconnect:
+		return &redirectError{e, last.URL}
+	case typed != nil:
+		return typed
+	}
+	return &SubscriptionClosedError{e}
 }

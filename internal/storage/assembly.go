@@ -8,6 +8,7 @@ import (
 	"math"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/storage/doublewrite"
 	"github.com/rookerydb/rookery/internal/storage/freespace"
 	"github.com/rookerydb/rookery/internal/storage/journal"
 )
@@ -68,7 +69,7 @@ func (a *Assembly) createFiles() error {
 
 func (a *Assembly) removeFiles() (err error) {
 	for _, name := range append([]string{dataName + newSuffix, headerNames[0], headerNames[1], journalDirName, holdsName},
-		imageNames[:]...) {
+		doublewrite.FileNames[:]...) {
 		err = errors.Join(err, a.opts.FS.RemoveAll(a.opts.path(name)))
 	}
 	return err

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/storage/doublewrite"
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
@@ -161,7 +162,7 @@ func (d *dataFile) batchBytesMax() int {
 	case d.imageSpaceLow:
 		return lowSpaceBatchBytesMax
 	case d.crypto != nil:
-		return imagesBytesMax
+		return doublewrite.BatchBytesMax
 	}
 	return runBytesMax
 }
@@ -200,13 +201,13 @@ func (d *dataFile) writeImages() error {
 		return err
 	}
 	d.imageSpaceLow = true
-	if !d.crypto.images.canRewind() {
+	if !d.crypto.images.CanRewind() {
 		return err
 	}
 	if err := d.sync(); err != nil {
-		return asPermanent(err)
+		return vfs.Permanent(err)
 	}
-	d.crypto.images.rewind()
+	d.crypto.images.Rewind()
 	return d.crypto.writeImages(d.sealed)
 }
 
@@ -231,7 +232,7 @@ func (d *dataFile) close() error {
 	d.view.release()
 	err := d.file.release()
 	if d.crypto != nil {
-		err = errors.Join(err, d.crypto.images.close())
+		err = errors.Join(err, d.crypto.images.Close())
 	}
 	return err
 }

@@ -52,20 +52,6 @@ func IsDiskFull(err error) bool {
 	return refused && !errors.Is(err, vfs.ErrExhausted)
 }
 
-// permanentError hides the wrapped error from errors.Is, so that it is not treated as transient. A
-// failed sync is permanent even if the cause was a full disk.
-type permanentError struct{ err error }
-
-// asPermanent returns err in a form that is not treated as transient.
-func asPermanent(err error) error {
-	if vfs.IsTransient(err) {
-		return permanentError{err}
-	}
-	return err
-}
-
-func (e permanentError) Error() string { return e.err.Error() }
-
 // ReaderTooOldError reports that a write was refused because the page versions retained for old
 // readers exceed Options.MaxUnflushedBytes. Writes succeed again once these readers close.
 type ReaderTooOldError struct {

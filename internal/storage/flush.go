@@ -65,7 +65,7 @@ func (e *Env) flushPaced(paced bool) error {
 	}
 	started, writtenBefore := e.opts.Now(), e.data.written
 	op := e.io.Begin(iometrics.Flush, dataName, snap.tableBytes)
-	e.data.imageSpaceLow = e.data.imageSpaceLow && !e.data.crypto.images.hasSpace()
+	e.data.imageSpaceLow = e.data.imageSpaceLow && !e.data.crypto.images.HasSpace()
 	spaceWasLow := e.data.imageSpaceLow
 	var pace *pacer
 	if paced {

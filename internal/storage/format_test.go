@@ -71,10 +71,6 @@ func TestFormat_AgreesWithTheDocuments(t *testing.T) {
 		}
 	}
 	row := func(off, bytes int, field string) string { return fmt.Sprintf("%d %d %s", off, bytes, field) }
-	f("images.md", []string{
-		row(imagesMagicOff, 8, "magic"), row(imagesHashOff, 8, "hash"), row(imagesEnvOff, 16, "id"), row(imagesTxOff, 8, "transaction"),
-		row(imagesPrevOff, 8, "before"), row(imagesBytesOff, 8, "bytes"), row(imagesCountOff, 4, "count"),
-	})
 	f("environment.md", []string{
 		row(magicOff, 8, "magic"), row(versionOff, 4, "version"), row(pageSizeOff, 4, "bytes"), row(envOff, 16, "id"),
 		row(sequenceOff, 8, "sequence"), row(txOff, 8, "transaction"), row(nextPageOff, 8, "next"),

@@ -109,7 +109,7 @@ func (h *headerFiles) write(m commitState) error {
 		return nil
 	}
 	if err := h.files[i].Sync(); err != nil {
-		return fmt.Errorf("sync %s: %w", headerNames[i], asPermanent(err))
+		return fmt.Errorf("sync %s: %w", headerNames[i], vfs.Permanent(err))
 	}
 	h.last[i], h.valid[i], h.newest = next, true, i
 	return nil

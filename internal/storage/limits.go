@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/storage/doublewrite"
 	"github.com/rookerydb/rookery/internal/storage/journal"
 )
 
@@ -37,13 +38,9 @@ const (
 	// framesKeptMax is the largest capacity, in entries, that a frameCache keeps for the next
 	// transaction.
 	framesKeptMax = 1 << 12
-	// imagesBytesMax limits the encrypted pages in one batch of images. It balances the sync that
-	// each batch costs against the batch's memory.
-	imagesBytesMax = 8 << 20
-	// imageFileBytesMin is the preallocated size of an image file. It lets a flush proceed on a
-	// full disk, in batches of lowSpaceBatchBytesMax.
-	imageFileBytesMin     = 256 << 10
-	lowSpaceBatchBytesMax = imageFileBytesMin / 2
+	// lowSpaceBatchBytesMax limits a batch of encrypted pages on a full disk, so that their images fit
+	// into the preallocated file.
+	lowSpaceBatchBytesMax = doublewrite.FileBytesMin / 2
 	// txPageBytesMax is the default of Options.TxPageBytesMax.
 	txPageBytesMax = 256 << 20 >> (2 * (64 - strconv.IntSize) / 32)
 	// pulseBytes is the default of Options.PulseBytes.

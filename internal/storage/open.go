@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
+	"github.com/rookerydb/rookery/internal/storage/doublewrite"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
@@ -147,7 +148,12 @@ func (e *Env) loadKeys(h header) error {
 
 // openCrypto sets up the nonces and image files for encrypted pages.
 func (e *Env) openCrypto() error {
-	images, err := openImages(&e.opts, e.id)
+	images, err := doublewrite.Open(doublewrite.Options{
+		FS: e.opts.FS, Dir: e.opts.Dir, EnvID: e.id, ReadOnly: e.opts.ReadOnly,
+		NewerFormat: func(found, readable uint32) error {
+			return &NewerFormatError{Dir: e.opts.Dir, Part: "file of images", Found: found, Readable: readable}
+		},
+	})
 	if err != nil {
 		return err
 	}

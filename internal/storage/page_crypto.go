@@ -3,6 +3,7 @@ package storage
 import (
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
+	"github.com/rookerydb/rookery/internal/storage/doublewrite"
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
@@ -11,13 +12,13 @@ import (
 type pageCrypto struct {
 	keyCache *keyCache
 	nonces   *crypt.Nonces
-	images   *imageStore
+	images   *doublewrite.Store
 
 	// State of the current flush.
 	keys       *crypt.Keys
 	nonce      [crypt.NonceBytes]byte
-	flushed    TxID    // the last transaction written by the previous flush
-	needImages []image // batched pages for which the log may contain only differences
+	flushed    TxID                // the last transaction written by the previous flush
+	needImages []doublewrite.Image // batched pages for which the log may contain only differences
 }
 
 // begin acquires the keys for flushing up to transaction upTo. After it succeeds, the caller must
@@ -28,7 +29,7 @@ func (c *pageCrypto) begin(flushed, synced, upTo TxID) (err error) {
 	}
 	c.keys = c.keyCache.acquire()
 	c.flushed = flushed
-	c.images.begin(synced, upTo)
+	c.images.Begin(uint64(synced), uint64(upTo))
 	return nil
 }
 
@@ -45,7 +46,7 @@ func (c *pageCrypto) end() {
 func (c *pageCrypto) seal(sealed []byte, at int, b *buffer) {
 	c.keys.SealPage(sealed[at:], c.nonce)
 	if b.createdTx <= c.flushed {
-		c.needImages = append(c.needImages, image{no: b.no, pages: b.pages(), at: int64(at)})
+		c.needImages = append(c.needImages, doublewrite.Image{No: b.no, Pages: b.pages(), Off: int64(at)})
 	}
 }
 
@@ -54,7 +55,7 @@ func (c *pageCrypto) writeImages(sealed []byte) error {
 	if len(c.needImages) == 0 || mutation.Is(mutation.SkipImages) {
 		return nil
 	}
-	return c.images.write(c.needImages, sealed)
+	return c.images.Write(c.needImages, sealed)
 }
 
 // resetBatch discards the list of batched pages.
@@ -70,7 +71,7 @@ func (c *pageCrypto) open(p []byte, no page.No) error {
 		return nil
 	}
 	clear(p)
-	found, err := c.images.read(p, no)
+	found, err := c.images.Read(p, no)
 	if err != nil || !found {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage/btree"
+	"github.com/rookerydb/rookery/internal/storage/doublewrite"
 	"github.com/rookerydb/rookery/internal/storage/freespace"
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
@@ -180,7 +181,7 @@ func (r *Report) addFiles(opts *Options) error {
 		return err
 	}
 	r.Journals = statFiles(opts.FS, opts.journalDir(), names)
-	r.Images = statFiles(opts.FS, opts.Dir, imageNames[:])
+	r.Images = statFiles(opts.FS, opts.Dir, doublewrite.FileNames[:])
 	return nil
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/storage/doublewrite"
 )
 
 // A compaction builds a complete and durable second environment in the directory compact, and then
@@ -175,7 +176,7 @@ func moveJournals(opts *Options) error {
 // removeImages removes the old environment's image files. The new one has none until its next
 // flush.
 func removeImages(opts *Options) error {
-	for _, name := range imageNames {
+	for _, name := range doublewrite.FileNames {
 		if found, err := fileExists(opts.FS, opts.path(name)); err != nil || !found {
 			if err != nil {
 				return err
@@ -275,7 +276,7 @@ func (o *Options) compactPath(name string) string { return path.Join(o.Dir, comp
 // envBytes returns the total size of the environment's files.
 func envBytes(opts *Options) (int64, error) {
 	names := []string{opts.path(dataName), opts.path(headerNames[0]), opts.path(headerNames[1])}
-	for _, name := range imageNames {
+	for _, name := range doublewrite.FileNames {
 		if found, err := fileExists(opts.FS, opts.path(name)); err != nil {
 			return 0, err
 		} else if found {

@@ -58,7 +58,7 @@ func (e *Env) initWritable() (err error) {
 		if e.log, err = e.createLog(); err != nil {
 			e.log = nil
 			if write, ok := errors.AsType[*journal.WriteError](err); ok {
-				return asPermanent(write)
+				return vfs.Permanent(write)
 			}
 			return err
 		}
@@ -73,7 +73,7 @@ func (e *Env) initWritable() (err error) {
 		return err
 	}
 	if e.data.crypto != nil {
-		e.data.crypto.images.finishRecovery()
+		e.data.crypto.images.FinishRecovery()
 	}
 	e.writable.Store(true)
 	return nil

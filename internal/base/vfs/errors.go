@@ -21,6 +21,15 @@ var ErrExhausted = fault.Errorf(fault.Unavailable, "the system is short of resou
 // operation is worth retrying.
 func IsTransient(err error) bool { return errors.Is(err, ErrNoSpace) || errors.Is(err, ErrExhausted) }
 
+// Permanent returns err in a form for which IsTransient is false. A failed sync is permanent even
+// if the cause was a full disk.
+func Permanent(err error) error {
+	if IsTransient(err) {
+		return errors.New(err.Error())
+	}
+	return err
+}
+
 // A LockedError reports that a lock file is already held, by this process or another.
 type LockedError struct {
 	Name string // as passed to Lock

@@ -1,7 +1,6 @@
-package client
+package login
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,22 +8,52 @@ import (
 	"net/url"
 	"sync"
 	"time"
-
-	"github.com/rookerydb/rookery/client/internal/login"
 )
 
-// A tokenCache holds the tokens for one API key. It logs in to each node separately, because a node
+const (
+	// loginTimeout limits a login, and exceeds the delay with which the server rejects one. A token
+	// renewal delays its request by at most renewTimeout. If it fails, it is retried after
+	// renewPause; the old token is still valid for ten minutes.
+	loginTimeout = 15 * time.Second
+	renewTimeout = 2 * time.Second
+	renewPause   = 10 * time.Second
+
+	// loginAttemptsMax limits the requests of one login. The worst case is one request for the
+	// node's public key, one on a closed connection, one with an outdated public key, and one that
+	// succeeds.
+	loginAttemptsMax = 4
+)
+
+// A TokenCache holds the tokens for one API key. It logs in to each node separately, because a node
 // must prove its identity before it receives a request, and so that a silent node does not delay
 // requests to the others.
-type tokenCache struct {
-	key *login.Key
-	do  sender
-	now func() time.Time
+type TokenCache struct {
+	key  *Key
+	send Sender
+	now  func() time.Time
 
 	mu       sync.Mutex // guards byOrigin and its values
 	byOrigin map[string]*nodeToken
 }
 
+// A Sender sends one request of the login protocol. It returns an error unless the status is 200,
+// or 421 with the node's new public key in the body. The status is 0 if no response arrived.
+type Sender func(ctx context.Context, method, address string, message []byte) (status int, body []byte, err error)
+
+// NewTokenCache returns an empty cache that logs in with key. It is safe for concurrent use.
+func NewTokenCache(key *Key, send Sender, now func() time.Time) *TokenCache {
+	return &TokenCache{key: key, send: send, now: now, byOrigin: map[string]*nodeToken{}}
+}
+
+// A ProtocolError reports a response that does not follow the login protocol.
+type ProtocolError struct {
+	URL string
+	Err error
+}
+
+func (e *ProtocolError) Error() string { return e.URL + ": " + e.Err.Error() }
+
+// A nodeToken is the token that one node has issued.
 type nodeToken struct {
 	text             string
 	renewAt, expires time.Time
@@ -38,30 +67,30 @@ type pendingLogin struct {
 	err  error // also nil if the caller that started the login gave up; a waiter then retries
 }
 
-// get returns a token for origin, replacing the token refused if it is not empty. Only one caller
+// Get returns a token for origin, replacing the token refused if it is not empty. Only one caller
 // at a time logs in. The others keep using the old token while it is valid, and otherwise wait.
-func (t *tokenCache) get(ctx context.Context, origin, refused string) (string, error) {
-	t.drop(origin, refused)
+func (c *TokenCache) Get(ctx context.Context, origin, refused string) (string, error) {
+	c.Drop(origin, refused)
 	for {
-		t.mu.Lock()
-		n := t.byOrigin[origin]
+		c.mu.Lock()
+		n := c.byOrigin[origin]
 		if n == nil {
 			n = &nodeToken{}
-			t.byOrigin[origin] = n
+			c.byOrigin[origin] = n
 		}
-		old, now := *n, t.now()
+		old, now := *n, c.now()
 		valid := now.Before(old.expires)
 		usable := valid && (now.Before(old.renewAt) || old.login != nil)
 		if !usable && old.login == nil {
 			n.login = &pendingLogin{done: make(chan struct{})}
 		}
-		t.mu.Unlock()
+		c.mu.Unlock()
 
 		switch {
 		case usable:
 			return old.text, nil
 		case old.login == nil:
-			return t.renew(ctx, origin, n, old.serverKey, valid)
+			return c.renew(ctx, origin, n, old.serverKey, valid)
 		}
 		select {
 		case <-old.login.done:
@@ -74,42 +103,42 @@ func (t *tokenCache) get(ctx context.Context, origin, refused string) (string, e
 	}
 }
 
-// drop invalidates a token that a node has rejected.
-func (t *tokenCache) drop(origin, refused string) {
+// Drop invalidates a token that a node has rejected.
+func (c *TokenCache) Drop(origin, refused string) {
 	if refused == "" {
 		return
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if n := t.byOrigin[origin]; n != nil && n.text == refused {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if n := c.byOrigin[origin]; n != nil && n.text == refused {
 		n.expires = time.Time{}
 	}
 }
 
 // renew logs in and completes n.login. If the login fails while the old token is still valid, renew
 // returns the old token.
-func (t *tokenCache) renew(ctx context.Context, origin string, n *nodeToken, serverKey []byte, hasOld bool) (string, error) {
+func (c *TokenCache) renew(ctx context.Context, origin string, n *nodeToken, serverKey []byte, hasOld bool) (string, error) {
 	timeout := loginTimeout
 	if hasOld {
 		timeout = renewTimeout
 	}
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	next, err := t.logIn(limited, origin, serverKey)
+	next, err := c.logIn(limited, origin, serverKey)
 
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	f := n.login
-	defer close(f.done)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	pending := n.login
+	defer close(pending.done)
 	switch n.login = nil; {
 	case err == nil:
 		*n = next
-	case t.now().Before(n.expires):
-		n.renewAt = t.now().Add(renewPause)
+	case c.now().Before(n.expires):
+		n.renewAt = c.now().Add(renewPause)
 	case ctx.Err() != nil:
 		return "", err
 	default:
-		f.err = err
+		pending.err = err
 		return "", err
 	}
 	return n.text, nil
@@ -117,20 +146,20 @@ func (t *tokenCache) renew(ctx context.Context, origin string, n *nodeToken, ser
 
 // logIn runs the login protocol with the node at origin. That takes one round trip if serverKey is
 // still the node's public key, and two otherwise.
-func (t *tokenCache) logIn(ctx context.Context, origin string, serverKey []byte) (nodeToken, error) {
+func (c *TokenCache) logIn(ctx context.Context, origin string, serverKey []byte) (nodeToken, error) {
 	const keyPath, loginPath = "/.well-known/rookery-login", "/login?origin="
 	retried := false
 	for range loginAttemptsMax {
-		method, address, start := http.MethodGet, origin+keyPath, t.now()
-		attempt := &login.Attempt{}
+		method, address, start := http.MethodGet, origin+keyPath, c.now()
+		attempt := &Attempt{}
 		if serverKey != nil {
 			var err error
-			if attempt, err = t.key.Begin(serverKey, origin); err != nil {
-				return nodeToken{}, &AnswerError{address, err}
+			if attempt, err = c.key.Begin(serverKey, origin); err != nil {
+				return nodeToken{}, &ProtocolError{address, err}
 			}
 			method, address = http.MethodPost, origin+loginPath+url.QueryEscape(origin)
 		}
-		status, body, err := t.send(ctx, method, address, attempt.Request)
+		status, body, err := c.send(ctx, method, address, attempt.Request)
 		if err != nil && status == 0 && !retried && ctx.Err() == nil {
 			// A reused connection may have been closed. Start over once: net/http does not retry a
 			// POST, and the server would reject a replay of the same message.
@@ -143,7 +172,7 @@ func (t *tokenCache) logIn(ctx context.Context, origin string, serverKey []byte)
 		if method == http.MethodPost && status == http.StatusOK {
 			text, lifetime, err := attempt.Finish(body)
 			if err != nil {
-				return nodeToken{}, &AnswerError{origin, err}
+				return nodeToken{}, &ProtocolError{origin, err}
 			}
 			return nodeToken{
 				text: text, renewAt: start.Add(lifetime * 2 / 3), expires: start.Add(lifetime - lifetime/30), serverKey: serverKey,
@@ -151,33 +180,11 @@ func (t *tokenCache) logIn(ctx context.Context, origin string, serverKey []byte)
 		}
 		var keyResponse struct{ PublicKey []byte }
 		if json.Unmarshal(body, &keyResponse) != nil || len(keyResponse.PublicKey) == 0 {
-			return nodeToken{}, &AnswerError{address, errors.New("it has no public key for logins")}
+			return nodeToken{}, &ProtocolError{address, errors.New("it has no public key for logins")}
 		}
 		serverKey = keyResponse.PublicKey
 	}
-	return nodeToken{}, &AnswerError{
+	return nodeToken{}, &ProtocolError{
 		origin, errors.New("the server's public key keeps changing: give each node its own address, without a load balancer"),
 	}
-}
-
-// send sends one request of the login protocol. It returns an error unless the status is 200, or
-// 421 with the node's new public key in the body.
-func (t *tokenCache) send(ctx context.Context, method, address string, message []byte) (status int, body []byte, err error) {
-	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(message))
-	if err != nil {
-		return 0, nil, err
-	}
-	if message != nil {
-		req.Header.Set("Content-Type", "application/octet-stream")
-	}
-	resp, err := t.do(req)
-	if err != nil {
-		return 0, nil, err
-	}
-	defer func() { _ = resp.Body.Close() }()
-	body, err = readAll(resp, errorBytesMax)
-	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusMisdirectedRequest {
-		err = serverError(resp.StatusCode, resp.Header, body, address, "")
-	}
-	return resp.StatusCode, body, err
 }

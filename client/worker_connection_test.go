@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"sync/atomic"
 	"testing"
+
+	"github.com/rookerydb/rookery/client/internal/batchstream"
 )
 
 // No stream makes a worker panic, and a valid item is still valid JSON after its metadata is
@@ -13,16 +15,16 @@ func FuzzBatchParser(f *testing.F) {
 	f.Add([]byte("{\"Batch\":\"1\",\"Size\":2}\n{\"Item\":{\"a\":1,\"@metadata\":{\"@id\":\"x\"}},\"Try\":1}\n\n{\"Item\":{\"@metadata\":{\"@id\":\"y\"},\"b\":[]}}\n{\"EndOfBatch\":\"1\"}\n"))
 	f.Add([]byte("{\"Batch\":\"1\",\"Size\":-1}\n{\"Item\": { \"@metadata\" : {\"@id\":\"y\"} , \"b\":2 } }\n{\"Includes\":{}}\n{\"EndOfBatch\":\"1\"}\n{\"Closed\":\"x\"}\n"))
 	f.Fuzz(func(t *testing.T, stream []byte) {
-		c := &connection{batches: make(chan *rawBatch, 1)}
-		if err := c.read(&lineReader{in: bytes.NewReader(stream), reads: &atomic.Int64{}}); err == nil {
+		c := &connection{batches: make(chan *batchstream.Batch, 1)}
+		if err := c.read(batchstream.NewLineReader(bytes.NewReader(stream), &atomic.Int64{})); err == nil {
 			t.Fatal("read returned a nil error")
 		}
 		if len(c.batches) == 0 {
 			return
 		}
-		for _, item := range (<-c.batches).items {
-			if content := item.appendContent(nil); json.Valid(item.text) && !json.Valid(content) {
-				t.Errorf("%s became %s", item.text, content)
+		for _, item := range (<-c.batches).Items {
+			if content := item.AppendContent(nil); json.Valid(item.JSON) && !json.Valid(content) {
+				t.Errorf("%s became %s", item.JSON, content)
 			}
 		}
 	})

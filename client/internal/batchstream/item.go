@@ -1,0 +1,97 @@
+package batchstream
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+
+	"github.com/rookerydb/rookery/client/internal/jsonedit"
+)
+
+// An Item is an item that has been scanned but not yet decoded.
+type Item struct {
+	JSON             []byte // the item as the server sent it; points into its line
+	ID, ChangeVector string
+	Exception        string // the error of the subscription's query for this document, if any
+	Try              int    // the number of the delivery attempt; 0 if the server sent none
+	Deleted          bool
+	IsProjection     bool
+	IsRevisionPair   bool // the only properties are Previous and Current
+
+	metaBegin, metaEnd int // range of the @metadata property in JSON, including one adjacent comma
+}
+
+// scan reads the next object from s, which is scanning line.
+func (i *Item) scan(s *jsonedit.Scanner, line []byte) {
+	s.Enter()
+	if s.Err() != nil {
+		return
+	}
+	begin, members, pairMembers := s.Off()-1, 0, 0
+	for {
+		before := s.Off()
+		name, ok := s.Next()
+		if !ok {
+			break
+		}
+		switch string(name) {
+		case "@metadata":
+			i.scanMetadata(s)
+			i.metaBegin, i.metaEnd = before-begin, s.Off()-begin
+			// the first property has its comma after it
+			if rest := bytes.TrimLeft(line[s.Off():], " \t\r\n"); before == begin+1 && len(rest) > 0 && rest[0] == ',' {
+				i.metaEnd = len(line) - len(rest) + 1 - begin
+			}
+			continue
+		case "Previous", "Current":
+			pairMembers++
+		}
+		members++
+		s.Value()
+	}
+	i.JSON, i.IsRevisionPair = line[begin:s.Off():s.Off()], members == 2 && pairMembers == 2
+}
+
+func (i *Item) scanMetadata(s *jsonedit.Scanner) {
+	s.Enter()
+	for name, ok := s.Next(); ok; name, ok = s.Next() {
+		switch string(name) {
+		case "@id":
+			i.ID = s.Text()
+		case "@change-vector":
+			i.ChangeVector = s.Text()
+		case "@projection":
+			i.IsProjection = string(s.Value()) == "true"
+		case "@deleted":
+			i.Deleted = string(s.Value()) == "true"
+		default:
+			s.Value()
+		}
+	}
+}
+
+var errItemWithoutID = errors.New("an item has no @id")
+
+// ParseDryRunResult parses one result of /subscriptions/try, which is either an item or the error
+// for a document.
+func (i *Item) ParseDryRunResult(text []byte) error {
+	s := jsonedit.Scan(text)
+	if i.scan(&s, text); s.Err() != nil || i.ID != "" {
+		return s.Err()
+	}
+	var failed struct{ ID, Exception string }
+	if err := json.Unmarshal(text, &failed); err != nil || failed.ID == "" {
+		return cmp.Or(err, errItemWithoutID)
+	}
+	i.ID, i.Exception = failed.ID, failed.Exception
+	return nil
+}
+
+// AppendContent appends the item's JSON to dst, without its @metadata.
+func (i *Item) AppendContent(dst []byte) []byte {
+	return append(append(dst, i.JSON[:i.metaBegin]...), i.JSON[i.metaEnd:]...)
+}
+
+// ContentBytes returns the number of bytes that AppendContent appends.
+func (i *Item) ContentBytes() int { return len(i.JSON) - (i.metaEnd - i.metaBegin) }

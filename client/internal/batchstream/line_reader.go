@@ -1,0 +1,64 @@
+package batchstream
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"sync/atomic"
+)
+
+const (
+	// LineBytesMax limits one line, and so one document with its includes.
+	LineBytesMax = 512 << 20
+	// A stream is read into buffers that the items retain. The buffers grow from
+	// chunkBytesMin to chunkBytesMax, so an idle worker needs little memory.
+	chunkBytesMin = 4 << 10
+	chunkBytesMax = 256 << 10
+)
+
+// ErrLineTooLong reports that a line exceeds LineBytesMax.
+var ErrLineTooLong = fmt.Errorf("a line has more than %d bytes", LineBytesMax)
+
+// A LineReader splits a stream into lines. It never overwrites a line that it has returned, so
+// items can refer to their lines without copying them.
+type LineReader struct {
+	in    io.Reader
+	reads *atomic.Int64
+
+	rest     []byte // data read but not yet returned; new data is read into the spare capacity
+	searched int    // length of the prefix of rest known to have no newline
+	size     int    // size of the last buffer, unless a long line needed more
+	err      error
+}
+
+// NewLineReader returns a reader of the lines of in. It increments reads whenever data arrives.
+func NewLineReader(in io.Reader, reads *atomic.Int64) *LineReader {
+	return &LineReader{in: in, reads: reads}
+}
+
+// Next returns the next complete line, without its newline.
+func (r *LineReader) Next() ([]byte, error) {
+	for {
+		if i := bytes.IndexByte(r.rest[r.searched:], '\n'); i >= 0 {
+			end := r.searched + i
+			line := r.rest[:end:end]
+			r.rest, r.searched = r.rest[end+1:], 0
+			return line, nil
+		}
+		r.searched = len(r.rest)
+		switch {
+		case r.err != nil:
+			return nil, r.err
+		case len(r.rest) >= LineBytesMax:
+			return nil, ErrLineTooLong
+		case len(r.rest) == cap(r.rest):
+			r.size = min(max(2*r.size, chunkBytesMin), chunkBytesMax)
+			r.rest = append(make([]byte, 0, max(r.size, 2*len(r.rest))), r.rest...)
+		}
+		var n int
+		if n, r.err = r.in.Read(r.rest[len(r.rest):cap(r.rest)]); n > 0 {
+			r.rest = r.rest[:len(r.rest)+n]
+			r.reads.Add(1)
+		}
+	}
+}

@@ -1,0 +1,54 @@
+// Package requestbody builds HTTP request bodies that are streamed from the caller's readers, and
+// so may be larger than memory. [Form] joins several readers, and [Borrow] ends the transport's
+// access to a reader when the request is over.
+package requestbody
+
+import (
+	"errors"
+	"io"
+	"sync"
+)
+
+// A BorrowedReader lends the caller's reader to the HTTP transport for one attempt. The transport
+// may keep reading the request body after the response has arrived; Release prevents that.
+type BorrowedReader struct {
+	abort func()
+	mu    sync.Mutex // guards in, and is held during reads
+	in    io.Reader  // nil after Release
+	err   error      // error from reading in, other than io.EOF
+}
+
+// Borrow lends in to the transport. abort unblocks a pending read of in, and may be nil if reads
+// return on their own.
+func Borrow(in io.Reader, abort func()) *BorrowedReader { return &BorrowedReader{in: in, abort: abort} }
+
+var errReaderReleased = errors.New("the request is over")
+
+// Read reads from the borrowed reader, or fails after Release.
+func (b *BorrowedReader) Read(p []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.in == nil {
+		return 0, errReaderReleased
+	}
+	n, err := b.in.Read(p)
+	if err != nil && err != io.EOF { // a wrapped io.EOF counts as a failure
+		b.err = err
+	}
+	return n, err
+}
+
+// Close does nothing. The underlying reader belongs to the caller and stays open.
+func (b *BorrowedReader) Close() error { return nil }
+
+// Release waits for any read in progress, and makes later reads fail. It returns the error of the
+// caller's reader, if any.
+func (b *BorrowedReader) Release() error {
+	if b.abort != nil {
+		b.abort()
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.in = nil
+	return b.err
+}

@@ -1,0 +1,370 @@
+package doublewrite
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/storage/page"
+	"github.com/zeebo/xxh3"
+)
+
+// FileNames are the names of the two image files in an environment's directory.
+var FileNames = [2]string{"images.one", "images.two"}
+
+// imagesMagic starts a batch of images. It is "rookimg1" as a little-endian integer.
+const imagesMagic uint64 = 0x31676d696b6f6f72
+
+// imagesVersion is the last character of imagesMagic. Future formats increment it.
+const imagesVersion = imagesMagic >> 56
+
+// A batch consists of a header, one entry per image, and, from the next page boundary on, the
+// images in the same order. These are the field offsets in the header. All integers are
+// little-endian.
+const (
+	magicOff = 0  // u64
+	hashOff  = 8  // u64, XXH3-64 of the rest of the header, the entries and the images
+	envOff   = 16 // 16 bytes, environment ID
+	txOff    = 32 // u64, the transaction whose state the flush writes
+	// u64, hash of the previous batch in the file, or 0; exposes stale batches in a reused file
+	prevOff     = 40
+	bytesOff    = 48 // u64, total size of the images
+	countOff    = 56 // u32, number of images
+	headerBytes = 64
+	entryBytes  = 12 // u64 page number, u32 page count
+)
+
+// An Image locates the copy of one page or overflow run in a buffer or in a file.
+type Image struct {
+	No    page.No
+	Pages int   // length of the run; 1 for a single page
+	Off   int64 // offset of the copy in bytes
+
+	file int // during recovery: the index of the file that has the copy
+}
+
+// Options configures a Store. All fields except ReadOnly are required.
+type Options struct {
+	FS       vfs.FS
+	Dir      string   // the environment's directory
+	EnvID    [16]byte // batches of other environments are ignored
+	ReadOnly bool
+	// NewerFormat returns the error for a batch whose format version is found, when this build
+	// reads versions up to readable.
+	NewerFormat func(found, readable uint32) error
+}
+
+// Store manages the two image files. Batches are appended to the current file, which is
+// rewound once all its pages are durable in the data file. While they are not, a flush switches to
+// the other file if that one is free.
+type Store struct {
+	opts    Options
+	tx      uint64 // the transaction being flushed
+	current int
+	files   [2]imageFile
+	batch   []byte
+	found   map[page.No]Image // during recovery: the newest image of each page
+}
+
+// imageFile is the state of one image file.
+type imageFile struct {
+	file vfs.File // nil if the file does not exist yet
+	off  int64    // offset of the next batch
+	prev uint64   // hash of the previous batch
+	upTo uint64   // the file is free once the data file is synced up to this transaction
+}
+
+// Open opens the existing image files and indexes their images for recovery.
+func Open(opts Options) (*Store, error) {
+	s := &Store{opts: opts, found: map[page.No]Image{}}
+	mode := vfs.Write
+	if opts.ReadOnly {
+		mode = 0
+	}
+	for i, name := range FileNames {
+		file, err := opts.FS.Open(path.Join(opts.Dir, name), mode)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return nil, errors.Join(fmt.Errorf("open %s: %w", name, err), s.Close())
+		}
+		s.files[i].file = file
+	}
+	if err := s.scan(); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+// keepForRecovery is an imageFile.upTo that prevents images from being overwritten before recovery
+// is complete.
+const keepForRecovery = ^uint64(0)
+
+// FinishRecovery frees both files. It is called once the recovered state is durable in the data
+// file.
+func (s *Store) FinishRecovery() {
+	s.found = nil
+	for i := range s.files {
+		s.files[i].reset()
+		s.files[i].upTo = 0
+	}
+}
+
+// reset rewinds the file, so that the next batch is written at its start.
+func (f *imageFile) reset() { f.off, f.prev = 0, 0 }
+
+// Begin chooses the file for a flush up to transaction upTo. The data file is durable up to
+// transaction synced.
+func (s *Store) Begin(synced, upTo uint64) {
+	other := 1 - s.current
+	switch {
+	case s.files[s.current].upTo <= synced:
+		s.files[s.current].reset()
+	case s.files[other].upTo <= synced:
+		s.current = other
+		s.files[other].reset()
+	}
+	s.tx = upTo
+	s.files[s.current].upTo = max(s.files[s.current].upTo, upTo)
+}
+
+// CanRewind reports whether the current file holds only images written since recovery. These are
+// obsolete once the data file is synced, so the file can be rewound if the disk is too full to
+// extend it.
+func (s *Store) CanRewind() bool {
+	f := &s.files[s.current]
+	return f.off > 0 && f.upTo != keepForRecovery
+}
+
+// Rewind discards the images in the current file. The caller must have synced the data file.
+func (s *Store) Rewind() { s.files[s.current].reset() }
+
+// HasSpace reports whether the current file can be extended to the size of the largest batch. It
+// allocates that space.
+func (s *Store) HasSpace() bool {
+	f := s.files[s.current].file
+	return f != nil && f.Allocate(0, BatchBytesMax+page.SizeBytes) == nil
+}
+
+// Write durably appends a batch. entries locates the images in sealed.
+func (s *Store) Write(entries []Image, sealed []byte) error {
+	f := &s.files[s.current]
+	if err := s.create(f); err != nil {
+		return err
+	}
+	s.batch = s.appendBatch(s.batch[:0], f.prev, entries, sealed)
+	if err := f.file.Allocate(f.off, int64(len(s.batch))); err != nil {
+		return fmt.Errorf("extend %s: %w", FileNames[s.current], err)
+	}
+	if _, err := f.file.WriteAt(s.batch, f.off); err != nil {
+		return fmt.Errorf("write %s: %w", FileNames[s.current], err)
+	}
+	if err := f.file.Sync(); err != nil {
+		return fmt.Errorf("sync %s: %w", FileNames[s.current], vfs.Permanent(err))
+	}
+	f.off += int64(len(s.batch))
+	f.prev = binary.LittleEndian.Uint64(s.batch[hashOff:])
+	if cap(s.batch) > 2*BatchBytesMax {
+		s.batch = nil
+	}
+	return nil
+}
+
+// create creates the image files if f does not exist. It creates both, because the disk may be full
+// by the time that the second one is needed.
+func (s *Store) create(f *imageFile) error {
+	if f.file != nil {
+		return nil
+	}
+	for i, name := range FileNames {
+		if s.files[i].file != nil {
+			continue
+		}
+		file, err := s.opts.FS.Open(path.Join(s.opts.Dir, name), vfs.Write|vfs.Create)
+		if err != nil {
+			return fmt.Errorf("create %s: %w", name, err)
+		}
+		s.files[i].file = file
+		if err := file.Allocate(0, FileBytesMin); err != nil {
+			return fmt.Errorf("extend %s: %w", name, err)
+		}
+		if err := file.Sync(); err != nil {
+			return fmt.Errorf("sync %s: %w", name, vfs.Permanent(err))
+		}
+	}
+	if err := s.opts.FS.SyncDir(s.opts.Dir); err != nil {
+		return fmt.Errorf("sync directory: %w", vfs.Permanent(err))
+	}
+	return nil
+}
+
+// appendBatch appends an encoded batch, whose size is a whole number of pages, to dst.
+func (s *Store) appendBatch(dst []byte, prev uint64, entries []Image, sealed []byte) []byte {
+	head := dataOff(len(entries))
+	base := len(dst)
+	dst = append(dst, make([]byte, head)...)
+	b := dst[base:]
+	binary.LittleEndian.PutUint64(b[magicOff:], imagesMagic)
+	copy(b[envOff:], s.opts.EnvID[:])
+	binary.LittleEndian.PutUint64(b[txOff:], s.tx)
+	binary.LittleEndian.PutUint64(b[prevOff:], prev)
+	binary.LittleEndian.PutUint32(b[countOff:], uint32(len(entries)))
+	for i, image := range entries {
+		entry := b[headerBytes+i*entryBytes:]
+		binary.LittleEndian.PutUint64(entry, uint64(image.No))
+		binary.LittleEndian.PutUint32(entry[8:], uint32(image.Pages))
+	}
+	for _, image := range entries {
+		dst = append(dst, sealed[image.Off:image.Off+int64(image.Pages)*page.SizeBytes]...)
+	}
+	b = dst[base:] // append may have reallocated dst
+	binary.LittleEndian.PutUint64(b[bytesOff:], uint64(len(b)-head))
+	binary.LittleEndian.PutUint64(b[hashOff:], xxh3.Hash(b[envOff:]))
+	return dst
+}
+
+// dataOff returns the offset of the first image in a batch of count images.
+func dataOff(count int) int {
+	return (headerBytes + count*entryBytes + page.SizeBytes - 1) / page.SizeBytes * page.SizeBytes
+}
+
+// scan indexes the images in both files. Images in later batches supersede earlier ones.
+func (s *Store) scan() error {
+	newest := map[page.No]uint64{}
+	for i := range s.files {
+		if s.files[i].file == nil {
+			continue
+		}
+		if err := s.scanFile(i, newest); err != nil {
+			return fmt.Errorf("read %s: %w", FileNames[i], err)
+		}
+	}
+	return nil
+}
+
+// scanFile indexes the images in file i that are not older than the ones already indexed, and
+// positions the file after its last valid batch.
+func (s *Store) scanFile(i int, newest map[page.No]uint64) error {
+	f := &s.files[i]
+	size, err := f.file.Size()
+	if err != nil {
+		return err
+	}
+	for {
+		b, err := s.readBatch(f.file, f.off, size)
+		if err != nil {
+			return err
+		}
+		if b.bytes == 0 || b.prev != f.prev {
+			return nil // the batch is torn, incomplete, or left from an earlier use of the file
+		}
+		for _, image := range b.images {
+			if newest[image.No] <= b.tx {
+				newest[image.No] = b.tx
+				s.found[image.No] = Image{No: image.No, Pages: image.Pages, Off: f.off + image.Off, file: i}
+			}
+		}
+		if s.tx <= b.tx {
+			s.tx, s.current = b.tx, i
+		}
+		f.off += b.bytes
+		f.prev, f.upTo = b.hash, keepForRecovery
+	}
+}
+
+// decodedBatch is a decoded batch. bytes is zero if there is no valid batch.
+type decodedBatch struct {
+	tx         uint64
+	hash, prev uint64
+	bytes      int64
+	images     []Image // Image.Off is relative to the start of the batch
+}
+
+// readBatch reads the batch at off. If there is no valid batch, it returns the zero decodedBatch and
+// no error. A batch in a newer format causes the error of Options.NewerFormat.
+func (s *Store) readBatch(f vfs.File, off, size int64) (decodedBatch, error) {
+	var head [headerBytes]byte
+	if size-off < page.SizeBytes {
+		return decodedBatch{}, nil
+	}
+	if _, err := f.ReadAt(head[:], off); err != nil {
+		return decodedBatch{}, err
+	}
+	magic := binary.LittleEndian.Uint64(head[:])
+	newerVersion := magic>>56 > imagesVersion && magic>>56 <= '9' && (magic^imagesMagic)<<8 == 0
+	if magic != imagesMagic && !newerVersion || !newerVersion && [16]byte(head[envOff:envOff+16]) != s.opts.EnvID {
+		return decodedBatch{}, nil
+	}
+	batch, err := s.readBatchBody(f, head[:], off, size)
+	if !newerVersion || err != nil {
+		return batch, err
+	}
+	if batch.bytes > 0 { // the batch is valid in the current format, so only its magic is corrupt
+		return decodedBatch{}, nil
+	}
+	return decodedBatch{}, s.opts.NewerFormat(uint32(magic>>56-'0'), uint32(imagesVersion-'0'))
+}
+
+// readBatchBody reads and decodes the whole batch whose header is head.
+func (s *Store) readBatchBody(f vfs.File, head []byte, off, size int64) (decodedBatch, error) {
+	count := binary.LittleEndian.Uint32(head[countOff:])
+	bytes := binary.LittleEndian.Uint64(head[bytesOff:])
+	if uint64(count)*page.SizeBytes > bytes || bytes > uint64(size-off) || int64(dataOff(int(count))) > size-off-int64(bytes) {
+		return decodedBatch{}, nil
+	}
+	whole := make([]byte, dataOff(int(count))+int(bytes))
+	if _, err := f.ReadAt(whole, off); err != nil {
+		return decodedBatch{}, err
+	}
+	return decodeBatch(whole, int(count)), nil
+}
+
+// decodeBatch decodes a batch of count images. It returns the zero decodedBatch if the hash or the
+// lengths do not match.
+func decodeBatch(b []byte, count int) decodedBatch {
+	if xxh3.Hash(b[envOff:]) != binary.LittleEndian.Uint64(b[hashOff:]) {
+		return decodedBatch{}
+	}
+	batch := decodedBatch{
+		tx: binary.LittleEndian.Uint64(b[txOff:]), bytes: int64(len(b)),
+		hash: binary.LittleEndian.Uint64(b[hashOff:]), prev: binary.LittleEndian.Uint64(b[prevOff:]),
+	}
+	at := int64(dataOff(count))
+	for i := range count {
+		entry := b[headerBytes+i*entryBytes:]
+		pages := binary.LittleEndian.Uint32(entry[8:])
+		batch.images = append(batch.images, Image{No: page.No(binary.LittleEndian.Uint64(entry)), Pages: int(pages), Off: at})
+		at += int64(pages) * page.SizeBytes
+	}
+	if at != int64(len(b)) {
+		return decodedBatch{}
+	}
+	return batch
+}
+
+// Read fills p with the image that recovery found of page no.
+func (s *Store) Read(p []byte, no page.No) (found bool, err error) {
+	image, found := s.found[no]
+	if !found || image.Pages*page.SizeBytes != len(p) {
+		return false, nil
+	}
+	if _, err := s.files[image.file].file.ReadAt(p, image.Off); err != nil {
+		return false, fmt.Errorf("read %s: %w", FileNames[image.file], err)
+	}
+	return true, nil
+}
+
+// Close closes the files.
+func (s *Store) Close() error {
+	var err error
+	for _, f := range s.files {
+		if f.file != nil {
+			err = errors.Join(err, f.file.Close())
+		}
+	}
+	return err
+}
