@@ -34,8 +34,8 @@ type Options struct {
 	Logger *slog.Logger
 }
 
-// url is the address of the node for requests sent through HTTPClient. Names under .invalid never
-// resolve on a real network (RFC 6761, section 6.4).
+// inMemoryURL is the address of the node for requests sent through HTTPClient. Names under .invalid
+// never resolve on a real network (RFC 6761, section 6.4).
 const url = "http://rookery.invalid"
 
 // A Node is a running embedded server. It is safe for concurrent use by multiple goroutines.

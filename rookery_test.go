@@ -64,7 +64,7 @@ func TestOpen_PersistsDataInDir(t *testing.T) {
 	got, ok, err := client.Load[tea](t.Context(), store.Session(), "teas/1")
 	must(t, err)
 	if !ok || got.Name != "Assam" {
-		t.Errorf("loaded %v, %v", got, ok)
+		t.Errorf("Load(teas/1) after a restart = %v, %v, want Assam, true", got, ok)
 	}
 	must(t, node.Close())
 }
@@ -72,7 +72,7 @@ func TestOpen_PersistsDataInDir(t *testing.T) {
 func TestOpen_RefusesUnknownSettings(t *testing.T) {
 	_, err := rookery.Open(rookery.Options{Settings: map[string]string{"DataDri": "1"}})
 	if want := `unknown setting "DataDri" (settings of the program): did you mean DataDir?`; err == nil || err.Error() != want {
-		t.Errorf("got %v, want %s", err, want)
+		t.Errorf("Open() error = %v, want %s", err, want)
 	}
 }
 
@@ -91,7 +91,7 @@ func TestOpen_AcceptsMasterKey(t *testing.T) {
 	defer func() { must(t, resp.Body.Close()) }()
 	if resp.StatusCode != http.StatusCreated {
 		body, _ := io.ReadAll(resp.Body)
-		t.Errorf("got %d %s", resp.StatusCode, body)
+		t.Errorf("creating an encrypted database returned %d %s, want 201", resp.StatusCode, body)
 	}
 }
 
@@ -106,7 +106,7 @@ func TestNode_ServesConcurrentRequests(t *testing.T) {
 			save(t, store, id, large)
 			got, ok, err := client.Load[tea](t.Context(), store.Session(), id)
 			if err != nil || !ok || got.Name != large {
-				t.Errorf("%s: %v, %v", id, ok, err)
+				t.Errorf("Load(%s): found = %v, error = %v, want the saved document", id, ok, err)
 			}
 		})
 	}
@@ -132,7 +132,7 @@ func TestNode_SupportsWebSocket(t *testing.T) {
 	_, change, err := conn.Read(t.Context())
 	must(t, err)
 	if !strings.Contains(string(confirmed), `"Confirm"`) || !strings.Contains(string(change), `"teas/1"`) {
-		t.Errorf("received %s, then %s", confirmed, change)
+		t.Errorf("received %s, then %s, want a confirmation, then a change of teas/1", confirmed, change)
 	}
 }
 
@@ -146,7 +146,7 @@ func TestNode_RefusesAfterClose(t *testing.T) {
 	must(t, resp.Body.Close())
 	must(t, node.Close())
 	if resp, err := node.HTTPClient().Get("http://any.invalid/build/version"); err == nil {
-		t.Error("a closed node answered", resp.Body.Close())
+		t.Error("request to a closed node succeeded, want an error", resp.Body.Close())
 	}
 }
 

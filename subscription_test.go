@@ -34,7 +34,7 @@ func TestOpen_RunsWorkers(t *testing.T) {
 			select {
 			case delivered := <-got:
 				if delivered != id {
-					t.Errorf("got %s, want %s", delivered, id)
+					t.Errorf("delivered document = %s, want %s", delivered, id)
 				}
 			case err := <-ended:
 				t.Fatal(err)
@@ -42,7 +42,7 @@ func TestOpen_RunsWorkers(t *testing.T) {
 		}
 		must(t, node.Close())
 		if err := <-ended; !errors.Is(err, client.ErrClosed) {
-			t.Errorf("got %v, want ErrClosed", err)
+			t.Errorf("Consume() after Close = %v, want ErrClosed", err)
 		}
 	}
 }

@@ -66,10 +66,10 @@ func (s *Store) sendClusterCommand(ctx context.Context, c *call) error {
 	return nil
 }
 
-// requestID returns a unique ID made of 128 random bits.
+// newRequestID returns a unique ID made of 128 random bits.
 func requestID() string {
 	var id [16]byte
-	_, _ = rand.Read(id[:]) // documented never to fail
+	_, _ = rand.Read(id[:]) // rand.Read never fails
 	return hex.EncodeToString(id[:])
 }
 
@@ -119,7 +119,7 @@ func (s *Store) Stats(ctx context.Context) (Stats, error) {
 	return stats, err
 }
 
-// getJSON sends a GET request to the database and decodes the response into into.
+// getJSON sends a GET request to the database and decodes the response into dst.
 func (s *Store) getJSON(ctx context.Context, path string, into any) error {
 	a, err := s.get(ctx, path)
 	if err != nil {

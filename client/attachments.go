@@ -35,11 +35,11 @@ type attachmentCommand struct {
 	DestinationName string `json:",omitempty"`
 }
 
-// Put queues a command that stores the content of in as the named attachment, replacing any
-// attachment of that name. The content may have any length, and contentType may be empty.
+// Put queues a command that stores content as the named attachment, replacing any attachment of
+// that name. The content may have any length, and contentType may be empty.
 //
-// [Session.SaveChanges] reads in but does not close it. A failed save can be retried only if in
-// implements [io.Seeker], as files do.
+// [Session.SaveChanges] reads content but does not close it. A failed save can be retried only if
+// content implements [io.Seeker], as files do.
 func (a Attachments) Put(name string, in io.Reader, contentType string) error {
 	c := &attachmentCommand{Type: "AttachmentPUT", ID: a.id, Name: name, ContentType: contentType}
 	return a.session.deferCommand(&deferredCommand{id: a.id, body: c, content: newContent(in), writesDocument: true})

@@ -2,8 +2,8 @@ package client
 
 import "github.com/rookerydb/rookery/client/internal/wiretime"
 
-// An S3Target is a backup destination in Amazon S3 or an S3-compatible service: a folder in a
-// bucket.
+// An S3Target is a backup destination: a folder in a bucket of Amazon S3 or an S3-compatible
+// service.
 type S3Target struct {
 	Bucket       string `json:"BucketName"`
 	Folder       string `json:"RemoteFolderName"`

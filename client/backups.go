@@ -17,7 +17,8 @@ type Backup struct {
 	Azure  *AzureTarget
 	SFTP   *SFTPTarget
 
-	// Logical selects an export file, which any server version can read, instead of a snapshot.
+	// Logical selects a logical backup (a dump, which any server version can read) instead of a
+	// snapshot.
 	Logical bool
 	// Key is the 32-byte key that encrypts the backup files. If Key is nil and the database is
 	// encrypted, the key of the database is used.
@@ -35,7 +36,7 @@ type BackupSchedule struct {
 	ID                int64 // ID of the schedule to replace; 0 creates a new one
 	Name              string
 	Full, Incremental string // cron expressions for the two kinds of backup
-	TimeZone          string // for Full and Incremental, such as "Europe/Berlin"; empty means UTC
+	TimeZone          string // time zone of Full and Incremental, such as "Europe/Berlin"; empty means UTC
 	// Continuous ships the journal between snapshots, so that the database can be restored to any
 	// transaction.
 	Continuous bool
@@ -126,7 +127,8 @@ func (b Backups) Status(ctx context.Context) (BackupStatus, error) {
 
 // Restore describes a backup to restore and the new database to create from it.
 type Restore struct {
-	// From must name exactly one target. Its Key is the key that decrypts the backup.
+	// From is the location of the backup, and must specify exactly one target. From.Key is the key
+	// that decrypts the backup.
 	From           Backup
 	SourceDatabase string // name of the backed-up database, if the target holds several
 
@@ -135,7 +137,7 @@ type Restore struct {
 	Time        time.Time
 	Transaction uint64
 	Timeline    string // timeline of the restore point, if the target holds several
-	OrEarlier   bool   // if the point is not in the backups, use the nearest earlier one
+	OrEarlier   bool   // use the nearest earlier restore point if the requested one is unavailable
 
 	Database          string // name of the new database, which must not exist
 	ReplicationFactor int    // number of nodes that hold the new database; 0 means 1

@@ -30,7 +30,7 @@ func TestBackups_ScheduleAndRestore(t *testing.T) {
 	wait(store.Backups().Drill(ctx, id))
 	status, err := store.Backups().Status(ctx)
 	if must(t, err); status.LastProven.IsZero() || len(status.Schedules) != 1 || status.Schedules[0].ID != id || status.Schedules[0].LastIncremental.IsZero() {
-		t.Errorf("the status is %+v", status)
+		t.Errorf("Status = %+v, want a successful drill and one schedule with an incremental backup", status)
 	}
 	must(t, store.Backups().Delete(ctx, id))
 	if _, err := store.Backups().Run(ctx, id, true); err == nil {
@@ -38,16 +38,16 @@ func TestBackups_ScheduleAndRestore(t *testing.T) {
 	}
 
 	if _, err := store.Restore(ctx, client.Restore{From: client.Backup{Folder: target.Folder}, Database: "copy"}); err == nil || !strings.Contains(err.Error(), "key") {
-		t.Errorf("without the key: %v", err)
+		t.Errorf("Restore without the key = %v, want an error that mentions the key", err)
 	}
 	if _, err := store.Restore(ctx, client.Restore{Database: "copy"}); !errors.As(err, new(*client.UsageError)) {
-		t.Errorf("without a target: %v", err)
+		t.Errorf("Restore without a target = %v, want a *UsageError", err)
 	}
 	wait(store.Restore(ctx, client.Restore{From: target, Database: "copy"}))
 	restored := rookerytest.Open(t, node, client.Config{Database: "copy"})
 	must(t, restored.Backups().ResumeTasks(ctx))
 	stats, err := restored.Stats(ctx)
 	if must(t, err); stats.CountOfDocuments != 2 {
-		t.Errorf("the copy has %d documents", stats.CountOfDocuments)
+		t.Errorf("restored database has %d documents, want 2", stats.CountOfDocuments)
 	}
 }

@@ -14,8 +14,8 @@ import (
 
 // A Batch is a group of documents that [Consume] passes to its handler.
 //
-// The methods of a Batch are safe for concurrent use, and different items may be failed from
-// different goroutines.
+// The methods of a Batch are safe for concurrent use. Different goroutines may also call
+// [Item.Fail] on different items.
 type Batch[T any] struct {
 	Items []*Item[T] // at least one item, oldest first
 	Node  string     // tag of the node that sent the batch
@@ -63,7 +63,8 @@ func lazyByDocument[V any](conn *connection, text []byte) func() (map[string]V, 
 }
 
 // Session opens a session on the node that sent the batch. The session tracks the Doc of each item,
-// except for projections and revisions, and loads items and included documents without a request.
+// except for projections and revisions. Loading an item or an included document through the session
+// does not make a request.
 //
 // Items are tracked at the version that was delivered. If the handler modifies or deletes a
 // document that has changed on the server since then, [Session.SaveChanges] returns a
@@ -134,13 +135,14 @@ func (s *Session) useSharedInclude(id string) {
 	if _, known := s.included[key]; known {
 		return
 	}
-	// otherwise a load goes to the server, which reports the problem
+	// Skip an invalid or conflicted include. Loading it then goes to the server, which reports the
+	// problem.
 	if d, err := parseOrNull(text); err == nil && (d == nil || d.metadata["@conflict"] == nil) {
 		s.cacheDocument(id, d)
 	}
 }
 
-// Counters returns the counters of the given document that the subscription's query includes. The
+// Counters returns the counters that the subscription's query includes for the given document. The
 // keys of the map are the counter names in lower case.
 func (b *Batch[T]) Counters(id string) (map[string]int64, error) {
 	all, err := b.counters()
@@ -153,8 +155,8 @@ func (b *Batch[T]) Counters(id string) (map[string]int64, error) {
 	return values, err
 }
 
-// TimeSeries returns the entries of the named time series of the given document that the
-// subscription's query includes.
+// TimeSeries returns the entries of the named time series that the subscription's query includes
+// for the given document.
 func (b *Batch[T]) TimeSeries(id, name string) ([]Entry, error) {
 	all, err := b.series()
 	var entries []Entry
@@ -171,9 +173,8 @@ func (b *Batch[T]) TimeSeries(id, name string) ([]Entry, error) {
 	return entries, err
 }
 
-// Extend postpones the visibility timeout of the batch (see [Subscription.VisibilityTimeout]) so
-// that it expires after the given duration, measured from now. If the timeout has already expired,
-// Extend returns a [*BatchExpiredError].
+// Extend resets the visibility timeout of the batch (see [Subscription.VisibilityTimeout]) to
+// expire d from now. If the timeout has already expired, Extend returns a [*BatchExpiredError].
 func (b *Batch[T]) Extend(ctx context.Context, by time.Duration) error {
 	if by <= 0 {
 		return &UsageError{"Extend by " + by.String(), "pass a positive duration"}
@@ -181,8 +182,8 @@ func (b *Batch[T]) Extend(ctx context.Context, by time.Duration) error {
 	return b.conn.post(ctx, "/subscriptions/extend", url.Values{"batch": {b.raw.ID}, "by": {wiretime.Format(by)}}, nil)
 }
 
-// acknowledgement returns the request body that lists the failed items, or nil if no item has
-// failed.
+// ackBody returns the body of the request that acknowledges a batch. The body lists the failed
+// items, and is nil if no item has failed.
 func acknowledgement[T any](items []*Item[T]) []byte {
 	var failed []*failure
 	for _, item := range items {

@@ -46,7 +46,7 @@ func TestBuilder_IsImmutable(t *testing.T) {
 	first := extend("x")
 	before := first.String()
 	if extend("y"); first.String() != before {
-		t.Errorf("%s\nbecame\n%s", before, first)
+		t.Errorf("extending the base changed a derived query from\n%s\nto\n%s", before, first)
 	}
 }
 
@@ -137,7 +137,7 @@ func TestBuilder_WorksWithQueryStreamAndCount(t *testing.T) {
 	_, err := client.All(rql.Query[object](ctx, s, q.Include("Maker")))
 	must(t, err)
 	if load[company](t, s, "makers/1"); s.Requests() != 1 {
-		t.Errorf("%d requests: the document was not included", s.Requests())
+		t.Errorf("Requests() = %d, want 1 because the maker was included", s.Requests())
 	}
 	streamed, err := client.All(rql.Stream[object](ctx, s, q))
 	must(t, err)
@@ -172,7 +172,7 @@ func TestBuilder_EscapesNamesAndValues(t *testing.T) {
 	got, err := client.All(rql.Query[object](t.Context(), s, rql.From(collection).Where(conditions...).Select(columns...), nonStale))
 	must(t, err)
 	if len(got) != 1 || slices.ContainsFunc(names, func(name string) bool { return (*got[0])[name] != name }) {
-		t.Errorf("got %d results: %v", len(got), got)
+		t.Errorf("got %d results: %v, want one in which each property holds its own name", len(got), got)
 	}
 }
 
@@ -186,7 +186,7 @@ func TestBuilder_FindsNamesWithDots(t *testing.T) {
 	got, err := client.All(rql.Query[object](t.Context(), s, q, nonStale))
 	must(t, err)
 	if len(got) != 1 || (*got[0])["V"] != "b" {
-		t.Errorf("%s: got %v", q, got)
+		t.Errorf("%s: got %v, want one result with V = b", q, got)
 	}
 	for _, bad := range []rql.Expression{rql.Field("id()"), rql.Property("id()"), rql.Property()} {
 		_, _, err := q.Where(bad.Equal(1)).Build()

@@ -132,8 +132,8 @@ func (b *BulkInsert) Store(ctx context.Context, doc any, id string) error {
 	return b.write(append(out, '}'))
 }
 
-// documentText encodes doc as JSON and adds @metadata with the collection. If doc already has a
-// @metadata property, that is kept unchanged.
+// encodeDocument encodes doc as JSON and adds @metadata with the collection. An existing @metadata
+// property is kept unchanged.
 func documentText(doc any, collection string) ([]byte, error) {
 	text, err := jsonedit.Marshal(doc)
 	if err != nil || collection == "" {
@@ -178,7 +178,7 @@ func (b *BulkInsert) AppendEntries(id, name string, entries ...Entry) error {
 }
 
 // PutAttachment adds an attachment to a document that already exists or was written earlier in this
-// bulk insert. a.Size must be set: exactly that many bytes are read from in.
+// bulk insert. It reads exactly details.Size bytes from r, so that field must be set.
 func (b *BulkInsert) PutAttachment(id string, a AttachmentDetails, in io.Reader) error {
 	err := b.writeJSON(struct {
 		ID                      string `json:"Id"`

@@ -90,12 +90,12 @@ func TestBulkInsert_AbortsOnCancelOrStoreClose(t *testing.T) {
 		b := begin(ctx)
 		cancel()
 		if err := b.Close(); !errors.Is(err, context.Canceled) {
-			t.Errorf("error %v after the context ended", err)
+			t.Errorf("Close after cancellation = %v, want context.Canceled", err)
 		}
 		b = begin(t.Context())
 		must(t, store.Close(t.Context()))
 		if err := b.Close(); !errors.Is(err, client.ErrClosed) {
-			t.Errorf("error %v after the store was closed", err)
+			t.Errorf("Close after Store.Close = %v, want ErrClosed", err)
 		}
 	}
 }

@@ -41,17 +41,17 @@ func TestCache_RevalidatesAndIsNeverStale(t *testing.T) {
 			}
 			rows, err := client.All(client.Query[user](t.Context(), store.Session(), "from Users where id() = 'users/1'"))
 			if err != nil || len(rows) != 1 || rows[0].Name != name {
-				t.Errorf("queried %v, %v", rows, err)
+				t.Errorf("Query = %v, %v, want one user with the current name", rows, err)
 			}
 		}
 		check("Ada")
 		check("Ada") // two 304 responses
 		if u := load[user](t, store.Session(), "users/1"); u.Name != "Ada" {
-			t.Error(u) // one more
+			t.Error(u) // this load gets the third 304 response
 		}
 		put(t, store, map[string]any{"users/1": &user{Name: "Ada Lovelace"}})
 		check("Ada Lovelace")
-		check("Ada Lovelace") // two more
+		check("Ada Lovelace") // two more 304 responses
 		if w.notModified != want {
 			t.Errorf("cache of %d: %d responses with status 304, want %d", bytes, w.notModified, want)
 		}

@@ -35,8 +35,8 @@ type call struct {
 	ifNoneMatch string      // change vector from the caller; must not be combined with cacheable
 	snapshot    string      // token of the snapshot to read; empty for the latest state
 	route       route       // selects the node to try first
-	after       string      // the node must have all writes up to this position
-	write       *writeID    // makes a nonIdempotent call retryable; nil if it is not
+	after       string      // replication position that the node must have reached
+	write       *writeID    // makes a nonIdempotent call retryable; may be nil
 	probe       bool        // the call is a liveness probe, and must not wait for anything
 	noRedirect  bool        // do not follow redirects, even if Config.HTTPClient does
 	node        string      // URL of the only node that can serve the call; empty for any node

@@ -131,8 +131,8 @@ func (e *entity) change() (DocumentChange, error) {
 	return c, nil
 }
 
-// appendFields appends the differences between two JSON texts to fields, adding prefix to their
-// paths.
+// appendFieldChanges appends the differences between two JSON texts to fields, adding prefix to
+// their paths.
 func appendFields(fields []FieldChange, prefix string, before, after []byte) ([]FieldChange, error) {
 	differences, err := jsonedit.Differences(before, after)
 	if err != nil {

@@ -37,6 +37,7 @@ func TimeSeriesOf(id string) Watch {
 	return watchOne("watch-all-timeseries", "watch-all-document-timeseries", id)
 }
 
+// newWatch returns a Watch that sends filteredCommand with param, or allCommand if param is empty.
 func watchOne(all, one, param string) Watch {
 	if param == "" {
 		return Watch{all, ""}
@@ -60,8 +61,8 @@ type ChangeType string
 
 // The types of [Change].
 //
-// Watching is not a write. It is the first change reported, and is reported again after each
-// reconnection. All writes from then on are reported, but earlier ones may have been missed. A
+// Watching does not describe a write. It is the first change reported, and is reported again after
+// each reconnection. All writes from then on are reported, but earlier ones may have been missed. A
 // program that caches data should therefore reload it whenever it receives Watching.
 const (
 	Watching         ChangeType = "Watching"
@@ -81,13 +82,13 @@ const (
 //		...
 //	}
 //
-// The iteration continues until the caller breaks out of the loop or an error is yielded. That
-// happens when ctx is done, when the store is closed, when no node can be reached at the start, or
-// when the database is deleted.
+// The iteration continues until the caller breaks out of the loop or the iterator yields an error.
+// It yields an error when ctx is done, when the store is closed, when no node can be reached at the
+// start, or when the database is deleted.
 //
-// Lost connections are reestablished automatically. The server also disconnects a consumer that
-// falls too far behind. In both cases, a change of type [Watching] signals that notifications may
-// have been missed.
+// Lost connections are reestablished automatically, including when the server disconnects a
+// consumer that has fallen too far behind. After each reconnection, a change of type [Watching]
+// signals that notifications may have been missed.
 func (s *Store) Changes(ctx context.Context, watches ...Watch) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		if len(watches) == 0 {
@@ -138,8 +139,8 @@ func isTransient(err error) bool {
 	return !is[*DatabaseMissingError](err) && !is[*AuthorizationError](err) && !is[*UnsupportedError](err) && !is[*AnswerError](err)
 }
 
-// listen opens one connection and passes changes to emit until it ends. watched reports whether the
-// server confirmed all watches.
+// listen opens one connection and passes changes to emit until the connection ends. watched reports
+// whether the server confirmed all watches.
 func (s *Store) listen(ctx context.Context, watches []Watch, emit func(Change) bool) (watched bool, err error) {
 	conn, url, err := s.dialSocket(ctx, "/changes")
 	if err != nil {

@@ -86,7 +86,7 @@ func TestChanges(t *testing.T) {
 				continue
 			}
 			if got.Type != typ || got.Value != want || got.Name != "likes" || got.ID != "users/1" {
-				t.Errorf("got %+v", got)
+				t.Errorf("change = %+v, want it to describe the preceding write", got)
 			}
 			break
 		}
@@ -98,7 +98,7 @@ func TestChanges(t *testing.T) {
 		got, err, _ = next()
 		must(t, err)
 		if got.Type == client.TimeSeriesPut && (!got.From.Equal(at) || !got.To.Equal(at) || got.ID != "c/2" || got.Name != "HR") {
-			t.Errorf("got %+v", got)
+			t.Errorf("change = %+v, want it to describe the preceding write", got)
 		}
 	}
 }
@@ -118,15 +118,15 @@ func TestChanges_End(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	if err := run(ctx, cancel); !errors.Is(err, context.Canceled) {
-		t.Errorf("error %v after the context ended", err)
+		t.Errorf("Changes after cancellation: error = %v, want context.Canceled", err)
 	}
 	wantAs[*client.DatabaseMissingError](t, run(t.Context(), func() { must(t, store.DeleteDatabase(t.Context(), rookerytest.Database)) }))
 	must(t, store.CreateDatabase(t.Context(), rookerytest.Database, client.DatabaseOptions{}))
 	if err := run(t.Context(), func() { must(t, store.Close(t.Context())) }); !errors.Is(err, client.ErrClosed) {
-		t.Errorf("error %v after the store was closed", err)
+		t.Errorf("Changes during Store.Close: error = %v, want ErrClosed", err)
 	}
 	if err := run(t.Context(), func() {}); !errors.Is(err, client.ErrClosed) {
-		t.Errorf("error %v of a closed store", err)
+		t.Errorf("Changes on a closed store: error = %v, want ErrClosed", err)
 	}
 	for _, err := range store.Changes(t.Context()) {
 		wantAs[*client.UsageError](t, err)

@@ -20,7 +20,7 @@ func TestValues(t *testing.T) {
 	first, ok, err := client.PutValue(t.Context(), store, client.Value[string]{Key: "email/ada", Value: "users/1"})
 	must(t, err)
 	if !ok || first.Index == 0 || first.Value != "users/1" {
-		t.Errorf("got %+v, %v", first, ok)
+		t.Errorf("PutValue = %+v, %v, want users/1 with a nonzero index, true", first, ok)
 	}
 	current, ok, err := client.PutValue(t.Context(), store, client.Value[string]{Key: "email/ada", Value: "users/2"})
 	must(t, err)
@@ -98,7 +98,7 @@ func TestOperation(t *testing.T) {
 	result, err := o.Wait(t.Context())
 	must(t, err)
 	if !strings.Contains(string(result), "BytesAfter") {
-		t.Errorf("result %s", result)
+		t.Errorf("Wait = %s, want a result with BytesAfter", result)
 	}
 	want(t, loadRaw(t, store, "users/1")["Name"], any("Ada"))
 
@@ -107,6 +107,6 @@ func TestOperation(t *testing.T) {
 	must(t, err)
 	_, err = o.Wait(t.Context())
 	if e, ok := errors.AsType[*client.ServerError](err); !ok || e.Message == "" {
-		t.Errorf("error %v", err)
+		t.Errorf("Wait = %v, want a *ServerError with a message", err)
 	}
 }

@@ -44,8 +44,8 @@ func LoadIfChanged[T any](ctx context.Context, s *Session, id, changeVector stri
 	return Version[T]{Doc: doc, ChangeVector: d.changeVector}, err
 }
 
-// Exists reports whether a document with the given ID exists. It always asks the server, regardless
-// of what the session has loaded.
+// Exists reports whether a document with the given ID exists. It always checks with the server,
+// regardless of what the session has loaded.
 func (s *Session) Exists(ctx context.Context, id string) (bool, error) {
 	if id == "" {
 		return false, nil
@@ -61,9 +61,8 @@ func (s *Session) Exists(ctx context.Context, id string) (bool, error) {
 	return a.found(), nil
 }
 
-// Refresh reloads a tracked document from the server into doc, discarding unsaved changes to it. If
-// the document no longer exists, ok is false, doc is left unchanged, and the session stops tracking
-// it.
+// Refresh reloads the tracked document doc from the server, discarding its unsaved changes. If the
+// document no longer exists, ok is false, doc is left unchanged, and the session stops tracking it.
 func (s *Session) Refresh(ctx context.Context, doc any) (ok bool, err error) {
 	e, err := s.entityOf(doc)
 	if err != nil {

@@ -43,16 +43,16 @@ type Config struct {
 	Conventions Conventions
 	// ReadBalance selects the node that serves reads. The default is FirstNode.
 	ReadBalance ReadBalance
-	// FailoverTimeout is how long a node may fail to respond, while other nodes do respond, before
-	// its requests are moved to another node. Zero means 600 milliseconds. If it is negative, a
-	// request waits until its context is done or its connection fails.
+	// FailoverTimeout is how long a node may be unresponsive, while other nodes are responding,
+	// before its requests are moved to another node. Zero means 600 milliseconds. A negative value
+	// makes a request wait until its context is done or its connection fails.
 	//
-	// FailoverTimeout does not limit the duration of slow requests, because health checks show that
-	// their node is alive. A custom HTTPClient must therefore allow a spare connection for those
+	// FailoverTimeout does not limit the duration of a slow request, as long as health checks show
+	// that the node is alive. A custom HTTPClient must therefore allow a spare connection for those
 	// checks.
 	FailoverTimeout time.Duration
 	// MaxRequests is the maximum number of requests that a session may make. Zero means 30, and a
-	// negative value means no limit. The limit exists to expose documents being loaded one at a
+	// negative value means no limit. The limit helps to detect code that loads documents one at a
 	// time in a loop; raising it hides such loops.
 	MaxRequests int
 	// CacheBytes limits the memory used to cache responses. Cached responses are revalidated with

@@ -20,8 +20,8 @@ type Conventions struct {
 	// "" if there is none. If IDField is nil, the field with the tag `rookery:"id"` is used. The
 	// field must also have the tag `json:"-"`.
 	IDField func(reflect.Type) string
-	// IDPrefix returns the prefix of generated IDs for a collection. If it is nil, the function
-	// IDPrefix of this package is used.
+	// IDPrefix returns the prefix of generated IDs for a collection. If it is nil, the
+	// package-level IDPrefix function is used.
 	IDPrefix func(collection string) string
 	// IDSeparator separates the prefix from the rest of an ID. The default is "/".
 	IDSeparator string
@@ -43,8 +43,8 @@ func (c Conventions) withDefaults() Conventions {
 	return c
 }
 
-// CollectionName returns the default collection name for t. If t implements [Collector], that is
-// the result of its Collection method. Otherwise it is the plural of the type's name: Users for
+// CollectionName returns the default collection name for t. If t implements [Collector], the name
+// is the result of its Collection method. Otherwise it is the plural of the type's name: Users for
 // User, Categories for Category, Boxes for Box, People for Person. For types other than named
 // structs, such as maps, CollectionName returns "".
 func CollectionName(t reflect.Type) string {
@@ -101,7 +101,7 @@ func taggedIDField(t reflect.Type) string {
 	return ""
 }
 
-// fieldsOf yields the exported, visible fields of a struct type.
+// exportedFields yields the exported, visible fields of a struct type.
 func fieldsOf(t reflect.Type) func(yield func(reflect.StructField) bool) {
 	return func(yield func(reflect.StructField) bool) {
 		for _, field := range reflect.VisibleFields(t) {
@@ -112,8 +112,8 @@ func fieldsOf(t reflect.Type) func(yield func(reflect.StructField) bool) {
 	}
 }
 
-// idOf returns the ID field of doc, which must be a non-nil pointer. ok is false if the type has no
-// such field.
+// findIDField returns the ID field of doc, which must be a non-nil pointer. ok is false if the type
+// has no such field.
 func (c Conventions) idOf(doc any) (field reflect.Value, ok bool, err error) {
 	v := reflect.ValueOf(doc).Elem()
 	if v.Kind() != reflect.Struct {

@@ -22,7 +22,7 @@ func TestCollectionName(t *testing.T) {
 		"People": Person{}, "pages": page[user]{}, "": map[string]any{},
 	} {
 		if got := client.CollectionName(reflect.TypeOf(v)); got != want {
-			t.Errorf("%T: %q, want %q", v, got, want)
+			t.Errorf("CollectionName(%T) = %q, want %q", v, got, want)
 		}
 	}
 }
@@ -30,7 +30,7 @@ func TestCollectionName(t *testing.T) {
 func TestIDPrefix(t *testing.T) {
 	for in, want := range map[string]string{"Users": "users", "ToDoTasks": "ToDoTasks", "things": "things", "": ""} {
 		if got := client.IDPrefix(in); got != want {
-			t.Errorf("%q: %q, want %q", in, got, want)
+			t.Errorf("IDPrefix(%q) = %q, want %q", in, got, want)
 		}
 	}
 }

@@ -112,8 +112,8 @@ func (c Counters) fetch(ctx context.Context, names ...string) (map[string]int64,
 	return counterValues(a)
 }
 
-// counterValues decodes a response that lists counters. The list has null for a counter that does
-// not exist.
+// decodeCounterValues decodes a response that lists counters. The list contains null for a counter
+// that does not exist.
 func counterValues(a *response) (map[string]int64, error) {
 	var body struct {
 		Counters []*struct {

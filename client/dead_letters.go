@@ -10,7 +10,7 @@ import (
 
 // A DeadLetter records a document that a subscription failed to deliver.
 type DeadLetter struct {
-	ID, ChangeVector  string // identify the document
+	ID, ChangeVector  string // ID and change vector of the document
 	State             string // "Dead", or "Retrying" while waiting for NextTry
 	Tries             int
 	Error             string // error of the last attempt
@@ -19,7 +19,7 @@ type DeadLetter struct {
 
 // A DeadLetterQuery selects a page of dead letters.
 type DeadLetterQuery struct {
-	Retrying bool // list the documents that are waiting for a retry instead
+	Retrying bool // list documents awaiting a retry instead of dead letters
 	Start    int  // number of results to skip
 	PageSize int  // 0 means the server's default
 }

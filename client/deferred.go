@@ -69,7 +69,7 @@ func (s *Session) deferredCommands(puts []command) ([]command, error) {
 			lastPatch[e] = p
 		}
 		if a.writesDocument || lastPatch[e] != nil {
-			checked[e] = true // by versionChecks, or the patch returns the whole document
+			checked[e] = true // versionChecks covers it, or the patch returns the document
 		}
 	}
 	commands := make([]command, 0, len(s.deferred))
@@ -87,7 +87,7 @@ func (s *Session) deferredCommands(puts []command) ([]command, error) {
 	return commands, nil
 }
 
-// entityOfDeferred returns the tracked document that a refers to. It returns nil if the document is
+// deferredEntity returns the tracked document that cmd refers to. It returns nil if the document is
 // not tracked or is marked for deletion.
 func (s *Session) entityOfDeferred(a *deferredCommand) *entity {
 	if e := s.byID[idKey(a.id)]; e != nil && !e.deleted && !a.isCompareExchange {

@@ -23,7 +23,7 @@ func TestDocs_ReferToExistingNames(t *testing.T) {
 	methods := map[string]reflect.Type{"store": reflect.TypeFor[*client.Store](), "s": reflect.TypeFor[*client.Session]()}
 	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(string(text), -1)
 	if len(blocks) < 10 {
-		t.Fatalf("found %d blocks of code", len(blocks))
+		t.Fatalf("found %d code blocks, want at least 10", len(blocks))
 	}
 	for _, block := range blocks {
 		code := "package p\nfunc _() {\n" + strings.ReplaceAll(block[1], "…", "") + "}"
@@ -42,7 +42,7 @@ func TestDocs_ReferToExistingNames(t *testing.T) {
 				return true
 			}
 			if of.Name == "client" && !exported[selector.Sel.Name] {
-				t.Errorf("there is no client.%s", selector.Sel.Name)
+				t.Errorf("docs/client.md refers to client.%s, which does not exist", selector.Sel.Name)
 			}
 			if typ, ok := methods[of.Name]; ok {
 				if _, ok := typ.MethodByName(selector.Sel.Name); !ok {
@@ -54,7 +54,7 @@ func TestDocs_ReferToExistingNames(t *testing.T) {
 	}
 }
 
-// exportedNames returns the top-level names declared in this directory, except methods.
+// topLevelNames returns the top-level names declared in this directory, except methods.
 func exportedNames(t *testing.T) map[string]bool {
 	t.Helper()
 	files, err := filepath.Glob("*.go")

@@ -43,8 +43,8 @@ type ConcurrencyError struct {
 	ID               string // document ID; may be empty
 	Expected, Actual string // change vectors; an empty Expected means that no document was expected
 
-	// Moved lists everything that a snapshot session read and that has changed since: first
-	// document IDs, then ID prefixes and collections.
+	// Moved lists what a snapshot session read that has changed since the snapshot: first document
+	// IDs, then ID prefixes and collections.
 	Moved []string
 }
 
@@ -116,8 +116,8 @@ type KilledError struct{ *ServerError }
 
 func (e *KilledError) Unwrap() error { return e.ServerError }
 
-// A DocumentMissingError reports that an attachment, counter or other document extension refers to
-// a document that does not exist.
+// A DocumentMissingError reports an operation on an attachment, counter or other extension of a
+// document that does not exist.
 type DocumentMissingError struct{ *ServerError }
 
 func (e *DocumentMissingError) Unwrap() error { return e.ServerError }
@@ -177,7 +177,7 @@ func (e *NodesDownError) Unwrap() []error {
 // cases in which saving again is safe.
 type UncertainError struct {
 	URL string
-	Err error // the reason why there was no response
+	Err error // why there was no response
 }
 
 func (e *UncertainError) Error() string {
@@ -223,8 +223,9 @@ func (e *TypeError) Error() string {
 	return fmt.Sprintf("document %q is in this session as %s, not as %s: use another session, or load it Untracked", e.ID, e.Have, e.Want)
 }
 
-// A ContentError reports that a reader supplied by the caller could not be read to its end. Nothing
-// was saved.
+// A ContentError reports that a reader supplied by the caller could not be read to its end. A
+// failed [Session.SaveChanges] has then saved nothing; a [BulkInsert] keeps the data that it has
+// already committed.
 type ContentError struct{ Err error }
 
 func (e *ContentError) Error() string { return "read the content: " + e.Err.Error() }

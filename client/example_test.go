@@ -48,7 +48,7 @@ func Example() {
 	robert, ok, err := client.Load[Employee](ctx, s, "employees/2-A", client.Include("Manager"))
 	check(err)
 	if !ok {
-		panic("employees/2-A is not there")
+		panic("employees/2-A does not exist")
 	}
 	manager, _, err := client.Load[Employee](ctx, s, robert.Manager) // included above, so no request is made
 	check(err)

@@ -20,10 +20,11 @@ import (
 const protocolVersion = "5.4.0"
 
 // do sends c to a node. If the node fails and repeating the request is safe, do tries the next one.
-// It returns one of the errors of errors.go, or ctx.Err().
+// It fails with ctx.Err() or with one of the errors declared in errors.go.
 //
 // Every request of a Session or Store takes this path: do chooses a node (nodes.go), watchedAttempt
-// watches that node for silence (silence.go), and attempt consults the cache and sends the request.
+// detects whether that node stops responding (silence.go), and attempt consults the cache and sends
+// the request.
 func (s *Store) do(ctx context.Context, c *call) (*response, error) {
 	if s.goroutines.IsClosed() {
 		return nil, ErrClosed
@@ -73,7 +74,7 @@ func (s *Store) do(ctx context.Context, c *call) (*response, error) {
 }
 
 // roundTrip sends req with the store's HTTP client. If c has an upload, roundTrip uses it as the
-// request body, and guarantees that it is no longer read after roundTrip returns.
+// request body, and guarantees that the upload is not read after roundTrip returns.
 func (s *Store) roundTrip(req *http.Request, c *call) (*http.Response, error) {
 	if c.noRedirect {
 		direct := *s.config.HTTPClient
@@ -140,8 +141,8 @@ func (s *Store) canRetryDiskFull(c *call, err error) bool {
 // the caller supplied.
 func isCallerError(err error) bool { return is[*UsageError](err) || is[*ContentError](err) }
 
-// nodeIsDown reports whether an HTTP status indicates a problem with the node rather than with the
-// request.
+// isNodeDownStatus reports whether an HTTP status indicates a problem with the node rather than
+// with the request.
 func nodeIsDown(status int) bool {
 	switch status {
 	case http.StatusRequestTimeout, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:

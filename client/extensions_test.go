@@ -57,7 +57,7 @@ func TestAttachments_SavedWithTheirDocument(t *testing.T) {
 	got, err := io.ReadAll(a)
 	must(t, errors.Join(err, a.Close()))
 	if !ok || string(got) != large || a.Size != int64(len(large)) || a.ContentType != "image/png" || a.ChangeVector == "" || a.Hash == "" {
-		t.Errorf("got %d bytes, ok %v, details %+v", len(got), ok, a.AttachmentDetails)
+		t.Errorf("Get = %d bytes, ok %v, details %+v, want the stored photo with all details set", len(got), ok, a.AttachmentDetails)
 	}
 	want(t, readAttachment(t, s, "users/1", "photo.png", client.FromByte(3, 4)), "3456")
 	want(t, readAttachment(t, s, "users/1", "photo.png", client.FromByte(int64(len(large))-2, 0)), "ef")
@@ -71,7 +71,7 @@ func TestAttachments_SavedWithTheirDocument(t *testing.T) {
 	metadata, err := other.Metadata(u)
 	must(t, err)
 	if list := metadata.Attachments(); len(list) != 2 || list[0].Name != "copied" || list[0].Size != 6 {
-		t.Errorf("metadata lists %+v", list)
+		t.Errorf("Attachments() = %+v, want 2, starting with copied (6 bytes)", list)
 	}
 }
 
@@ -96,7 +96,7 @@ func TestAttachments_AdvanceChangeVector(t *testing.T) {
 	want(t, readAttachment(t, s, "users/1", "a"), "(none)")
 }
 
-// badReader returns errBad instead of io.EOF.
+// failingReader returns errReadFailed instead of io.EOF.
 type badReader struct{ io.Reader }
 
 func (r badReader) Read(p []byte) (int, error) {
@@ -146,7 +146,7 @@ func TestCounters_AddUp(t *testing.T) {
 	c := s.Counters("users/1")
 	must(t, errors.Join(c.Increment("Likes", 2), c.Increment("likes", 3), c.Increment("Views", 1)))
 	if changed, err := s.HasChanges(); err != nil || !changed {
-		t.Errorf("HasChanges is %v, %v", changed, err)
+		t.Errorf("HasChanges = %v, %v, want true, nil", changed, err)
 	}
 	must(t, s.SaveChanges(t.Context()))
 	n, err := c.IncrementNow(t.Context(), "LIKES", -10)
@@ -155,7 +155,7 @@ func TestCounters_AddUp(t *testing.T) {
 	all, err := c.All(t.Context())
 	must(t, err)
 	if !maps.Equal(all, map[string]int64{"likes": -5, "views": 1}) {
-		t.Errorf("counters are %v", all)
+		t.Errorf("All = %v, want likes -5 and views 1", all)
 	}
 	must(t, c.Delete("views"))
 	must(t, s.SaveChanges(t.Context()))
@@ -196,7 +196,7 @@ func TestSession_TracksVersionAcrossExtensionWrites(t *testing.T) {
 		must(t, s.SaveChanges(t.Context()))
 		u.Age++
 		if err := s.SaveChanges(t.Context()); err != nil {
-			t.Errorf("a save after %s: %v", what, err)
+			t.Errorf("SaveChanges after %s = %v, want nil", what, err)
 		}
 	}
 	likes, rates := s.Counters("users/1"), s.TimeSeries("users/1", "HeartRate")
@@ -245,7 +245,7 @@ func TestPatch(t *testing.T) {
 	p, err := client.PatchNow[user](t.Context(), s, "users/1", "this.Age = args.age", client.Param("age", 1))
 	must(t, err)
 	if p.Status != client.PatchedDocument || p.Doc.Age != 1 || p.Doc.ID != "users/1" || p.ChangeVector == "" {
-		t.Errorf("got %+v", p)
+		t.Errorf("PatchNow = %+v, want users/1 patched to Age 1, with a change vector", p)
 	}
 	p, err = client.PatchNow[user](t.Context(), s, "users/9", "this.Age = 1")
 	must(t, err)
@@ -285,7 +285,7 @@ func TestTimeSeries(t *testing.T) {
 	})
 	want(t, len(read(rates, time.Time{}, at(1))), 2)
 	if sum := read(total, time.Time{}, time.Time{}); len(sum) != 1 || !slices.Equal(sum[0].Values, []float64{5}) {
-		t.Errorf("increments give %v", sum)
+		t.Errorf("incremental series = %v, want one entry with the value 5", sum)
 	}
 	want(t, len(read(s.TimeSeries("users/1", "none"), at(0), at(1))), 0)
 
@@ -320,7 +320,7 @@ func TestRevisions(t *testing.T) {
 	var ages []int
 	for _, r := range list {
 		if r.Deleted != (r.Doc == nil) || r.ID != "users/1" {
-			t.Errorf("revision %+v", r)
+			t.Errorf("revision = %+v, want ID users/1, and a nil Doc only for the deletion", r)
 		}
 		if !r.Deleted {
 			ages = append(ages, r.Doc.Age)
@@ -328,7 +328,7 @@ func TestRevisions(t *testing.T) {
 	}
 	want(t, ages, []int{2, 1, 0}[:len(ages)])
 	if len(ages) < 2 || !list[0].Deleted {
-		t.Errorf("got %d revisions", len(list))
+		t.Errorf("got %d revisions, want the deletion followed by at least two versions", len(list))
 	}
 	r, ok, err := client.RevisionAt[user](t.Context(), s, list[1].ChangeVector)
 	must(t, err)
@@ -337,7 +337,7 @@ func TestRevisions(t *testing.T) {
 	r, ok, err = client.RevisionAsOf[user](t.Context(), s, "users/1", list[1].Modified)
 	must(t, err)
 	if !ok || r.Modified.After(list[1].Modified) {
-		t.Errorf("got %+v, %v", r, ok)
+		t.Errorf("RevisionAsOf = %+v, %v, want a revision no later than the given time", r, ok)
 	}
 	_, ok, err = client.RevisionAsOf[user](t.Context(), s, "users/1", time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC))
 	must(t, err)

@@ -125,7 +125,7 @@ func broken(*http.Request) outcome {
 func read(ctx context.Context, store *client.Store) error {
 	_, ok, err := client.Load[user](ctx, store.Session(), "users/1")
 	if err == nil && !ok {
-		err = errors.New("not there")
+		err = errors.New("users/1 not found")
 	}
 	return err
 }
@@ -189,12 +189,12 @@ func TestFailover_AllNodesDown(t *testing.T) {
 		f.set("b", status(503, "Database.DatabaseDisabledException"))
 		e := errorAs[*client.NodesDownError](t, read(t.Context(), store))
 		if len(e.Failures) != 2 || e.Failures[0].URL != "http://a" || e.Failures[1].URL != "http://b" {
-			t.Errorf("failures %v", e.Failures)
+			t.Errorf("Failures = %v, want one for a and then one for b", e.Failures)
 		}
 		wantAs[*client.DatabaseUnavailableError](t, e)
 		wantAs[*net.OpError](t, e)
 		if !errors.Is(e, syscall.ECONNREFUSED) {
-			t.Error("the cause is lost")
+			t.Error("NodesDownError does not wrap ECONNREFUSED")
 		}
 		must(t, store.Close(t.Context()))
 		_, err := client.Open(t.Context(), client.Config{URLs: []string{"http://a"}, Database: "shop", HTTPClient: &http.Client{Transport: f}})
@@ -212,16 +212,16 @@ func TestHealth_FailedNodeRecovers(t *testing.T) {
 		f.takeLog()
 		must(t, read(t.Context(), store))
 		if diff := cmp.Diff(f.takeLog(), []string{"b GET /docs"}); diff != "" {
-			t.Errorf("while a is down (-got +want):\n%s", diff)
+			t.Errorf("requests while a is down (-got +want):\n%s", diff)
 		}
 		for range 3 {
 			<-time.After(5 * time.Second)
 		}
 		synctest.Wait()
 		checks := f.takeLog()
-		// after 0.1, 0.3, 0.7, 1.5, 3.1, 6.3, 11.3 seconds
+		// The checks run after 0.1, 0.3, 0.7, 1.5, 3.1, 6.3 and 11.3 seconds.
 		if want := slices.Repeat([]string{"a GET /healthcheck"}, 7); !slices.Equal(checks, want) {
-			t.Errorf("in 15 seconds %v, want %v", checks, want)
+			t.Errorf("health checks in 15 seconds = %v, want %v", checks, want)
 		}
 		f.set("a", nil)
 		<-time.After(5 * time.Second)
@@ -229,7 +229,7 @@ func TestHealth_FailedNodeRecovers(t *testing.T) {
 		f.takeLog()
 		must(t, read(t.Context(), store))
 		if diff := cmp.Diff(f.takeLog(), []string{"a GET /docs"}); diff != "" {
-			t.Errorf("a is back (-got +want):\n%s", diff)
+			t.Errorf("requests after a has recovered (-got +want):\n%s", diff)
 		}
 		<-time.After(time.Minute)
 		if log := f.takeLog(); len(log) > 0 {
@@ -325,17 +325,17 @@ func TestContext_CancelsRequest(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if err := read(ctx, store); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("read: %v", err)
+			t.Errorf("read = %v, want context.DeadlineExceeded", err)
 		}
 		if err := write(ctx, store); !errors.Is(err, context.DeadlineExceeded) || as[*client.UncertainError](err) {
-			t.Errorf("write after the deadline: %v", err)
+			t.Errorf("write after the deadline = %v, want context.DeadlineExceeded and no UncertainError", err)
 		}
 		ctx, cancel = context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		err := write(ctx, store)
 		wantAs[*client.UncertainError](t, err)
 		if !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("write: %v", err)
+			t.Errorf("write = %v, want context.DeadlineExceeded", err)
 		}
 		for _, line := range f.takeLog() {
 			if !strings.HasPrefix(line, "a ") {
@@ -356,14 +356,14 @@ func TestResponses_Malformed(t *testing.T) {
 		}
 		f.set("a", func(*http.Request) outcome { return outcome{status: 500, body: "<html>Bad things"} })
 		if e := errorAs[*client.ServerError](t, read(t.Context(), store)); e.Message != "<html>Bad things" || e.Status != 500 {
-			t.Errorf("error %+v", e)
+			t.Errorf("error = %+v, want status 500 with the body as its message", e)
 		}
 		// A truncated stream is distinguished from a complete one.
 		for _, body := range []string{`{"Results":[{"Name":"Ada"}`, `{"Results":[{"Name":"Ada"}],"TotalResults"`, `{"Results":[{"Name":"Ada"}]`} {
 			f.set("a", func(*http.Request) outcome { return outcome{status: 200, body: body} })
 			rows, err := client.All(client.Stream[user](t.Context(), store.Session(), "from Users"))
 			if e := errorAs[*client.AnswerError](t, err); !errors.Is(e, io.ErrUnexpectedEOF) || len(rows) != 1 {
-				t.Errorf("%s: %v after %d rows", body, err, len(rows))
+				t.Errorf("Stream of %s = %v after %d results, want io.ErrUnexpectedEOF after 1", body, err, len(rows))
 			}
 		}
 		f.set("a", nil)
@@ -381,7 +381,7 @@ func TestErrors_HaveTypes(t *testing.T) {
 			f.set("a", status(400, class))
 			err := read(t.Context(), store)
 			if e := errorAs[*client.ServerError](t, err); !is(err) || e.Message != "no" || e.Node != "A" || !strings.Contains(e.URL, "/docs?id=users%2F1") {
-				t.Errorf("%s: %T %+v", class, err, e)
+				t.Errorf("class %s: got %T %+v, want the matching type with message, node and URL set", class, err, e)
 			}
 		}
 		check("ConcurrencyException", as[*client.ConcurrencyError])

@@ -37,7 +37,7 @@ func (s *Store) fastestNode() string {
 func (s *Store) runSpeedTest(ctx context.Context) (winner string) {
 	ctx, cancel := context.WithTimeout(ctx, speedTestMax)
 	defer cancel()
-	var mu sync.Mutex // guards winner and best
+	var mu sync.Mutex // guards fastest and best
 	var best time.Duration
 	var racers sync.WaitGroup
 	for _, n := range s.nodes.topology().nodes {

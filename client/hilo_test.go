@@ -37,7 +37,7 @@ func TestHiLo_IDsAreUnique(t *testing.T) {
 	}
 	wg.Wait()
 	if len(seen) != 400 {
-		t.Errorf("%d ids, want 400", len(seen))
+		t.Errorf("got %d distinct IDs, want 400", len(seen))
 	}
 }
 
@@ -49,7 +49,7 @@ func TestHiLo_CloseReturnsUnusedRange(t *testing.T) {
 		u := &user{}
 		must(t, store.Session().Store(t.Context(), u, ""))
 		if want := fmt.Sprintf("users/%d-A", i); u.ID != want {
-			t.Errorf("id %q, want %q", u.ID, want)
+			t.Errorf("ID = %q, want %q", u.ID, want)
 		}
 		must(t, store.Close(t.Context()))
 	}

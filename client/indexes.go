@@ -31,7 +31,8 @@ type Index struct {
 type IndexField struct {
 	Indexing string `json:",omitempty"` // "Search" for full-text search, "Exact" or "No"
 	Analyzer string `json:",omitempty"`
-	Storage  string `json:",omitempty"` // "Yes" makes the value readable without the document
+	// "Yes" stores the value in the index, so that it can be read without loading the document
+	Storage string `json:",omitempty"`
 }
 
 // PutIndexes creates the given indexes, replacing existing indexes with the same names.

@@ -99,7 +99,7 @@ func decodeItems[T any](s *Store, raw []batchstream.Item) []*Item[T] {
 	return pointers
 }
 
-// decode fills i from r. It returns the scratch buffer for reuse with the next item.
+// decode fills i from raw. It returns the scratch buffer for reuse with the next item.
 func (i *Item[T]) decode(s *Store, r *batchstream.Item, scratch []byte) []byte {
 	*i = Item[T]{ID: r.ID, ChangeVector: r.ChangeVector, Deleted: r.Deleted, Try: max(r.Try, 1), JSON: r.JSON}
 	if r.Exception != "" {

@@ -87,8 +87,8 @@ func (t *KeyTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// token returns a token for the origin of u. If refused is not empty, it is a token that the server
-// has rejected and that must be replaced.
+// token returns a token for the origin of u. If rejected is not empty, it is a token that the
+// server has rejected and that must be replaced.
 func (t *KeyTransport) token(ctx context.Context, u *url.URL, refused string) (string, error) {
 	for {
 		current := t.tokens.Load()
@@ -99,7 +99,7 @@ func (t *KeyTransport) token(ctx context.Context, u *url.URL, refused string) (s
 		if e, ok := errors.AsType[*login.ProtocolError](err); ok {
 			err = &AnswerError{e.URL, e.Err}
 		}
-		if t.tokens.Load() == current { // otherwise the key was replaced, and perhaps revoked, during the login
+		if t.tokens.Load() == current { // if the key was replaced during the login, retry with the new key
 			return "", &loginError{err}
 		}
 	}
@@ -164,7 +164,7 @@ func isTokenRejected(resp *http.Response) bool {
 	_ = resp.Body.Close()
 	resp.Body = io.NopCloser(bytes.NewReader(text))
 	body, _ := parseErrorBody(text)
-	// a HEAD response has no body that gives the reason
+	// A HEAD response has no body to give the reason, so assume that the token was rejected.
 	return strings.HasSuffix(body.class, ".AuthenticationException") || resp.Request != nil && resp.Request.Method == http.MethodHead
 }
 

@@ -59,8 +59,8 @@ func (i *interceptor) set(intercept func(*http.Request) (*http.Response, error))
 	i.intercept = intercept
 }
 
-// want checks the requests made since the last call, ignoring background health checks. The pattern
-// "*" matches any requests.
+// wantRequests checks the requests made since the last call, ignoring background health checks. The
+// pattern "*" matches any requests.
 func (i *interceptor) want(t *testing.T, requests string) {
 	t.Helper()
 	i.mu.Lock()
@@ -101,7 +101,7 @@ func (i *interceptor) openWithClock(t *testing.T) (*client.Store, func(time.Dura
 	return store, func(d time.Duration) { offset.Add(int64(d)) }
 }
 
-// underLoad calls step repeatedly during concurrent reads and writes, none of which may fail.
+// runUnderLoad calls step repeatedly during concurrent reads and writes, none of which may fail.
 func underLoad(t *testing.T, store *client.Store, step func()) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
@@ -210,7 +210,7 @@ func keyRenewal(t *testing.T, f *interceptor) { //nolint:thelper // this functio
 	store, advanceClock := f.openWithClock(t)
 	underLoad(t, store, func() { advanceClock(21 * time.Minute) })
 	if logins := strings.Count(f.wire.String(), "POST /login"); logins < 2 || logins > 6 {
-		t.Errorf("%d logins for five renewals", logins)
+		t.Errorf("got %d logins for five renewals, want 2 to 6", logins)
 	}
 }
 
@@ -260,7 +260,7 @@ func keyFailover(t *testing.T, f *interceptor) { //nolint:thelper // this functi
 	// without a write ID, the write fails over only because it was never sent
 	must(t, overwrite(t.Context(), store))
 	if log := func() string { f.mu.Lock(); defer f.mu.Unlock(); return fmt.Sprint(f.log) }(); !strings.Contains(log, "b /bulk_docs") {
-		t.Errorf("requests: %s", log)
+		t.Errorf("requests = %s, want the write to fail over to b", log)
 	}
 }
 
@@ -268,7 +268,7 @@ func keyImpostors(t *testing.T, f *interceptor) { //nolint:thelper // this funct
 	key, _ := f.newKey(t)
 	for url, code := range map[string]string{"https://relay": "api-key-wrong-host", "http://a": "api-key-over-http"} {
 		if _, err := f.open(t, url, key); !strings.Contains(errorAs[*client.AuthorizationError](t, err).Message, code) {
-			t.Errorf("%s: %v", url, err)
+			t.Errorf("Open(%s) = %v, want the error code for that address", url, err)
 		}
 	}
 	f.set(func(req *http.Request) (*http.Response, error) {
@@ -278,7 +278,7 @@ func keyImpostors(t *testing.T, f *interceptor) { //nolint:thelper // this funct
 		return nil, nil
 	})
 	if _, err := f.open(t, "https://a", key); err == nil || !strings.Contains(err.Error(), "has not proved") {
-		t.Errorf("impostor: %v", err)
+		t.Errorf("Open on an impostor = %v, want an error that the server is unverified", err)
 	}
 	if strings.Contains(f.wire.String(), "Bearer") || strings.Contains(f.wire.String(), "/topology") {
 		t.Error("a relay or an impostor received a request")

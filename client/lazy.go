@@ -40,7 +40,7 @@ func (l *Lazy[T]) Value() (T, error) {
 // Lazily returns a new, empty [LazyBatch] for the session.
 func (s *Session) Lazily() *LazyBatch { return &LazyBatch{session: s} }
 
-// LazyLoad adds a load to b. Its result is the same as the result of [LoadMany].
+// LazyLoad adds a load to b. Its result is the map that [LoadMany] would return.
 func LazyLoad[T any](b *LazyBatch, ids []string, options ...LoadOption) *Lazy[map[string]*T] {
 	s := b.session
 	settings := s.loadSettings(options)

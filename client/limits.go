@@ -48,7 +48,7 @@ const (
 	retryWindow = 30 * time.Minute
 
 	// With FastestNode, a speed test times speedTestRounds health checks of each member. It takes
-	// at most speedTestMax, and is repeated after speedTestInterval.
+	// at most speedTestTimeout, and is repeated after speedTestInterval.
 	speedTestRounds   = 3
 	speedTestMax      = 2 * time.Second
 	speedTestInterval = time.Minute
@@ -72,7 +72,7 @@ const (
 	reconnectDelayMin = 50 * time.Millisecond
 	reconnectDelayMax = 5 * time.Second
 
-	// silenceMax is how long a node may be silent before the client gives up a stream, or a request
+	// silenceMax is how long a node may be silent before the client abandons a stream, or a request
 	// that cannot fail over.
 	silenceMax = 20 * time.Second
 
@@ -85,8 +85,9 @@ const (
 	// the cost of a write over many documents.
 	insertBufferBytes = 64 << 10
 
-	// tokenAttemptsMax limits how often a request is sent. The worst case is once with an expired
-	// token, once with a token whose key has just been replaced, and once with a valid token.
+	// tokenAttemptsMax limits how many times a request is sent if its token is rejected. The worst
+	// case is once with an expired token, once with a token whose key has just been replaced, and
+	// once with a valid token.
 	tokenAttemptsMax = 3
 
 	// A lock is stored as the compare-exchange value whose key is lockPrefix plus the name of the

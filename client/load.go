@@ -45,8 +45,8 @@ func Untracked() ReadOption { return untrackedOption{} }
 // The session tracks the result. Loading the same ID again in the same session returns the same
 // pointer without another request.
 //
-// T must be a struct, a map or [json.RawMessage]. Properties of the document that a struct has no
-// field for are preserved when the document is saved.
+// T must be a struct, a map or [json.RawMessage]. If T is a struct, properties of the document that
+// have no corresponding field are preserved when the document is saved.
 func Load[T any](ctx context.Context, s *Session, id string, options ...LoadOption) (doc *T, ok bool, err error) {
 	docs, err := LoadMany[T](ctx, s, []string{id}, options...)
 	if err != nil {
@@ -104,7 +104,7 @@ func loadResult[T any](s *Session, ids []string, found fetchResult, settings loa
 	return docs, nil
 }
 
-// decodeFound decodes the fetched documents into docs, without tracking them.
+// decodeFetched decodes the fetched documents into docs, without tracking them.
 func decodeFound[T any](s *Session, docs map[string]*T, found fetchResult) error {
 	for i, d := range found.results {
 		if d == nil {
@@ -132,7 +132,8 @@ func distinct(ids []string) []string {
 	return list
 }
 
-// idsToFetch returns the IDs in ids that the session knows nothing about, without duplicates.
+// idsToFetch returns the IDs in ids that the session has neither tracked nor cached, without
+// duplicates.
 func (s *Session) idsToFetch(ids []string) []string {
 	var list []string
 	seen := map[string]bool{}
@@ -189,7 +190,7 @@ func (s *Session) loadCall(ids, include []string) *call {
 		IDs []string `json:"Ids"`
 	}{ids})
 	if err != nil {
-		panic("BUG: strings have no JSON text: " + err.Error())
+		panic("BUG: cannot encode document IDs as JSON: " + err.Error())
 	}
 	c.method, c.body = http.MethodPost, body
 	return c

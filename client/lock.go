@@ -13,17 +13,17 @@ import (
 // LockOptions configures a [Lock]. The zero value selects the defaults.
 type LockOptions struct {
 	// Lease is how long the lock remains held after its holder stops renewing it. Zero means 15
-	// seconds, and the minimum is 100 milliseconds. A short lease frees the lock sooner after a
-	// crash, but a shorter outage is then enough to lose it.
+	// seconds, and the minimum is 100 milliseconds. A shorter lease frees the lock sooner after a
+	// crash, but makes the holder more likely to lose the lock during a brief outage.
 	Lease time.Duration
 	// Holder is an optional description of the holder, such as a host name. It is informational
 	// only, and does not affect which process gets the lock.
 	Holder string
 }
 
-// A Lock is a distributed lock, held by at most one of the processes that use the database. It is
-// renewed in the background until it is released or lost. A Lock is safe for concurrent use by
-// multiple goroutines.
+// A Lock is a distributed lock: among all processes that use the database, at most one holds it at
+// a time. It is renewed in the background until it is released or lost. A Lock is safe for
+// concurrent use by multiple goroutines.
 //
 // A process can be paused at any time, and resume after another process has taken over the lock.
 // Checking the lock before a side effect is therefore not enough; the side effect itself must be
@@ -75,11 +75,11 @@ func (s *Store) Lock(ctx context.Context, name string, o LockOptions) (*Lock, er
 	return s.acquire(ctx, name, o, true)
 }
 
-// TryLock is like [Store.Lock] but gives up, with ok set to false, as soon as the current holder
-// proves to be alive.
+// TryLock is like [Store.Lock] but returns with ok set to false as soon as it sees that the current
+// holder is alive.
 //
 // TryLock can block. A live holder is detected at its next renewal, which happens within a third of
-// its lease. The lock of a dead holder is taken over after a whole lease.
+// its lease. The lock of a dead holder is taken over after a full lease.
 func (s *Store) TryLock(ctx context.Context, name string, o LockOptions) (l *Lock, ok bool, err error) {
 	l, err = s.acquire(ctx, name, o, false)
 	return l, l != nil, err
@@ -92,7 +92,7 @@ func (s *Store) acquire(ctx context.Context, name string, o LockOptions, wait bo
 	}
 	own := lockValue{Token: requestID(), Holder: o.Holder, LeaseInMs: lease.Milliseconds()}
 	var seen int64      // index of the holder's value
-	var since time.Time // when seen was first observed, which is after the holder sent it
+	var since time.Time // when seenIndex was first observed, which is after the holder sent that renewal
 	for {
 		current, exists, err := LoadValue[lockValue](ctx, s, lockPrefix+name)
 		switch {
@@ -124,8 +124,8 @@ func (s *Store) acquire(ctx context.Context, name string, o LockOptions, wait bo
 	}
 }
 
-// newLock returns a Lock for a value that was just stored, and starts renewing it. sent is when the
-// request to store it was sent.
+// newLock returns a Lock for a value that was just stored, and starts renewing it. sentAt is when
+// the request to store the value was sent.
 func (s *Store) newLock(name string, stored Value[lockValue], sent time.Time) (*Lock, error) {
 	l := &Lock{store: s, name: name, value: stored.Value, fence: stored.Index, index: stored.Index, sem: make(chan struct{}, 1)}
 	l.ctx, l.cancel = context.WithCancelCause(context.Background())
@@ -137,13 +137,13 @@ func (s *Store) newLock(name string, stored Value[lockValue], sent time.Time) (*
 	return l, nil
 }
 
-// Fence returns the lock's fencing token, which is higher for each later holder. Send the token
-// with every request to another system, and make that system reject tokens lower than the highest
-// it has seen.
+// Fence returns the lock's fencing token, which increases with each new holder. Send the token with
+// every request to another system, and make that system reject tokens lower than the highest it has
+// seen.
 func (l *Lock) Fence() int64 { return l.fence }
 
 // Context returns a context that is canceled when the lock is released or lost, before another
-// process can take it over. The cause of the cancellation is a [*LockLostError].
+// process can acquire the lock. The cause of the cancellation is a [*LockLostError].
 func (l *Lock) Context() context.Context { return l.ctx }
 
 // Err returns nil if the lock is still held, and a [*LockLostError] otherwise. Unlike
@@ -163,8 +163,8 @@ func (l *Lock) expire() { l.lose("it was not renewed in time") }
 
 func (l *Lock) lose(reason string) { l.cancel(&LockLostError{Name: l.name, Why: reason}) }
 
-// extend restarts the lease from sent, the time at which a successful request was sent. It gives up
-// the last tenth of the lease to allow for clock drift.
+// extend restarts the lease from sentAt, the time at which a successful request was sent. The
+// holder does not use the last tenth of the lease, to allow for clock drift.
 func (l *Lock) extend(sent time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -242,7 +242,7 @@ func (l *Lock) SaveChanges(ctx context.Context, s *Session) error {
 	})
 }
 
-// saveAt saves s together with a write of the lock's value, so the save fails unless the value
+// saveFenced saves s together with a write of the lock's value, so the save fails unless the value
 // still has l.index. It does not extend the lease, because the response may belong to an earlier
 // attempt.
 func (l *Lock) saveAt(ctx context.Context, s *Session) error {
@@ -258,9 +258,9 @@ func (l *Lock) saveAt(ctx context.Context, s *Session) error {
 	return nil
 }
 
-// resyncIndex updates l.index after a save with the index used has failed with a concurrency error.
-// It reports whether the value still belongs to this holder but had another index, in which case
-// the save should be retried. It finds out by renewing the lock, because a read may be stale.
+// resyncIndex updates l.index after a save with usedIndex has failed with a concurrency error. It
+// reports whether the value still belongs to this holder but had another index, in which case the
+// save should be retried. It checks by renewing the lock, because a read may be stale.
 func (l *Lock) resyncIndex(ctx context.Context, used int64) (bool, error) {
 	current, ok, err := PutValue(ctx, l.store, Value[lockValue]{Key: lockPrefix + l.name, Index: used, Value: l.value})
 	if err != nil {

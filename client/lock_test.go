@@ -51,7 +51,7 @@ func (p *process) mustLock(t *testing.T) *client.Lock {
 	return l
 }
 
-// write stores a document under a lock.
+// writeUnderLock stores a document on the condition that l is still held.
 func (p *process) write(ctx context.Context, l *client.Lock, id string) error {
 	s := p.SessionWith(client.SessionOptions{ClusterWide: true})
 	if err := s.Store(ctx, &user{Name: "Ada"}, id); err != nil {
@@ -88,7 +88,7 @@ func TestLock_HasOneHolder(t *testing.T) {
 		waiting, cancel := context.WithTimeout(t.Context(), 5*lease)
 		defer cancel()
 		if _, err := two.Lock(waiting, "report", client.LockOptions{Lease: time.Second}); !errors.Is(err, context.DeadlineExceeded) {
-			t.Fatalf("a lock that is renewed was not waited for: %v", err)
+			t.Fatalf("Lock while the holder keeps renewing = %v, want context.DeadlineExceeded", err)
 		}
 		must(t, first.Err())
 		must(t, one.write(t.Context(), first, "users/1"))
@@ -103,7 +103,7 @@ func TestLock_HasOneHolder(t *testing.T) {
 		second, ok, err := two.TryLock(t.Context(), "report", client.LockOptions{})
 		must(t, err)
 		if !ok || second.Fence() <= first.Fence() {
-			t.Fatalf("after the release: got it: %t, with a fence that has not grown", ok)
+			t.Fatalf("TryLock after Release = %t, want true and a higher fencing token", ok)
 		}
 		must(t, first.Release(t.Context()))
 		must(t, two.write(t.Context(), second, "users/4"))
@@ -126,7 +126,7 @@ func TestLock_RefusesAFrozenHolder(t *testing.T) {
 		second, ok, err := two.TryLock(t.Context(), "report", client.LockOptions{Lease: 100 * time.Millisecond})
 		must(t, err)
 		if !ok || second.Fence() <= first.Fence() || first.Context().Err() == nil {
-			t.Errorf("taken over: %t; the context of the old holder: %v", ok, first.Context().Err())
+			t.Errorf("TryLock = %t, old holder's context error = %v, want true, a higher fencing token and a canceled context", ok, first.Context().Err())
 		}
 		thaw()
 		wantAs[*client.LockLostError](t, <-late)
@@ -184,7 +184,7 @@ func TestLock_IsMutuallyExclusive(t *testing.T) {
 					return
 				}
 				if holders.Add(1) != 1 || fence.Swap(l.Fence()) >= l.Fence() {
-					t.Error("there are two holders, or the fence has not grown")
+					t.Error("the lock has two holders, or the fencing token did not increase")
 				}
 				<-time.After(lease + time.Second)
 				holders.Add(-1)

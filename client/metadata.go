@@ -26,8 +26,8 @@ const (
 // Numbers are represented as [json.Number].
 type Metadata map[string]any
 
-// serverOwned lists the metadata properties that the server maintains. The client does not send
-// them.
+// serverOwnedMetadata lists the metadata properties that the server maintains. The client does not
+// send them.
 var serverOwned = [...]string{
 	metaID, metaChangeVector, metaLastModified, "@flags", "@attachments", "@counters", "@timeseries", "@index-score",
 	"@spatial", metaProjection,

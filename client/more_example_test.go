@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// openWith opens a store, saves one employee as employees/1, and returns the session.
+// openSessionWithEmployee opens a store, saves one employee as employees/1, and returns the
+// session.
 func openWith(ctx context.Context, name string) (s *client.Session, closeAll func()) {
 	store, closeAll := openShop(ctx)
 	s = store.Session()

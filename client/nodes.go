@@ -28,10 +28,10 @@ type topology struct {
 type route struct {
 	prefer   string // URL of the member to try first
 	key      string // otherwise, the member that this key hashes to
-	rotation int    // otherwise, the member at this index, modulo their number
+	rotation int    // otherwise, the member at this index modulo the member count
 }
 
-// order sorts members by preference, in place.
+// sort sorts members by preference, in place.
 func (r route) order(members []node) {
 	if len(members) < 2 {
 		return

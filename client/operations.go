@@ -10,8 +10,8 @@ import (
 	"strconv"
 )
 
-// An Operation is a long-running job, such as a backup or a compaction, that a node continues after
-// it has responded to the request that started it.
+// An Operation is a long-running job, such as a backup or a compaction. It continues to run on a
+// node after the request that started it has returned.
 type Operation struct {
 	store *Store
 	node  string // URL of the node that runs it; no other node knows the operation
@@ -28,8 +28,8 @@ type OperationState struct {
 }
 
 // States returns an iterator that yields the current state of the operation, and then each new
-// state until the operation ends. Unless the final state is "Completed", it is yielded with an
-// error, such as a [*KilledError].
+// state until the operation ends. If the operation does not complete successfully, its final state
+// is yielded together with an error, such as a [*KilledError].
 //
 // Breaking out of the loop does not cancel the operation.
 func (o *Operation) States(ctx context.Context) iter.Seq2[OperationState, error] {
@@ -123,8 +123,8 @@ func (s *Store) startOperation(ctx context.Context, c *call) (*Operation, error)
 	return &Operation{store: s, node: node, id: started.OperationID, serverWide: c.serverWide}, nil
 }
 
-// doJSON sends c, decodes the response into into, and returns the URL of the node that responded.
-// It treats status 404 as an error.
+// doJSON sends c, decodes the response into dst, and returns the URL of the node that responded. It
+// treats status 404 as an error.
 func (s *Store) doJSON(ctx context.Context, c *call, into any) (node string, err error) {
 	a, err := s.do(ctx, c)
 	switch {

@@ -54,9 +54,9 @@ type patchCommand struct {
 // Patch queues a JavaScript patch for the next [Session.SaveChanges]. The script modifies the
 // document on the server, so the document does not need to be loaded.
 //
-// In the script, this refers to the document, and a parameter such as Param("n", 5) is available as
-// args.n. See docs/patching.md for what else scripts can do. If the document does not exist, the
-// patch does nothing unless [IfMissing] is given.
+// In the script, the keyword "this" refers to the document, and a parameter such as Param("n", 5)
+// is available as args.n. See docs/patching.md for the full script API. If the document does not
+// exist, the patch does nothing unless [IfMissing] is given.
 //
 // If the session tracks the document, SaveChanges updates the tracked value with the result of the
 // patch.
@@ -70,7 +70,7 @@ for (const name of args.path.slice(0, -1)) at = at[name];
 const last = args.path[args.path.length - 1];
 at[last] = (at[last] || 0) + args.by;`
 
-// Increment queues a patch that adds by to a numeric field of the document, such as "Stock" or
+// Increment queues a patch that adds delta to the numeric field at path, such as "Stock" or
 // "Address.Visits". The addition uses the value that the field has on the server when the patch
 // runs.
 func (s *Session) Increment(id, path string, by float64) error {

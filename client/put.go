@@ -95,7 +95,7 @@ func (s *Session) storeSettings(options []StoreOption) storeSettings {
 	return o
 }
 
-// givenID returns the ID that the caller specified, either in id or in the ID field of doc.
+// explicitID returns the ID that the caller specified, either in id or in the ID field of doc.
 func (s *Session) givenID(doc any, id string) (string, error) {
 	field, ok, err := s.store.config.Conventions.idOf(doc)
 	if err != nil {
@@ -110,8 +110,8 @@ func (s *Session) givenID(doc any, id string) (string, error) {
 	return id, nil
 }
 
-// storeAgain handles a call of Store for a document that is already tracked. There is nothing to do
-// but to validate the call.
+// checkRepeatedStore validates a call of Store for a document that is already tracked. A valid call
+// has no effect.
 func (e *entity) storeAgain(id string) error {
 	if e.deleted {
 		return &UsageError{"document " + e.id, "it was deleted in this session: save first"}

@@ -62,9 +62,9 @@ func Page(start, size int) QueryOption {
 	return queryOptionFunc(func(s *querySettings) { s.body.Start, s.body.PageSize = start, &size })
 }
 
-// WaitForNonStale returns an option that makes the server wait, for no longer than atMost, until
-// the index has processed all earlier writes. If the results are still stale after that time, the
-// query returns a [*StaleError].
+// WaitForNonStale returns an option that makes the server wait, for at most timeout, until the
+// index has processed all earlier writes. If the results are still stale after that time, the query
+// returns a [*StaleError].
 func WaitForNonStale(atMost time.Duration) QueryOption {
 	return queryOptionFunc(func(s *querySettings) {
 		s.body.WaitForNonStaleResults, s.body.WaitForNonStaleResultsTimeout = true, max(atMost.Milliseconds(), 1)
@@ -101,13 +101,13 @@ func (s QueryStats) Hints() []QueryHint {
 	return *s.hints
 }
 
-// Warnings returns an option that stores the node's warnings about the query in *into. For example,
+// Warnings returns an option that stores the node's warnings about the query in *dst. For example,
 // a node that is cut off from its cluster warns that it had to scan the documents.
 func Warnings(into *[]string) QueryOption {
 	return queryOptionFunc(func(s *querySettings) { s.warnings = into })
 }
 
-// Statistics returns an option that stores the statistics of the query in *into, before the first
+// Statistics returns an option that stores the statistics of the query in *dst before the first
 // result is yielded.
 func Statistics(into *QueryStats) QueryOption {
 	return queryOptionFunc(func(s *querySettings) { s.stats = into })
@@ -256,8 +256,9 @@ func All[T any](rows iter.Seq2[T, error]) ([]T, error) {
 	return all, nil
 }
 
-// First returns the first value of an iterator. If the iterator is empty, ok is false. Pass Page(0,
-// 1) to the query so that the server sends only that result.
+// First returns the first value of an iterator. If the iterator is empty, ok is false.
+//
+// Pass Page(0, 1) to the query so that the server sends only that result.
 func First[T any](rows iter.Seq2[*T, error]) (doc *T, ok bool, err error) {
 	for doc, err := range rows {
 		return doc, err == nil, err

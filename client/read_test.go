@@ -25,7 +25,7 @@ func newUserStore(tb testing.TB, n int) *client.Store {
 	return store
 }
 
-// ids collects the IDs of the users that rows yields.
+// collectIDs collects the IDs of the users that rows yields.
 func ids(tb testing.TB, rows iter.Seq2[*user, error]) []string {
 	tb.Helper()
 	var list []string
@@ -43,14 +43,14 @@ func TestLoadMany_OneRequestAndNilForMissing(t *testing.T) {
 	docs, err := client.LoadMany[user](t.Context(), s, []string{"users/1", "users/2", "Users/2", "users/nobody", ""})
 	must(t, err)
 	if docs["users/1"] != first || docs["users/2"] == nil || docs["Users/2"] != docs["users/2"] || docs["users/nobody"] != nil {
-		t.Errorf("loaded %v", docs)
+		t.Errorf("LoadMany = %v, want one pointer per document and nil for the missing ID", docs)
 	}
 	if _, there := docs["users/nobody"]; !there || len(docs) != 5 {
 		t.Errorf("loaded %v, want an entry for each id", docs)
 	}
 	_, ok, err := client.Load[user](t.Context(), s, "users/NOBODY")
 	if ok || err != nil || s.Requests() != 2 {
-		t.Errorf("known to be missing: %v, %v, %d requests, want 2", ok, err, s.Requests())
+		t.Errorf("Load of an ID known to be missing = %v, %v after %d requests, want false, nil after 2", ok, err, s.Requests())
 	}
 }
 
@@ -63,7 +63,7 @@ func TestLoadMany_LongListsGoIntoTheBody(t *testing.T) {
 	docs, err := client.LoadMany[user](t.Context(), store.Session(), list)
 	must(t, err)
 	if docs["users/2"] == nil || docs[list[50]] != nil || len(docs) != 102 {
-		t.Errorf("%d documents, users/2 is %v", len(docs), docs["users/2"])
+		t.Errorf("LoadMany returned %d entries, users/2 = %v, want 102 entries and a document", len(docs), docs["users/2"])
 	}
 }
 
@@ -94,10 +94,10 @@ func TestLoad_UntrackedIsNotTracked(t *testing.T) {
 		must(t, err)
 		a.Age = 5
 		if changed, err := s.HasChanges(); a == b || changed || err != nil {
-			t.Errorf("same value %v, changes %v, %v", a == b, changed, err)
+			t.Errorf("same pointer = %v, HasChanges = %v, %v, want false, false, nil", a == b, changed, err)
 		}
 		if a.ID != "users/1" {
-			t.Errorf("id %q", a.ID)
+			t.Errorf("ID = %q, want users/1", a.ID)
 		}
 	}
 }
@@ -111,36 +111,36 @@ func TestQuery(t *testing.T) {
 		client.Param("ids", []string{"users/3", "users/4"}), client.Statistics(&stats)))
 	must(t, err)
 	if len(found) != 2 || found[0] != tracked && found[1] != tracked || stats.TotalResults != 2 || stats.NodeTag != "A" {
-		t.Errorf("found %v, %+v", found, stats)
+		t.Errorf("Query = %v with statistics %+v, want 2 results from node A, including the tracked pointer", found, stats)
 	}
 	found[0].Age = 9
 	if changed, err := s.HasChanged(found[0]); !changed || err != nil {
-		t.Errorf("results are not tracked: %v, %v", changed, err)
+		t.Errorf("HasChanged(modified result) = %v, %v, want true, nil", changed, err)
 	}
 	if stats.Hints() != nil {
 		t.Errorf("unexpected hints: %+v", stats.Hints())
 	}
 	_, err = client.All(client.Query[user](t.Context(), s, "from User", client.Statistics(&stats)))
 	if hints := stats.Hints(); err != nil || len(hints) != 1 || hints[0].Suggestion != "Users" {
-		t.Errorf("hints %+v, %v", hints, err)
+		t.Errorf("Hints = %+v, %v, want one that suggests Users", hints, err)
 	}
 	if n, err := client.Count(t.Context(), s, "from Users"); n != 5 || err != nil {
 		t.Errorf("Count = %d, %v, want 5", n, err)
 	}
 	if got := ids(t, client.Query[user](t.Context(), s, "from Users", client.Page(1, 2))); len(got) != 2 {
-		t.Errorf("page %v, want 2", got)
+		t.Errorf("Page(1, 2) = %v, want 2 results", got)
 	}
 	u, ok, err := client.First(client.Query[user](t.Context(), s, "from Users where id() = 'users/2'"))
 	if err != nil || !ok || u.Name != "user 2" {
-		t.Errorf("First = %v, %v, %v", u, ok, err)
+		t.Errorf("First = %v, %v, %v, want user 2", u, ok, err)
 	}
 	if u, ok, err := client.First(client.Query[user](t.Context(), s, "from Nothing")); u != nil || ok || err != nil {
-		t.Errorf("First of nothing = %v, %v, %v", u, ok, err)
+		t.Errorf("First of an empty result = %v, %v, %v, want nil, false, nil", u, ok, err)
 	}
 
 	_, err = client.All(client.Query[user](t.Context(), s, "from Users where"))
 	if e := errorAs[*client.QueryError](t, err); !strings.Contains(e.Message, "line 1") {
-		t.Errorf("message %q", e.Message)
+		t.Errorf("Message = %q, want it to name line 1", e.Message)
 	}
 	_, err = client.All(client.Query[user](t.Context(), s, "from Users where id() = $p", client.Param("p", func() {})))
 	wantAs[*client.UsageError](t, err)
@@ -186,7 +186,7 @@ func TestStream_YieldsUntrackedResults(t *testing.T) {
 		}
 	}
 	if changed, err := s.HasChanges(); changed || err != nil || s.Requests() != 2 {
-		t.Errorf("changes %v, %v, %d requests", changed, err, s.Requests())
+		t.Errorf("HasChanges = %v, %v after %d requests, want false, nil after 2", changed, err, s.Requests())
 	}
 	_, err := client.All(client.Stream[user](t.Context(), s, "from Users where"))
 	wantAs[*client.QueryError](t, err)
@@ -209,17 +209,17 @@ func TestLazily_OneRequestForAll(t *testing.T) {
 		t.Errorf("%d requests, want 2", s.Requests())
 	}
 	if docs, err := one.Value(); err != nil || docs["users/1"] != load[user](t, s, "users/1") {
-		t.Errorf("one: %v, %v", docs, err)
+		t.Errorf("lazy load of a tracked document = %v, %v, want the tracked pointer", docs, err)
 	}
 	docs, err := many.Value()
 	if err != nil || docs["users/2"].Name != "user 2" || docs["users/nobody"] != nil {
-		t.Errorf("many: %v, %v", docs, err)
+		t.Errorf("lazy load of two IDs = %v, %v, want user 2 and nil", docs, err)
 	}
 	if docs, err := missing.Value(); err != nil || docs["users/nobody2"] != nil {
-		t.Errorf("missing: %v, %v", docs, err)
+		t.Errorf("lazy load of a missing ID = %v, %v, want a nil entry", docs, err)
 	}
 	if rows, err := all.Value(); err != nil || len(rows) != 3 {
-		t.Errorf("all: %v, %v", rows, err)
+		t.Errorf("lazy query = %v, %v, want 3 results", rows, err)
 	}
 	_, err = bad.Value()
 	wantAs[*client.QueryError](t, err)
@@ -234,19 +234,19 @@ func TestLoadIfChanged(t *testing.T) {
 	v, err := client.LoadIfChanged[user](t.Context(), s, "users/1", "A:0-x")
 	must(t, err)
 	if v.Doc == nil || v.Doc.ID != "users/1" || v.ChangeVector == "" || v.Missing {
-		t.Errorf("changed: %+v", v)
+		t.Errorf("LoadIfChanged with an old change vector = %+v, want the document", v)
 	}
 	again, err := client.LoadIfChanged[user](t.Context(), s, "users/1", v.ChangeVector)
 	if err != nil || again.Doc != nil || again.ChangeVector != v.ChangeVector || again.Missing {
-		t.Errorf("unchanged: %+v, %v", again, err)
+		t.Errorf("LoadIfChanged with the current change vector = %+v, %v, want only that change vector", again, err)
 	}
 	none, err := client.LoadIfChanged[user](t.Context(), s, "users/9", v.ChangeVector)
 	if err != nil || none.Doc != nil || !none.Missing {
-		t.Errorf("missing: %+v, %v", none, err)
+		t.Errorf("LoadIfChanged of a missing ID = %+v, %v, want Missing", none, err)
 	}
 	for id, want := range map[string]bool{"users/1": true, "USERS/1": true, "users/9": false, "": false} {
 		if got, err := s.Exists(t.Context(), id); got != want || err != nil {
-			t.Errorf("Exists(%q) = %v, %v", id, got, err)
+			t.Errorf("Exists(%q) = %v, %v, want true only for users/1", id, got, err)
 		}
 	}
 }
@@ -264,18 +264,18 @@ func TestAdmin(t *testing.T) {
 	stats, err := store.Stats(t.Context())
 	must(t, err)
 	if stats.CountOfDocuments != 2 || stats.DatabaseID == "" || stats.Collections["Users"] != 1 || stats.SizeOnDisk.SizeInBytes == 0 {
-		t.Errorf("stats %+v", stats)
+		t.Errorf("Stats = %+v, want 2 documents (1 in Users), a database ID and a size", stats)
 	}
 	must(t, store.DeleteDatabase(t.Context(), rookerytest.Database))
 	_, err = store.Stats(t.Context())
 	if e := errorAs[*client.DatabaseMissingError](t, err); e.Database != rookerytest.Database {
-		t.Errorf("database %q", e.Database)
+		t.Errorf("Database = %q, want the name of the deleted database", e.Database)
 	}
 	must(t, store.DeleteDatabase(t.Context(), "Second"))
 	must(t, store.Close(t.Context()))
 	must(t, store.Close(t.Context()))
 	_, err = store.Databases(t.Context())
 	if err != client.ErrClosed { //nolint:errorlint // the error must not be wrapped
-		t.Errorf("after Close: %v", err)
+		t.Errorf("Databases after Close = %v, want ErrClosed", err)
 	}
 }

@@ -93,7 +93,7 @@ func TestRecipe_ReplaceADocument(t *testing.T) {
 	}
 	must(t, err)
 	if got := loadRaw(t, store, "employees/1-A"); got["Name"] != "Nancy" || got["Room"] != nil {
-		t.Errorf("got %v", got)
+		t.Errorf("stored document = %v, want Name Nancy and no Room", got)
 	}
 }
 
@@ -117,7 +117,7 @@ func TestRecipe_BuildAQueryAndDefineAnIndex(t *testing.T) {
 	must(t, err)
 	totals, err := client.All(rql.Query[Order](ctx, s, regulars, nonStale))
 	if err != nil || len(totals) != 1 || totals[0].Freight != 50 {
-		t.Errorf("from the index: got %v, %v", totals, err)
+		t.Errorf("index query = %v, %v, want one result with Freight 50", totals, err)
 	}
 	q := rql.From("Orders").
 		Where(rql.Field("ShipTo.Country").In("Spain", "Portugal"), rql.Field("Freight").Between(10, 100)).
@@ -126,6 +126,6 @@ func TestRecipe_BuildAQueryAndDefineAnIndex(t *testing.T) {
 		Limit(25)
 	orders, err := client.All(rql.Query[Order](ctx, s, q))
 	if err != nil || len(orders) != 2 || orders[0].Freight != 30 {
-		t.Errorf("from the collection: got %v, %v", orders, err)
+		t.Errorf("collection query = %v, %v, want 2 orders, the first with Freight 30", orders, err)
 	}
 }

@@ -19,6 +19,6 @@ func TestSession_Replicas(t *testing.T) {
 	}
 	must(t, save(client.SessionOptions{Replicas: client.Majority, ReplicasTimeout: 26*time.Hour + 1500*time.Millisecond}))
 	if err := save(client.SessionOptions{Replicas: 1}); !strings.Contains(errorAs[*client.TimeoutError](t, err).Error(), "nothing was written") {
-		t.Errorf("got %v", err)
+		t.Errorf("SaveChanges = %v, want a message that nothing was written", err)
 	}
 }

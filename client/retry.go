@@ -54,7 +54,8 @@ func (w *writeID) recordFinalError(n node, err error) {
 		// for example, the write committed but timed out waiting for replicas
 		w.recordUncertain(n, err)
 	case is[*ConcurrencyError](err), is[*ScriptError](err):
-		// the node executed the write, so it has no receipt of an earlier attempt
+		// The node evaluated the write instead of replaying a receipt, so no earlier attempt was
+		// applied there.
 		if w.tried = slices.DeleteFunc(w.tried, func(tag string) bool { return tag == n.tag }); len(w.tried) == 0 {
 			w.uncertain = nil
 		}
@@ -72,7 +73,7 @@ func (w *writeID) expired() bool {
 // itself may have caused a *ConcurrencyError, on which Transact would run it again. wrapError turns
 // such errors into an *UncertainError.
 func (w *writeID) wrapError(err error) error {
-	// these errors do not imply that nothing was written
+	// These errors already leave open whether the write was applied.
 	if is[*UncertainError](err) || !is[*NodesDownError](err) && (is[*TimeoutError](err) || is[*AnswerError](err)) {
 		return err
 	}

@@ -118,8 +118,8 @@ type RevisionsPolicy struct {
 }
 
 // ConfigureRevisions sets the revision policies of the database for future writes. The policies in
-// collections apply to the named collections, and all applies to all other documents. If all is
-// nil, no revisions of those documents are kept.
+// collections apply to the named collections, and defaultPolicy applies to all other documents. If
+// defaultPolicy is nil, no revisions of those documents are kept.
 func (s *Store) ConfigureRevisions(ctx context.Context, all *RevisionsPolicy, collections map[string]RevisionsPolicy) error {
 	body := mustJSON(struct {
 		Default     *RevisionsPolicy

@@ -28,7 +28,7 @@ func (s *Session) write(ctx context.Context, c *call) (*response, error) {
 	}
 	a, err := s.do(ctx, c)
 	if w := c.write; w != nil {
-		// retry: the receipt may have replicated by now, or the node may have recovered
+		// Retry once: the receipt may have replicated by now, or the node may have recovered.
 		if w.uncertain != nil && is[*NodesDownError](err) {
 			a, err = s.do(ctx, c)
 		}
@@ -44,9 +44,9 @@ func (s *Session) write(ctx context.Context, c *call) (*response, error) {
 	return a, err
 }
 
-// Position returns an opaque token that covers all writes saved by the session, and those covered
-// by its [SessionOptions.After]. A later session, even in another process, is guaranteed to read
-// these writes if it is given the token as its After option.
+// Position returns an opaque token that covers all writes saved by the session, as well as the
+// writes covered by its [SessionOptions.After]. A later session, even in another process, is
+// guaranteed to see these writes if it is given the token as its After option.
 //
 // The position is empty if the database has only one node.
 func (s *Session) Position() string { return s.position }
@@ -64,7 +64,7 @@ func advancePosition(position, entry string) string {
 	case i < 0:
 		entries = append(entries, entry)
 	case len(entry) > len(entries[i]) || len(entry) == len(entries[i]) && entry > entries[i]:
-		// the entries differ only in their numbers
+		// The entries differ only in their etags, so the comparison above is numeric.
 		entries[i] = entry
 	}
 	return strings.Join(entries, ", ")

@@ -17,8 +17,8 @@ import (
 
 const oneUser = `{"Results":[{"Name":"Ada","@metadata":{"@id":"users/1","@change-vector":"A:1-x"}}]}`
 
-// delayed returns a handler that delays requests whose path ends in suffix by d, and responds to
-// other requests immediately.
+// delayRequests returns a handler that delays requests whose path ends in suffix by d, and responds
+// to other requests immediately.
 func delayed(suffix string, d time.Duration) func(*http.Request) outcome {
 	return func(req *http.Request) outcome {
 		if strings.HasSuffix(req.URL.Path, suffix) {
@@ -32,7 +32,8 @@ func delayed(suffix string, d time.Duration) func(*http.Request) outcome {
 	}
 }
 
-// served returns the nodes that received loads and saves since the last call.
+// takeServingNodes returns the nodes that received loads and saves since the last call, as one
+// letter per request.
 func (f *fakeCluster) served() (nodes string) {
 	for _, line := range f.takeLog() {
 		if strings.HasSuffix(line, "docs") {
@@ -59,7 +60,7 @@ func TestSilence_FailsOverOnlyFromSilentNode(t *testing.T) {
 	}{
 		"silent":            {delayed("", time.Hour), nil, 0, "ab", 600 * time.Millisecond},
 		"longer timeout":    {delayed("", time.Hour), nil, time.Minute, "ab", time.Minute},
-		"switched off":      {delayed("", time.Hour), nil, -1, "a", time.Hour},
+		"failover disabled": {delayed("", time.Hour), nil, -1, "a", time.Hour},
 		"slow request":      {delayed("/docs", time.Minute), nil, 0, "a", time.Minute},
 		"slow links":        {delayed("", 2*time.Second), delayed("", time.Second), 0, "a", 2 * time.Second},
 		"client is cut off": {delayed("", time.Minute), delayed("", time.Minute), 0, "a", time.Minute},
@@ -73,7 +74,7 @@ func TestSilence_FailsOverOnlyFromSilentNode(t *testing.T) {
 				start := time.Now()
 				must(t, read(t.Context(), store))
 				if got, took := f.served(), time.Since(start); got != c.want || took != c.took {
-					t.Errorf("asked %q in %v, want %q in %v", got, took, c.want, c.took)
+					t.Errorf("request went to nodes %q and took %v, want %q and %v", got, took, c.want, c.took)
 				}
 			})
 		})
@@ -110,7 +111,7 @@ func TestSilence_NonRetryableWriteWaitsLonger(t *testing.T) {
 		f.set("a", delayed("", time.Minute))
 		wantAs[*client.UncertainError](t, write(t.Context(), store))
 		if got := f.served(); got != "aa" {
-			t.Errorf("asked %q, want only a", got)
+			t.Errorf("writes went to nodes %q, want only a", got)
 		}
 	})
 }
@@ -146,7 +147,7 @@ func TestRoutingKey_KeepsATenantOnOneNode(t *testing.T) {
 				must(t, s.SaveChanges(t.Context()))
 				got := f.served()
 				if got = got[len(got)-2:]; got[0] != got[1] {
-					t.Errorf("tenant %d read and wrote on %q", i, got)
+					t.Errorf("tenant %d read and wrote on nodes %q, want the same node", i, got)
 				}
 				all += got[:1]
 			}
@@ -155,7 +156,7 @@ func TestRoutingKey_KeepsATenantOnOneNode(t *testing.T) {
 		before := tenantNodes()
 		for _, n := range f.nodes {
 			if strings.Count(before, n) < 15 {
-				t.Errorf("node %s has few tenants: %s", n, before)
+				t.Errorf("node %s has fewer than 15 tenants in %s", n, before)
 			}
 		}
 		f.set("b", refused)

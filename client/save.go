@@ -47,9 +47,9 @@ type batchResult struct {
 //
 // If SaveChanges fails, the session keeps its changes, and SaveChanges may be called again. If the
 // database has several nodes and the session has not been modified in between, the changes are
-// applied only once, even after an [*UncertainError] or a [*TimeoutError]. Otherwise, the second
-// call may apply the changes again, or return a [*ConcurrencyError] that was caused by the first
-// call.
+// applied only once, even after an [*UncertainError] or a [*TimeoutError]. With a single node or a
+// modified session, the second call may apply the changes again, or return a [*ConcurrencyError]
+// that was caused by the first call.
 func (s *Session) SaveChanges(ctx context.Context) error {
 	commands, err := s.commands()
 	if err != nil || len(commands) == 0 {
@@ -84,8 +84,8 @@ func (s *Session) SaveChanges(ctx context.Context) error {
 	return s.applyResults(commands, body.Results)
 }
 
-// sendBatch sends commands. If the previous save failed with the same commands, sendBatch reuses
-// its ID.
+// sendBatch sends commands. If the previous save had the same commands and may have been applied,
+// sendBatch reuses the write ID or request ID of that save.
 func (s *Session) sendBatch(ctx context.Context, commands []command) (*response, error) {
 	body := batchBody(commands, s.readSet(s.versionChecks(commands)))
 	last := s.pending

@@ -79,7 +79,7 @@ func (s *Session) countRequest() error {
 	return nil
 }
 
-// entityOf returns the entity for doc, which must be a pointer that the session tracks.
+// lookupEntity returns the entity for doc, which must be a pointer that the session tracks.
 func (s *Session) entityOf(doc any) (*entity, error) {
 	if err := checkPointer(doc); err != nil {
 		return nil, err
@@ -101,9 +101,9 @@ func checkPointer(doc any) error {
 	return nil
 }
 
-// ID returns the ID of a tracked document. If the server is to complete the ID, it ends in the
-// separator until the document is saved. If the server is to generate the ID, it is empty until
-// then.
+// ID returns the ID of a tracked document. An ID that the server completes or generates (see
+// [Session.Store] and [ServerID]) is final only after the document has been saved. Until then, ID
+// returns the incomplete ID, or "" for a generated one.
 func (s *Session) ID(doc any) (string, error) {
 	e, err := s.entityOf(doc)
 	if err != nil {
@@ -132,8 +132,8 @@ func (s *Session) Metadata(doc any) (Metadata, error) {
 	return e.metadata, nil
 }
 
-// Evict stops tracking doc. Changes to it are not saved, and the next load of its ID asks the
-// server.
+// Evict stops tracking doc. Changes to it are not saved, and the next load of its ID fetches the
+// document from the server.
 func (s *Session) Evict(doc any) error {
 	e, err := s.entityOf(doc)
 	if err == nil {

@@ -50,7 +50,7 @@ func errorAs[E error](tb testing.TB, err error) E {
 	return e
 }
 
-// put stores documents in a separate session, overwriting existing ones.
+// putDocuments stores documents in a separate session, overwriting existing ones.
 func put(tb testing.TB, store *client.Store, docs map[string]any) {
 	tb.Helper()
 	s := store.SessionWith(client.SessionOptions{LastWriteWins: true})
@@ -66,7 +66,7 @@ func loadRaw(tb testing.TB, store *client.Store, id string) map[string]any {
 	doc, ok, err := client.Load[map[string]any](tb.Context(), store.Session(), id, client.Untracked())
 	must(tb, err)
 	if !ok {
-		tb.Fatalf("document %q is not there", id)
+		tb.Fatalf("document %q does not exist", id)
 	}
 	return *doc
 }
@@ -76,7 +76,7 @@ func load[T any](tb testing.TB, s *client.Session, id string) *T {
 	doc, ok, err := client.Load[T](tb.Context(), s, id)
 	must(tb, err)
 	if !ok {
-		tb.Fatalf("document %q is not there", id)
+		tb.Fatalf("document %q does not exist", id)
 	}
 	return doc
 }
@@ -100,7 +100,7 @@ func TestSession_StoresLoadsChangesDeletes(t *testing.T) {
 		t.Errorf("loaded (-got +want):\n%s", diff)
 	}
 	if load[user](t, s, "users/1-A") != again {
-		t.Error("one id gave two values")
+		t.Error("loading the same ID twice returned different pointers")
 	}
 	again.Age++
 	must(t, s.SaveChanges(t.Context()))
@@ -115,10 +115,10 @@ func TestSession_StoresLoadsChangesDeletes(t *testing.T) {
 	must(t, s.Delete(again))
 	must(t, s.SaveChanges(t.Context()))
 	if _, ok, err := client.Load[user](t.Context(), store.Session(), "users/1-A"); ok || err != nil {
-		t.Errorf("deleted document: %v, %v", ok, err)
+		t.Errorf("Load of a deleted document = %v, %v, want false, nil", ok, err)
 	}
 	if _, ok, err := client.Load[user](t.Context(), s, "users/1-A"); ok || err != nil || s.Requests() != 3 {
-		t.Errorf("the session that deleted it: %v, %v, %d requests", ok, err, s.Requests())
+		t.Errorf("Load in the deleting session = %v, %v after %d requests, want false, nil after 3", ok, err, s.Requests())
 	}
 }
 
@@ -157,7 +157,7 @@ func TestSaveChanges_RejectsConcurrentChanges(t *testing.T) {
 	seen, err := s.ChangeVector(ada)
 	must(t, err)
 	if e.ID != "users/1" || e.Expected != seen || e.Actual == seen || e.Actual == "" || e.Status != 409 || e.Node != "A" {
-		t.Errorf("error %+v of %+v", e, e.ServerError)
+		t.Errorf("error = %+v (%+v), want status 409 from node A for users/1, with both change vectors", e, e.ServerError)
 	}
 	wantAs[*client.ServerError](t, e)
 	if got := loadRaw(t, store, "users/2")["Age"]; got != 0.0 {
@@ -168,7 +168,7 @@ func TestSaveChanges_RejectsConcurrentChanges(t *testing.T) {
 	ok, err := s.Refresh(t.Context(), ada)
 	must(t, err)
 	if !ok || ada.Name != "Ada Lovelace" || ada.Age != 0 || ada.ID != "users/1" {
-		t.Errorf("refreshed: %v, %+v", ok, ada)
+		t.Errorf("Refresh = %v, %+v, want true and the stored version", ok, ada)
 	}
 	ada.Age = 36
 	must(t, s.SaveChanges(t.Context()))
@@ -225,14 +225,14 @@ func TestStore_IDs(t *testing.T) {
 	}
 	must(t, s.SaveChanges(t.Context()))
 	if len(numbered.ID) != len("users/0000000000000000001-A") || len(guid.ID) != 36 || tagged.ID != "users/ada" {
-		t.Errorf("ids %q, %q, %q", numbered.ID, guid.ID, tagged.ID)
+		t.Errorf("IDs = %q, %q, %q, want a numbered ID, a GUID and users/ada", numbered.ID, guid.ID, tagged.ID)
 	}
 	// The session now tracks the documents under the IDs that the server generated.
 	if load[user](t, s, numbered.ID) != numbered || load[user](t, s, guid.ID) != guid {
-		t.Error("a completed id gave another value")
+		t.Error("Load of a server-generated ID did not return the stored pointer")
 	}
 	if changed, err := s.HasChanges(); changed || err != nil {
-		t.Errorf("changes after saving: %v, %v", changed, err)
+		t.Errorf("HasChanges after saving = %v, %v, want false, nil", changed, err)
 	}
 	numbered.Name = "Ada"
 	must(t, s.SaveChanges(t.Context()))
@@ -248,16 +248,16 @@ func TestSession_RejectsInvalidUsage(t *testing.T) {
 	}
 	ada := load[user](t, s, "users/1")
 	for what, err := range map[string]error{
-		"no pointer":            s.Store(ctx, user{}, "users/2"),
-		"nil":                   s.Store(ctx, (*user)(nil), "users/2"),
-		"another value":         s.Store(ctx, &user{}, "USERS/1"),
-		"another id":            s.Store(ctx, ada, "users/2"),
-		"no collection":         s.Store(ctx, &map[string]any{}, ""),
-		"an id in the document": s.Store(ctx, &openID{}, "x"),
-		"a long id":             s.Store(ctx, &user{}, string(make([]byte, 513))),
-		"an untracked value":    s.Delete(&user{}),
-		"no id":                 s.DeleteID(""),
-		"refresh of untracked":  func() error { _, err := s.Refresh(ctx, &user{}); return err }(),
+		"not a pointer":                 s.Store(ctx, user{}, "users/2"),
+		"nil":                           s.Store(ctx, (*user)(nil), "users/2"),
+		"second value for a tracked ID": s.Store(ctx, &user{}, "USERS/1"),
+		"second ID for a tracked value": s.Store(ctx, ada, "users/2"),
+		"no collection":                 s.Store(ctx, &map[string]any{}, ""),
+		"ID field without the json tag": s.Store(ctx, &openID{}, "x"),
+		"a long id":                     s.Store(ctx, &user{}, string(make([]byte, 513))),
+		"an untracked value":            s.Delete(&user{}),
+		"no id":                         s.DeleteID(""),
+		"refresh of untracked":          func() error { _, err := s.Refresh(ctx, &user{}); return err }(),
 	} {
 		if _, ok := errors.AsType[*client.UsageError](err); !ok {
 			t.Errorf("%s: error %v, want a UsageError", what, err)
@@ -287,7 +287,7 @@ func TestSession_RequestLimit(t *testing.T) {
 	}
 	_, err := s.Exists(t.Context(), "x")
 	if e := errorAs[*client.RequestLimitError](t, err); e.Max != 2 {
-		t.Errorf("limit %d", e.Max)
+		t.Errorf("Max = %d, want 2", e.Max)
 	}
 	s = store.SessionWith(client.SessionOptions{MaxRequests: -1})
 	for range 40 {
@@ -304,7 +304,7 @@ func TestWhatChanged(t *testing.T) {
 	must(t, err)
 	u := docs["users/1"]
 	if changes, err := s.WhatChanged(); len(changes) > 0 || err != nil {
-		t.Errorf("untouched: %v, %v", changes, err)
+		t.Errorf("WhatChanged before any change = %v, %v, want none", changes, err)
 	}
 	u.Address.City, u.Company = "London", ""
 	m, err := s.Metadata(u)
@@ -336,17 +336,17 @@ func TestWhatChanged(t *testing.T) {
 	}
 	must(t, s.SaveChanges(t.Context()))
 	if changed, err := s.HasChanges(); changed || err != nil {
-		t.Errorf("after saving: %v, %v", changed, err)
+		t.Errorf("HasChanges after saving = %v, %v, want false, nil", changed, err)
 	}
 	stored := loadRaw(t, store, "users/1")
 	if _, there := stored["Company"]; there {
-		t.Errorf("Company is still there: %v", stored)
+		t.Errorf("stored document = %v, want no Company", stored)
 	}
 	s = store.Session()
 	m, err = s.Metadata(load[user](t, s, "users/1"))
 	must(t, err)
 	if m["Note"] != "x" || m.Collection() != "Users" {
-		t.Errorf("metadata %v", m)
+		t.Errorf("metadata = %v, want Note x and collection Users", m)
 	}
 }
 
@@ -360,7 +360,7 @@ func TestEvict_DiscardsChanges(t *testing.T) {
 	must(t, s.SaveChanges(t.Context()))
 	again := load[user](t, s, "users/1")
 	if again == u || again.Age != 0 {
-		t.Errorf("after Evict: same value %v, Age %d", again == u, again.Age)
+		t.Errorf("after Evict: same pointer = %v, Age = %d, want false and 0", again == u, again.Age)
 	}
 
 	// After Evict, a copy that was included earlier must not be mistaken for the current version.

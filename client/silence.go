@@ -156,8 +156,9 @@ func (s *Store) isSilent(ctx context.Context, n node) bool {
 	return silent
 }
 
-// probe sends a liveness probe to all nodes. It returns true if another node responds and suspect
-// does not.
+// probe sends a liveness probe to all nodes. It reports whether suspect is silent: another node
+// responds, and suspect does not respond within 3/4 of FailoverTimeout or four times that node's
+// latency, whichever is longer.
 func (s *Store) probe(ctx context.Context, suspect node) bool {
 	var wg sync.WaitGroup
 	defer wg.Wait()

@@ -202,7 +202,7 @@ func (s *Session) readSet(versionChecks []readDocument) []byte {
 	}
 	text, err := json.Marshal(set)
 	if err != nil {
-		panic("BUG: strings have no JSON text: " + err.Error())
+		panic("BUG: cannot encode the read set as JSON: " + err.Error())
 	}
 	return text
 }

@@ -28,9 +28,9 @@ func TestSnapshotSession_ValidatesEveryKindOfRead(t *testing.T) {
 			_, _, err := client.Load[user](ctx, s, "users/1")
 			return err
 		},
-		"load of a missing one": func(ctx context.Context, s *client.Session) error {
+		"load of a missing document": func(ctx context.Context, s *client.Session) error {
 			_, ok, err := client.Load[user](ctx, s, "users/3")
-			return errors.Join(err, errorUnless(!ok, "users/3 is there"))
+			return errors.Join(err, errorUnless(!ok, "users/3 exists, want it missing"))
 		},
 		"untracked load": func(ctx context.Context, s *client.Session) error {
 			_, _, err := client.Load[user](ctx, s, "users/1", client.Untracked())
@@ -88,7 +88,7 @@ func TestSnapshotSession_ValidatesEveryKindOfRead(t *testing.T) {
 		},
 		"missing": func(ctx context.Context, s *client.Session) error {
 			ok, err := s.Exists(ctx, "users/3")
-			return errors.Join(err, errorUnless(!ok, "users/3 is there"))
+			return errors.Join(err, errorUnless(!ok, "users/3 exists, want it missing"))
 		},
 	}
 	for name, read := range read {
@@ -135,13 +135,13 @@ func TestSnapshotSession_IsOneTransaction(t *testing.T) {
 	s := snapshotSession(t, store)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada L."}})
 	if u := load[user](t, s, "users/1"); u.Name != "Ada" {
-		t.Errorf("loaded %q of a later state", u.Name)
+		t.Errorf("Name = %q, want Ada from the snapshot", u.Name)
 	}
 	must(t, s.SaveChanges(t.Context())) // without changes, the read set is not validated
 	load[user](t, s, "users/2").Name = "Grace H."
 	e := errorAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
 	if !slices.Equal(e.Moved, []string{"users/1"}) || e.ID != "users/1" {
-		t.Errorf("moved: %v, first %q", e.Moved, e.ID)
+		t.Errorf("Moved = %v, ID = %q, want users/1 for both", e.Moved, e.ID)
 	}
 
 	s = snapshotSession(t, store)
@@ -210,10 +210,10 @@ func TestTransact_StopsOnErrorOrAfterLastAttempt(t *testing.T) {
 		return wrong
 	})
 	if !errors.Is(err, wrong) || runs != 1 {
-		t.Errorf("%v after %d runs", err, runs)
+		t.Errorf("Transact = %v after %d attempts, want the function's error after 1", err, runs)
 	}
 	if ok, err := store.Session().Exists(t.Context(), "users/1"); ok || err != nil {
-		t.Errorf("it was saved: %v, %v", ok, err)
+		t.Errorf("Exists after a failed transaction = %v, %v, want false, nil", ok, err)
 	}
 	runs = 0
 	err = store.Transact(t.Context(), func(s *client.Session) error { // every attempt conflicts
@@ -224,6 +224,6 @@ func TestTransact_StopsOnErrorOrAfterLastAttempt(t *testing.T) {
 	})
 	wantAs[*client.ConcurrencyError](t, err)
 	if runs != 20 {
-		t.Errorf("%d runs", runs)
+		t.Errorf("Transact made %d attempts, want 20", runs)
 	}
 }

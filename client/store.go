@@ -33,8 +33,8 @@ type Store struct {
 	hilo   map[string]*hilo // by ID prefix
 }
 
-// Open returns a Store for the database c.Database, after asking the cluster which nodes hold it.
-// The caller should call [Store.Close] when finished.
+// Open returns a Store for the database c.Database. It contacts the cluster to discover the nodes
+// that hold the database. The caller should call [Store.Close] when finished.
 //
 // Open succeeds even if the database does not exist, so that the store can be used to call
 // [Store.CreateDatabase]. If no node responds, the error is a [*NodesDownError].
@@ -93,7 +93,8 @@ type SessionOptions struct {
 	// transactions are slower, and can write only documents and compare-exchange values.
 	ClusterWide bool
 	// Replicas is the number of other nodes that must have stored the changes before SaveChanges
-	// returns. The value Majority waits until more than half of the database's nodes have them.
+	// returns. With the value Majority, SaveChanges waits until more than half of the database's
+	// nodes have them.
 	//
 	// ReplicasTimeout limits the wait; zero means 15 seconds. If it expires, SaveChanges returns a
 	// *TimeoutError, but the changes have been saved and will reach the other nodes later.
@@ -112,8 +113,8 @@ type SessionOptions struct {
 	After string
 }
 
-// Majority is the value of [SessionOptions.Replicas] that waits for a majority of the database's
-// nodes.
+// Majority is the value of [SessionOptions.Replicas] that makes a save wait for a majority of the
+// database's nodes.
 const Majority = -1
 
 // Session returns a new session with the default options. It does not contact the server, and the

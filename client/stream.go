@@ -157,8 +157,8 @@ func stream[T any](ctx context.Context, s *Session, c *call, yield func(*T, erro
 	}
 }
 
-// streamArray yields the parsed elements of the array in the property member of a streamed
-// response. It reads the rest of the response too, in order to detect a truncated one.
+// streamArray yields the parsed elements of the array in the named property of a streamed response.
+// It reads the rest of the response too, in order to detect truncation.
 func streamArray[T any](a *response, member string, parse func(json.RawMessage) (T, error)) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		err := forEachInProperty(json.NewDecoder(a.stream), member, func(text json.RawMessage) error {
@@ -179,7 +179,7 @@ func streamArray[T any](a *response, member string, parse func(json.RawMessage) 
 var errStopped = errors.New("stopped")
 
 // forEachInProperty reads a JSON object from dec, and calls fn for each element of the array in the
-// property member. It stops at the first error.
+// named property. It stops at the first error.
 func forEachInProperty(dec *json.Decoder, member string, fn func(json.RawMessage) error) error {
 	if err := expect(dec, json.Delim('{')); err != nil {
 		return err

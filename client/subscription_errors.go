@@ -10,8 +10,8 @@ type SubscriptionInUseError struct{ *ServerError }
 
 func (e *SubscriptionInUseError) Unwrap() error { return e.ServerError }
 
-// A SubscriptionClosedError reports that the worker was dropped or that the subscription is
-// disabled.
+// A SubscriptionClosedError reports that the worker was disconnected by [Subscriptions.Drop], or
+// that the subscription is disabled.
 type SubscriptionClosedError struct{ *ServerError }
 
 func (e *SubscriptionClosedError) Unwrap() error { return e.ServerError }

@@ -19,7 +19,7 @@ func ExampleConsume() {
 
 	name, err := store.Subscriptions().Create(ctx, client.Subscription{Query: "from Employees where Manager != null include Manager"})
 	check(err)
-	// otherwise the worker waits for more documents until ctx is done
+	// Without CloseWhenNoDocsLeft, the worker waits for more documents until ctx is done.
 	options := client.WorkerOptions{CloseWhenNoDocsLeft: true}
 	check(client.Consume(ctx, store, name, options, func(ctx context.Context, b *client.Batch[Employee]) error {
 		s, err := b.Session()

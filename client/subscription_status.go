@@ -85,11 +85,11 @@ type Trial[T any] struct {
 	Complete bool  // there are no further documents to examine
 }
 
-// TrySubscription does a dry run of the definition d, and returns the first items that it would
-// deliver. It returns at most limit items; 0 means the server's default. If ids are given, it
+// TrySubscription performs a dry run of the definition def, and returns the first items that it
+// would deliver. It returns at most limit items; 0 means the server's default. If ids are given, it
 // examines only those documents.
 //
-// TrySubscription does not create a subscription. It uses only d.Query, d.From and d.Deletes.
+// TrySubscription does not create a subscription. It uses only def.Query, def.From and def.Deletes.
 func TrySubscription[T any](ctx context.Context, s *Store, d Subscription, limit int, ids ...string) (Trial[T], error) {
 	c := &call{method: http.MethodPost, path: "/subscriptions/try", query: url.Values{}, effect: readOnly, body: mustJSON(struct {
 		Query        string

@@ -88,14 +88,14 @@ func (s Subscriptions) Create(ctx context.Context, d Subscription) (name string,
 	return s.sendClusterCommand(ctx, http.MethodPut, "/subscriptions", url.Values{}, mustJSON(body))
 }
 
-// Update replaces the definition of the subscription named d.Name. The subscription keeps its
-// position unless d.From is set. Connected workers continue with the new definition.
+// Update replaces the definition of the subscription named def.Name. The subscription keeps its
+// position unless def.From is set. Connected workers continue with the new definition.
 func (s Subscriptions) Update(ctx context.Context, d Subscription) error {
 	return s.update(ctx, d.body())
 }
 
 // CreateOrUpdate is like [Subscriptions.Update] but creates the subscription if it does not exist.
-// With an empty d.From, a program can safely call it each time it starts.
+// If def.From is empty, a program can safely call CreateOrUpdate each time it starts.
 func (s Subscriptions) CreateOrUpdate(ctx context.Context, d Subscription) error {
 	body := d.body()
 	body.CreateNew = true
@@ -196,7 +196,7 @@ func (s Subscriptions) sendClusterCommand(
 	return done.Name, err
 }
 
-// doJSON sends c and decodes the response body, if there is one, into into.
+// doJSON sends c and decodes the response body, if there is one, into dst.
 func (s Subscriptions) doJSON(ctx context.Context, c *call, into any) error {
 	a, err := s.store.do(ctx, c)
 	if e, ok := err.(*ServerError); ok && e.Status == http.StatusNotModified { //nolint:errorlint // only the response itself: an update that changes nothing

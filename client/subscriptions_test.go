@@ -98,7 +98,7 @@ func TestSubscriptions_Lifecycle(t *testing.T) {
 		trial, err := client.TrySubscription[member](ctx, store, client.Subscription{Query: query}, 10)
 		must(t, err)
 		if wantItems(t, trial.Items, "members/ann", "members/bo"); trial.Items[0].Doc.Name != "ann" || !trial.Complete || trial.Scanned != 4 {
-			t.Errorf("got %+v", trial)
+			t.Errorf("TrySubscription = %+v, want a complete trial of 4 documents, starting with ann", trial)
 		}
 		wantAs[*client.ScriptError](t, trial.Items[1].Err)
 	})
@@ -129,7 +129,7 @@ func TestConsume_StopsWhenReplacedDroppedOrDeleted(t *testing.T) {
 		<-time.After(time.Second)
 		status, err := subs.Status(ctx, name)
 		if err != nil || status.Name != name || status.Owner != "A" || status.Delivered != 1 || len(status.Workers) != 2 || len(second)+len(standby) > 0 {
-			t.Fatalf("got %+v, %v", status, err)
+			t.Fatalf("subscription reports %+v, %v, want it to reflect the preceding deliveries", status, err)
 		}
 		must(t, subs.Drop(ctx, name, "TakeOver"))
 		wantAs[*client.SubscriptionClosedError](t, <-second)
@@ -165,7 +165,7 @@ func TestConsume_FailsItemsAndExtends(t *testing.T) {
 		}
 		dead, total, err := subs.DeadLetters(t.Context(), name, client.DeadLetterQuery{})
 		if err != nil || total != 1 || dead[0].ID != "members/bo" || dead[0].Error != "no stock" || dead[0].Tries != 2 {
-			t.Errorf("got %+v, %v", dead, err)
+			t.Errorf("subscription reports %+v, %v, want it to reflect the preceding deliveries", dead, err)
 		}
 		for _, want := range []int64{1, 0} {
 			if n, err := subs.Discard(t.Context(), name, "members/bo"); n != want || err != nil {
@@ -191,7 +191,7 @@ func TestConsume_SeesIncludesDeletesAndRevisions(t *testing.T) {
 		must(t, errors.Join(s.Store(ctx, &member{Name: "Anna"}, ann.Name, client.InCollection("Names")), s.SaveChanges(ctx)))
 		pairs := catchUp[client.RevisionPair[member]](t, store, "revisions", nil)
 		if len(pairs) != 2 || pairs[0].Doc.Previous != nil || *pairs[1].Doc.Previous != (member{"members/ann", "ann"}) || *pairs[1].Doc.Current != *ann {
-			t.Errorf("got the revisions %+v", pairs)
+			t.Errorf("revision pairs = %+v, want the creation and then the rename", pairs)
 		}
 
 		must(t, errors.Join(s.Counters(ann.ID).Increment("Likes", 3), s.TimeSeries(ann.ID, "Pulse").Append(time.Now(), 72), s.SaveChanges(ctx)))
@@ -206,7 +206,7 @@ func TestConsume_SeesIncludesDeletesAndRevisions(t *testing.T) {
 			pulse, err3 := b.TimeSeries(ann.ID, "pulse")
 			must(t, errors.Join(err1, err2, err3))
 			if name.Name != "Anna" || s.Requests() != 0 || counters["likes"] != 3 || len(pulse) != 1 || pulse[0].Values[0] != 72 {
-				t.Errorf("got %v, %v and %v with %d requests", name, counters, pulse, s.Requests())
+				t.Errorf("includes = %v, %v and %v after %d requests, want Anna, 3 likes and pulse 72 after 0", name, counters, pulse, s.Requests())
 			}
 			must(t, errors.Join(s.Delete(b.Items[0].Doc), s.SaveChanges(ctx)))
 		}), "members/ann", "members/ann")

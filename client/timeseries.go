@@ -110,8 +110,9 @@ func (ts TimeSeries) AppendEntries(entries ...Entry) error {
 	return nil
 }
 
-// Increment queues a command that adds by to the values at the given time. It requires an
-// incremental series, which many clients can write to concurrently.
+// Increment queues a command that adds deltas to the values at the given time. It requires an
+// incremental series (one whose name starts with "INC:"), which many clients can write to
+// concurrently.
 func (ts TimeSeries) Increment(at time.Time, by ...float64) error {
 	c, err := ts.command(false)
 	if err != nil {
@@ -132,7 +133,7 @@ func (ts TimeSeries) Delete(from, to time.Time) error {
 	return nil
 }
 
-// bound returns the wire form of one end of a range, which is nil if that end is unbounded.
+// rangeBound returns the wire form of one end of a range, which is nil if that end is unbounded.
 func bound(t time.Time) *time.Time {
 	if t.IsZero() {
 		return nil
@@ -266,7 +267,7 @@ func Points[T any](ctx context.Context, ts TimeSeries, from, to time.Time) iter.
 	}
 }
 
-// floatsOf returns pointers to the fields of the struct that value points to. All fields must be
+// floatFields returns pointers to the fields of the struct that value points to. All fields must be
 // exported and of type float64.
 func floatsOf(value any) ([]*float64, error) {
 	v := reflect.ValueOf(value).Elem()
@@ -284,7 +285,7 @@ func floatsOf(value any) ([]*float64, error) {
 	return fields, nil
 }
 
-// addrOf returns a pointer to the field f, or nil if f is not exported.
+// fieldPointer returns a pointer to the field f, or nil if f is not exported.
 func addrOf(f reflect.Value) any {
 	if !f.CanSet() {
 		return nil

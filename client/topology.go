@@ -118,7 +118,7 @@ func (s *Store) refreshInBackground() {
 	}
 }
 
-// nodeFailed marks n as failed, and checks its health in the background until it recovers.
+// markNodeFailed marks n as failed, and checks its health in the background until it recovers.
 func (s *Store) nodeFailed(n node) {
 	if s.nodes.markFailed(n.url) {
 		s.goroutines.Start(func(ctx context.Context) { s.watchHealth(ctx, n) })

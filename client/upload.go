@@ -11,7 +11,8 @@ import (
 // memory.
 type upload struct {
 	contentType string
-	// returns the body from its start; fails if it was consumed and cannot be rewound
+	// open returns the body from its start. It fails if the body was consumed and cannot be
+	// rewound.
 	open       func() (io.Reader, error)
 	abort      func() // unblocks a pending read; nil if reads return on their own
 	rewindable bool   // open may be called more than once
@@ -20,7 +21,7 @@ type upload struct {
 // attachmentContent is the content of an attachment, which is read when the session is saved.
 type attachmentContent struct {
 	in    io.Reader
-	start int64 // initial offset of in, or -1 if in cannot seek
+	start int64 // initial offset of reader, or -1 if it cannot seek
 	used  bool
 }
 

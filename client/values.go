@@ -12,7 +12,7 @@ import (
 // clusterWide is the protocol's name for the cluster-wide transaction mode.
 const clusterWide = "ClusterWide"
 
-// A Value is a compare-exchange value: a key and a value that the whole cluster agrees on, and that
+// A Value is a compare-exchange value: a key-value pair that the whole cluster agrees on, and that
 // can be updated atomically through any node.
 type Value[T any] struct {
 	Key   string // case-insensitive

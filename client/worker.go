@@ -35,7 +35,7 @@ type WorkerOptions struct {
 	// instead of waiting for more.
 	CloseWhenNoDocsLeft bool
 	// GiveUpAfter is how long the worker tries to connect before Consume returns a *NodesDownError.
-	// Zero means that it never gives up.
+	// Zero means no limit.
 	GiveUpAfter time.Duration
 
 	// The following callbacks are optional. They run on the goroutine that called Consume.
@@ -50,13 +50,14 @@ type WorkerOptions struct {
 // acknowledges the batch if handle returns nil. Delivery is at least once: a batch that is not
 // acknowledged is delivered again.
 //
-// T must be a struct, a map, a [RevisionPair] or [json.RawMessage]. The last is the fastest,
-// because it needs no decoding.
+// T must be a struct, a map, a [RevisionPair] or [json.RawMessage]. Using json.RawMessage is
+// fastest, because it needs no decoding.
 //
 // Consume reconnects automatically, and follows the subscription when it moves to another node. If
-// the connection is lost while handle is running, the context passed to handle is canceled, its
-// error is ignored, and the batch is delivered again. Otherwise, if handle returns an error,
-// Consume stops and returns that error. To fail individual items and continue, use [Item.Fail].
+// the connection is lost while handle is running, the context passed to handle is canceled, the
+// result of handle is ignored, and the batch is delivered again. Otherwise, if handle returns an
+// error, Consume stops and returns that error. To fail individual items and continue, use
+// [Item.Fail].
 //
 // When ctx is done, Consume waits for handle to return, acknowledges the batch if handle returned
 // nil, and returns [context.Cause] of ctx.
@@ -86,8 +87,8 @@ func Consume[T any](ctx context.Context, s *Store, name string, o WorkerOptions,
 	return w.run(ctx)
 }
 
-// cancelOnClose arranges for cancel to be called with ErrClosed if the store is closed before done
-// is. It returns false if the store is already closed.
+// cancelOnClose arranges for cancel to be called with ErrClosed if the store is closed while done
+// is still open. It returns false if the store is already closed.
 func (s *Store) cancelOnClose(done <-chan struct{}, cancel context.CancelCauseFunc) bool {
 	return s.goroutines.Start(func(stop context.Context) {
 		select {
@@ -146,7 +147,7 @@ func (w *worker) run(ctx context.Context) error {
 		w.lastNode, w.lostAt = c.node.url, time.Now()
 		w.recordFailure(c.node, err)
 		w.report(fmt.Errorf("connection to %s: %w", c.node.url, err))
-		// otherwise connections keep failing, so keep backing off
+		// Reset the backoff if the connection lasted a while or a batch was confirmed on it.
 		if time.Since(connectedAt) > workerPauseMax || !w.confirmedAt.Before(connectedAt) {
 			pause = 0
 		}
@@ -172,7 +173,7 @@ func (w *worker) serve(ctx context.Context, c *connection) error {
 		case <-c.ended:
 			return c.err
 		case raw := <-c.batches:
-			if ctx.Err() != nil || c.hasEnded() { // the batch could not be acknowledged
+			if ctx.Err() != nil || c.hasEnded() { // skip a batch that can no longer be acknowledged
 				continue
 			}
 			if err := w.deliver(ctx, c, raw); err != nil {

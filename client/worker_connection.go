@@ -120,7 +120,7 @@ func (c *connection) watchHeartbeats(ctx context.Context) {
 	}
 }
 
-// whileOpen returns a child of ctx that is canceled when the connection ends: immediately if the
+// childContext returns a child of ctx that is canceled when the connection ends: immediately if the
 // connection broke, and after grace if the server closed it.
 func (c *connection) whileOpen(ctx context.Context, grace time.Duration) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -152,7 +152,7 @@ func (c *connection) acknowledge(ctx context.Context, batch string, body []byte)
 		return err
 	}
 	wait := time.Duration(0)
-	if is[*ServerError](err) { // the last line of the stream says whether the worker may reconnect
+	if is[*ServerError](err) { // the last line of the stream reports whether the worker may reconnect
 		wait = closeReasonTimeout
 	}
 	select {

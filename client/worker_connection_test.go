@@ -24,7 +24,7 @@ func FuzzBatchParser(f *testing.F) {
 		}
 		for _, item := range (<-c.batches).Items {
 			if content := item.AppendContent(nil); json.Valid(item.JSON) && !json.Valid(content) {
-				t.Errorf("%s became %s", item.JSON, content)
+				t.Errorf("item %s has content %s, want valid JSON", item.JSON, content)
 			}
 		}
 	})

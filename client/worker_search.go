@@ -38,8 +38,8 @@ func (w *worker) findOwner(ctx context.Context) (*connection, error) {
 	}
 }
 
-// tryNodes tries each node once, starting with the presumed owner. It continues after a node
-// redirects to a dead owner, because that node may be cut off from the others.
+// tryNodes tries each node once, starting with the presumed owner. It continues even after a node
+// redirects to a dead owner, because the redirecting node may be cut off from the others.
 func (w *worker) tryNodes(ctx context.Context) (*connection, error) {
 	if err := w.store.ensureTopology(ctx); err != nil {
 		return nil, err
@@ -91,8 +91,8 @@ func (w *worker) recordFailure(n node, err error) {
 	}
 }
 
-// followRedirect makes the topology node that address belongs to the presumed owner. Addresses
-// outside the topology are never contacted, so they never receive credentials.
+// followRedirect sets the presumed owner to the node of the topology that address refers to.
+// Addresses outside the topology are never contacted, so they never receive credentials.
 func (w *worker) followRedirect(address string) {
 	if address == "" {
 		return
@@ -115,8 +115,8 @@ func (w *worker) connect(ctx context.Context, n node) (*connection, error) {
 	if w.options.Strategy == WaitForFree { // a standby may wait for days, so use no timeout and fewer probes
 		silenceMin, timeout = silentNodeBackoff, math.MaxInt64
 	}
-	// If the previous node is cut off from the others, it keeps workers waiting in the hope of
-	// rejoining, so give up on it quickly.
+	// If the previous node is cut off from the cluster, it keeps workers waiting while it tries to
+	// rejoin. Use a short timeout for it.
 	if n.url == w.lastNode && w.store.failoverEnabled() {
 		w.lastNode, timeout = "", w.store.config.FailoverTimeout
 	}

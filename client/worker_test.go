@@ -85,7 +85,7 @@ func (f *fakeSubscriptionNodes) wantLog(t *testing.T, want ...string) {
 	}
 }
 
-// streamOf returns a response that sends the parts at intervals of one second, and then stays
+// streamResponse returns a response that sends the parts at intervals of one second, and then stays
 // silent. An empty part breaks the connection.
 func streamOf(req *http.Request, parts ...string) (*http.Response, error) {
 	in, out := io.Pipe()
@@ -196,7 +196,7 @@ func TestConsume_KeepsItemsValid(t *testing.T) {
 		}))
 		for i, line := range lines {
 			if got := items[i]; `{"Item":`+string(got.JSON)+`}` != line || string(*got.Doc) != fmt.Sprintf(`{"N":%d,"After":1}`, i) {
-				t.Fatalf("item %d: got %s and %s", i, got.JSON, *got.Doc)
+				t.Fatalf("item %d: JSON = %s, Doc = %s, want the sent item with and without metadata", i, got.JSON, *got.Doc)
 			}
 		}
 	})
@@ -287,9 +287,9 @@ func TestConsume_FindsTheNewOwnerSoon(t *testing.T) {
 			}
 		})
 	}
-	f(false, 700*time.Millisecond, "")                         // killed
-	f(true, 700*time.Millisecond, batchOf("1", itemOf("m/1"))) // vanished before the acknowledgement
-	f(true, 2*time.Second, heartbeat)                          // vanished while idle
+	f(false, 700*time.Millisecond, "")                         // the process is killed
+	f(true, 700*time.Millisecond, batchOf("1", itemOf("m/1"))) // silent before the acknowledgement
+	f(true, 2*time.Second, heartbeat)                          // silent while idle
 }
 
 func TestConsume_ReconnectsAfterLostConnection(t *testing.T) {
@@ -313,7 +313,7 @@ func TestConsume_ReconnectsAfterLostConnection(t *testing.T) {
 			return ctx.Err()
 		}))
 		if retries != 2 {
-			t.Errorf("got %d reports, want 2", retries)
+			t.Errorf("OnRetry was called %d times, want 2", retries)
 		}
 	})
 }
@@ -333,7 +333,7 @@ func TestConsume_ContinuesAfterExpiredBatch(t *testing.T) {
 			return nil
 		}))
 		if f.wantLog(t, "a stream", "a extend 1", "a ack 2"); expired != 2 {
-			t.Errorf("got %d reports, want 2", expired)
+			t.Errorf("OnRetry was called %d times, want 2", expired)
 		}
 	})
 }
@@ -378,7 +378,7 @@ func TestBatch_SessionTracksItemsAndIncludes(t *testing.T) {
 			must(t, err)
 			got, err := client.LoadMany[member](ctx, s, []string{"m/2", "m/8", "m/9"})
 			if err != nil || got["m/2"] != b.Items[1].Doc || got["m/8"] != nil || got["m/9"].Name != "Bo" || s.Requests() != 0 {
-				t.Errorf("got %v and %v after %d requests", got, err, s.Requests())
+				t.Errorf("LoadMany = %v, %v after %d requests, want the batch's item and includes after 0", got, err, s.Requests())
 			}
 			wantAs[*client.UsageError](t, s.Delete(b.Items[2].Doc))
 			wantAs[*client.UsageError](t, s.Delete(b.Items[3].Doc))

@@ -43,8 +43,8 @@ func withDirectories(files []file) []file {
 	return all
 }
 
-// tarOf returns a tar archive of files. They are owned by root, unless owners maps their name to a
-// user ID.
+// buildTar returns a tar archive of files. They are owned by root, unless owners maps their name to
+// a user ID.
 func tarOf(files []file, modTime time.Time, owners map[string]int) []byte {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
@@ -72,7 +72,7 @@ func gzipOf(data []byte, level int) []byte {
 	return out.Bytes()
 }
 
-// arOf returns an ar archive, with the files in the given order. See deb(5).
+// buildAr returns an ar archive, with the files in the given order. See deb(5).
 func arOf(modTime time.Time, files ...file) []byte {
 	out := []byte("!<arch>\n")
 	for _, f := range files {

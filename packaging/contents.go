@@ -24,8 +24,8 @@ func systemdUnit(prefix string) []byte {
 	return bytes.Replace(service, []byte("ExecStart=/usr/"), []byte("ExecStart="+prefix+"/"), 1)
 }
 
-// program returns the binary and the licenses that must ship with it. Their names are relative to a
-// prefix such as /usr.
+// programFiles returns the binary and the licenses that must ship with it. Their names are relative
+// to a prefix such as /usr.
 func (b build) program() ([]file, error) {
 	binary, err := os.ReadFile(b.binary)
 	if err != nil {
@@ -35,7 +35,7 @@ func (b build) program() ([]file, error) {
 	return []file{{"bin/" + filepath.Base(b.binary), 0o755, binary}, {"share/doc/rookery/copyright", 0o644, licenses}}, err
 }
 
-// installation returns all files to install under prefix. zshDir is a parameter because Debian's
+// installedFiles returns all files to install under prefix. zshDir is a parameter because Debian's
 // zsh uses a different directory for completions.
 func (b build) installation(prefix, zshDir string) ([]file, error) {
 	files, err := b.program()

@@ -64,7 +64,8 @@ func debianPackage(b build) (file, error) {
 		kib += (len(f.data) + 1023) / 1024
 	}
 	slices.Sort(sums)
-	// private, because it may come to hold a join token or a password
+	// Only root may read the settings file, because an operator may add a join token or a password
+	// to it.
 	files = append(files, file{settingsFile, 0o600, environment})
 
 	meta := []file{

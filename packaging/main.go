@@ -112,7 +112,7 @@ func write(dir string, files ...file) error {
 	return err
 }
 
-// output runs a command in dir and returns its standard output.
+// runCommand runs a command in dir and returns its standard output.
 func output(dir, name string, args ...string) ([]byte, error) {
 	cmd := exec.Command(name, args...)
 	var stderr bytes.Buffer

@@ -47,7 +47,7 @@ func TestManual_HasHelpForEveryView(t *testing.T) {
 	}
 	helps := regexp.MustCompile(`(?m)^    help: "(.*)",$`).FindAllSubmatch(source, -1)
 	if views := strings.Count(string(source), "\n    path: "); len(helps) != views || views == 0 {
-		t.Errorf("%d of %d views name their help", len(helps), views)
+		t.Errorf("%d of %d views have a help link, want all", len(helps), views)
 	}
 	for _, help := range helps {
 		if !anchors[string(help[1])] {
@@ -57,7 +57,7 @@ func TestManual_HasHelpForEveryView(t *testing.T) {
 
 	if w := fetch(manualPath + "guides/first-steps.md"); !strings.HasPrefix(w.Body.String(), "# ") ||
 		w.Header().Get("Content-Type") != "text/markdown; charset=utf-8" {
-		t.Errorf("a page: %d %v", w.Code, w.Header())
+		t.Errorf("GET of a manual page returned status %d with headers %v, want Markdown", w.Code, w.Header())
 	}
 	for _, name := range []string{"docs.go", "studio/query.png", "../index.html", "guides"} {
 		if w := fetch(manualPath + name); w.Code != http.StatusNotFound {

@@ -29,22 +29,22 @@ func get(t *testing.T, method, path string, header ...string) *httptest.Response
 func TestHandler_ServesEmbeddedFiles(t *testing.T) {
 	page := get(t, "GET", "/studio/", "Accept-Encoding", "gzip")
 	if page.Code != http.StatusOK || page.Header().Get("Content-Type") != "text/html; charset=utf-8" || page.Header().Get("Content-Encoding") != "gzip" {
-		t.Fatalf("the page came as %d %v", page.Code, page.Header())
+		t.Fatalf("GET /studio/ returned status %d with headers %v, want 200 and gzipped HTML", page.Code, page.Header())
 	}
 	text, err := gzip.NewReader(page.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if body, err := io.ReadAll(text); err != nil || string(body) != string(files["index.html"].Data) {
-		t.Errorf("the page is %q, %v", body, err)
+		t.Errorf("decompressed page = %q, %v; want index.html", body, err)
 	}
 	if policy := page.Header().Get("Content-Security-Policy"); !strings.Contains(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") {
-		t.Errorf("the policy is %q", policy)
+		t.Errorf("Content-Security-Policy = %q, want default-src 'none' and nothing unsafe", policy)
 	}
 
 	script := get(t, "GET", "/studio/assets/a-1.js", "Accept-Encoding", "gzip")
 	if script.Header().Get("Content-Encoding") != "" || !strings.Contains(script.Header().Get("Cache-Control"), "immutable") {
-		t.Errorf("a script came with %v", script.Header())
+		t.Errorf("headers of the script = %v, want it uncompressed and immutable", script.Header())
 	}
 	known := get(t, "GET", "/studio/", "If-None-Match", page.Header().Get("ETag"))
 	if known.Code != http.StatusNotModified {
@@ -81,7 +81,7 @@ func TestHandler_RejectsUnknownPathsAndMethods(t *testing.T) {
 		{"POST", "/studio/", http.StatusMethodNotAllowed},
 	} {
 		if got := get(t, c.method, c.path).Code; got != c.want {
-			t.Errorf("%s %s answered %d, want %d", c.method, c.path, got, c.want)
+			t.Errorf("%s %s: status %d, want %d", c.method, c.path, got, c.want)
 		}
 	}
 }
@@ -101,7 +101,7 @@ func TestHandler_FirstPageIsSmall(t *testing.T) {
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, r)
 		if w.Code != http.StatusOK {
-			t.Errorf("%s answered %d", name, w.Code)
+			t.Errorf("GET %s: status %d, want 200", name, w.Code)
 		}
 		total += w.Body.Len()
 	}

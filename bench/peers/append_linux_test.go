@@ -17,7 +17,7 @@ func TestAppender_WritesDataBeforeReturning(t *testing.T) {
 	dir := t.TempDir()
 	a, err := newAppender(dir)
 	if err != nil {
-		t.Skipf("not on this file system: %v", err)
+		t.Skipf("the appender is not supported on this file system: %v", err)
 	}
 	var all sync.WaitGroup
 	for g := range 16 {
@@ -40,7 +40,8 @@ func TestAppender_WritesDataBeforeReturning(t *testing.T) {
 	}
 }
 
-// readJournalHead reads the part of the journal that the test can write to: 800 blocks.
+// readJournalHead reads the part of the journal that the test can write to: at most one block for
+// each of its 800 appends.
 func readJournalHead(t *testing.T, name string) []byte {
 	t.Helper()
 	f, err := os.OpenFile(name, os.O_RDONLY|syscall.O_CLOEXEC, 0)

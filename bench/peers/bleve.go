@@ -9,10 +9,10 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// bleveBatch is the number of texts per indexing batch. Larger batches were no faster.
+// bleveBatchSize is the number of texts per indexing batch. Larger batches were no faster.
 const bleveBatch = 1000
 
-// bleveTexts is an on-disk bleve index. It stores no documents: the texts are generated as they are
+// bleveIndex is an on-disk bleve index. It stores no documents: the texts are generated as they are
 // indexed.
 type bleveTexts struct {
 	index bleve.Index

@@ -88,7 +88,7 @@ func newCluster(dir string) (*cluster, error) {
 // postgresBinDir returns the binary directory of the newest installed PostgreSQL.
 func postgresBinDir() (string, error) {
 	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(found) > 0 {
-		// 9.6 before 15 before 17
+		// Sort by version number: 9.6 before 15 before 17.
 		slices.SortFunc(found, func(a, b string) int { return len(a) - len(b) + strings.Compare(a, b) })
 		return filepath.Dir(found[len(found)-1]), nil
 	}
@@ -128,7 +128,8 @@ func (cl *cluster) command(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// client runs a PostgreSQL client program against the server, as the user that runs the benchmark.
+// runClient runs a PostgreSQL client program against the server, as the user that runs the
+// benchmark.
 func (cl *cluster) client(name string, args ...string) error {
 	args = append([]string{"--host=127.0.0.1", "--port=" + strconv.Itoa(cl.port), "--username=bench"}, args...)
 	if out, err := exec.Command(filepath.Join(cl.bin, name), args...).CombinedOutput(); err != nil {

@@ -26,8 +26,8 @@ type subject struct {
 	workloads  []string // the workloads that apply to the subject; nil means all of its kind
 }
 
-// bareWorkloads returns the workloads for the baseline servers, which cannot read back what they
-// store.
+// baselineWorkloads returns the workloads for the baseline servers, which cannot read back what
+// they store.
 func bareWorkloads() []string {
 	return []string{
 		workload.HTTPGet1, workload.HTTPGet32, workload.HTTPPut1, workload.HTTPPut32, workload.HTTPPut128,
@@ -125,7 +125,7 @@ func compare(args []string) error {
 	return compareWithHistory(os.Stderr, *history, *tolerance, *record, results, verdicts)
 }
 
-// round runs the subject's command for one round and parses the results that it prints.
+// runRound runs the subject's command for one round and parses the results that it prints.
 func (s subject) round(c *workload.Config) ([]measurement, error) {
 	args := append(slices.Clone(s.command[1:]), "-json", "-rounds", "1", "-dir", c.Dir)
 	if c.Short {
@@ -160,9 +160,9 @@ func (s subject) round(c *workload.Config) ([]measurement, error) {
 	return got, nil
 }
 
-// only returns the value of the -only flag for this subject: the comma-separated names in wanted
-// that the subject supports. If wanted is empty, it returns s.workloads, which is empty for a
-// subject that supports all workloads.
+// onlyFlag returns the value of the -only flag for this subject: the comma-separated names in
+// wanted that the subject supports. If wanted is empty, it returns s.workloads, which is empty for
+// a subject that supports all workloads.
 func (s subject) only(wanted []string) string {
 	if len(wanted) == 0 {
 		return strings.Join(s.workloads, ",")

@@ -25,7 +25,8 @@ func busyTime() time.Duration {
 		return 0
 	}
 	var busy time.Duration
-	// columns: cpu user nice system idle iowait irq softirq steal
+	// Sum all columns but idle and iowait. The columns are: cpu user nice system idle iowait irq
+	// softirq steal.
 	for i, field := range strings.Fields(lines.Text()) {
 		if i == 0 || i == 4 || i == 5 || i > 8 {
 			continue
@@ -39,9 +40,9 @@ func busyTime() time.Duration {
 	return busy
 }
 
-// backgroundLoadOf returns the fraction of the machine's CPU, from 0 to 1, that other processes
-// used during elapsed. busy is the CPU time of all processes, and own is the benchmark's part of
-// it.
+// backgroundCPUFraction returns the fraction of the machine's CPU, from 0 to 1, that other
+// processes used during elapsed. busy is the CPU time of all processes, and ownCPU is the CPU time
+// of the benchmark.
 func backgroundLoadOf(busy, own, elapsed time.Duration) float64 {
 	whole := elapsed * time.Duration(runtime.NumCPU())
 	return min(1, max(0, float64(busy-own)/float64(whole)))

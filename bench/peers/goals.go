@@ -16,11 +16,13 @@ import (
 type goal struct {
 	label      string // row in docs/benchmarks.md; empty for a ratio that is shown but has no target
 	kind, name string
-	peer       string  // subject to compare with; if peer and other are empty, the absolute value is bounded
-	other      string  // another workload of Rookery to compare with, instead of a peer
-	atLeast    float64 // lower bound; 0 means none
-	atMost     float64 // upper bound; 0 means none, unless zero is set
-	zero       bool    // the value must be zero
+	// subject to compare with; if peer and baselineWorkload are empty, the absolute value is
+	// bounded
+	peer    string
+	other   string  // another workload of Rookery to compare with, instead of a peer
+	atLeast float64 // lower bound; 0 means none
+	atMost  float64 // upper bound; 0 means none, unless mustBeZero is set
+	zero    bool
 }
 
 // goals lists the rows of the table of goals, in order. E1 to E8 cover the storage engine, H1 to
@@ -186,7 +188,7 @@ func (g goal) baseline() (what, name, subject string) {
 	return "", "", ""
 }
 
-// bound formats the goal's bound, such as ">= 1.25". It returns "" if there is none.
+// formatBound formats the goal's bound, such as ">= 1.25". It returns "" if there is none.
 func (g goal) bound() string {
 	number := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 	switch {

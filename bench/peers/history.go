@@ -26,7 +26,7 @@ type historyEntry struct {
 	measurement
 }
 
-// readHistory parses the format that appendHistory writes.
+// parseHistory parses the format that appendHistory writes.
 func readHistory(text string) ([]historyEntry, error) {
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	if lines[0] != historyColumns {
@@ -67,8 +67,8 @@ type drift struct {
 	regression float64 // fraction by which the ratio got worse; negative if it improved
 }
 
-// drifts compares each ratio of the current run with its newest value in the history. It skips
-// absolute values, which depend on the machine as much as on Rookery.
+// computeDrifts compares each ratio of the current run with its newest value in the history. It
+// skips absolute values, which depend on the machine as much as on Rookery.
 func drifts(history []historyEntry, current []goalResult) []drift {
 	type ratio struct{ kind, name, against string }
 	last := map[ratio]drift{}

@@ -45,7 +45,7 @@ func TestDrifts(t *testing.T) {
 			t.Error(err)
 		}
 		if !slices.Equal(got, wantWorse) {
-			t.Errorf("got %q, want %q", got, wantWorse)
+			t.Errorf("regressed ratios = %q, want %q", got, wantWorse)
 		}
 	}
 	put := func(rookery, postgres, durable float64) []measurement {
@@ -58,7 +58,7 @@ func TestDrifts(t *testing.T) {
 	f(put(300, 100, 600), 0.1)                                 // ratios 3 and 0.5, unchanged
 	f(put(300, 125, 600), 0.3)                                 // 2.4 instead of 3
 	f(put(300, 125, 600), 0.1, "http put/32 against postgres") // the same, with a lower tolerance
-	// 0.3 instead of 0.5, which superseded 0.75
+	// The ratio is 0.3 instead of 0.5. The older run's 0.75 no longer counts.
 	f(put(300, 50, 1000), 0.3, "http put/32 against durable")
 	f([]measurement{httpMeasurement("rookery", workload.HTTPPatch100, 9)}, 0.1) // an absolute value
 
@@ -86,7 +86,7 @@ func TestCompareWithHistory_Records(t *testing.T) {
 		t.Error("a run without a commit was recorded, or the run was compared with itself")
 	}
 	if err := run(100, ""); err != nil {
-		t.Errorf("the same as the last recorded run: %v", err)
+		t.Errorf("compareWithHistory() of a run equal to the last recorded run = %v, want nil", err)
 	}
 }
 
@@ -94,7 +94,7 @@ func TestReadHistory_RejectsMalformedLines(t *testing.T) {
 	f := func(text, want string) {
 		t.Helper()
 		if _, err := readHistory(text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v, want %q", text, err, want)
+			t.Errorf("parseHistory(%q) error = %v, want it to contain %q", text, err, want)
 		}
 	}
 	f("", "line 1")

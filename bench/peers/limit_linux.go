@@ -11,13 +11,13 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// limitEngine is an upper bound on the speed of any engine on this machine. A commit is one durable
-// append to a file whose blocks are already written, plus an insert into a map. The engine cannot
-// recover, and wraps around at the end of its file.
+// limitEngine is the subject "limit": an upper bound on the speed of any engine on this machine. A
+// commit is one durable append to a file whose blocks are already written, plus an insert into a
+// map. The engine cannot recover, and wraps around at the end of its file.
 type limitEngine struct {
 	journal *os.File
 	off     int64
-	buffer  []byte // aligned to limitBlock for direct I/O
+	buffer  []byte // aligned to limitBlockBytes for direct I/O
 
 	mu   sync.RWMutex // guards rows
 	rows map[string][]byte
@@ -105,7 +105,7 @@ func writeZeros(name string) error {
 	return f.Sync()
 }
 
-// alignedBuffer returns a buffer of size bytes whose address is a multiple of limitBlock.
+// alignedBuffer returns a buffer of size bytes whose address is a multiple of limitBlockBytes.
 func alignedBuffer(size int) []byte {
 	b := make([]byte, size+limitBlock)
 	skip := limitBlock - int(uintptr(unsafe.Pointer(&b[0]))%limitBlock)

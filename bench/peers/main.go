@@ -47,10 +47,11 @@ func main() {
 	}
 }
 
-// exitMissing is the exit code for a subject that is not installed. compare skips such a subject.
+// exitNotInstalled is the exit code for a subject that is not installed. compare skips such a
+// subject.
 const exitMissing = 3
 
-// missingError reports that a subject is not installed, and how to install it.
+// notInstalledError reports that a subject is not installed, and how to install it.
 type missingError struct{ message string }
 
 func (e *missingError) Error() string { return strings.TrimSpace(e.message) }

@@ -76,6 +76,8 @@ func (s *replicaSet) open(dir string, count int) error {
 	return s.Settle()
 }
 
+// collection returns the orders collection with the write concern w: a number of members, or
+// "majority".
 func (s *replicaSet) collection(w any) *mongo.Collection {
 	return s.client.Database("bench").Collection("orders",
 		options.Collection().SetWriteConcern(&writeconcern.WriteConcern{W: w, Journal: new(true)}))
@@ -96,10 +98,12 @@ func (s *replicaSet) Writer(name string) (func(uint64) error, error) {
 // withID returns a copy of order with an _id derived from number.
 func withID(order bson.Raw, number uint64) bson.Raw {
 	id := bsoncore.AppendStringElement(nil, "_id", "orders/"+strconv.FormatUint(number, 10))
-	// the elements, without length prefix and terminator
+	// The slice holds the elements of order, without its length prefix and terminator.
 	return bsoncore.BuildDocument(nil, id, order[4:len(order)-1])
 }
 
+// Settle waits until every member has all writes, by inserting a document that all members must
+// acknowledge.
 func (s *replicaSet) Settle() error {
 	_, err := s.collection(len(s.members)).InsertOne(context.Background(), bson.M{})
 	return err

@@ -19,7 +19,7 @@ func TestEngines_StoreFindAndScan(t *testing.T) {
 			}
 			engine, err := e.open(t.TempDir())
 			if err != nil {
-				t.Skipf("not on this system: %v", err)
+				t.Skipf("the engine is not supported on this system: %v", err)
 			}
 			var rows []workload.Row
 			for i := range 100 {
@@ -37,7 +37,7 @@ func TestEngines_StoreFindAndScan(t *testing.T) {
 			for _, row := range rows {
 				got := ""
 				if err := engine.Get(row.Key, func(value []byte) { got = string(value) }); err != nil || got != string(row.Value) {
-					t.Errorf("%s: got %q, %v, want %q", row.Key, got, err, row.Value)
+					t.Errorf("Get(%s) = %q, %v, want %q", row.Key, got, err, row.Value)
 				}
 			}
 			var keys []string
@@ -67,11 +67,11 @@ func TestUsableRounds_DropsDisturbedRoundsIfTwoRemain(t *testing.T) {
 	f := func(all []measurement, want ...float64) {
 		t.Helper()
 		if got := usableRounds(all, "engine", workload.Put1, "rookery"); !slices.Equal(got, want) {
-			t.Errorf("got %v, want %v", got, want)
+			t.Errorf("usableRounds() = %v, want %v", got, want)
 		}
 	}
 	f([]measurement{one(1, 0), one(2, 0.9), one(3, 0.1)}, 1, 3)
-	// one undisturbed round is too few for a median
+	// One undisturbed round is too few for a median, so all rounds are kept.
 	f([]measurement{one(1, 0.5), one(2, 0.9), one(3, 0.1)}, 1, 2, 3)
 	f(nil)
 }
@@ -80,7 +80,7 @@ func TestOnly_FiltersByKind(t *testing.T) {
 	f := func(kind, want string, names ...string) {
 		t.Helper()
 		if got := (subject{kind: kind}).only(names); got != want {
-			t.Errorf("%s %v: got %q, want %q", kind, names, got, want)
+			t.Errorf("kind %s: onlyFlag(%v) = %q, want %q", kind, names, got, want)
 		}
 	}
 	f("engine", "")
@@ -112,7 +112,7 @@ func TestEvaluateGoals_ReportsReachedAndMissed(t *testing.T) {
 		{Goal: "H4", Kind: "http", Name: workload.HTTPBatch100, Against: "own bulk/1", Figure: 0.75, Wanted: ">= 0.6", Verdict: "reached"},
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("got  %+v\nwant %+v", got, want)
+		t.Errorf("evaluateGoals() = %+v\nwant %+v", got, want)
 	}
 }
 
@@ -120,7 +120,7 @@ func TestBackgroundLoadOf(t *testing.T) {
 	f := func(busy, own, elapsed time.Duration, low, high float64) {
 		t.Helper()
 		if got := backgroundLoadOf(busy, own, elapsed); got < low || got > high {
-			t.Errorf("busy %v, own %v in %v: got %v, want %v to %v", busy, own, elapsed, got, low, high)
+			t.Errorf("backgroundCPUFraction(%v, %v, %v) = %v, want %v to %v", busy, own, elapsed, got, low, high)
 		}
 	}
 	f(0, time.Second, time.Second, 0, 0) // the system does not report CPU time

@@ -49,7 +49,7 @@ func openPostgres(dir string, orders workload.Orders) (workload.Database, error)
 	return db, nil
 }
 
-// run executes sql on a new connection.
+// exec executes sql on a new connection.
 func (db *postgres) run(sql string) error {
 	conn, err := db.dial()
 	if err != nil {
@@ -59,7 +59,7 @@ func (db *postgres) run(sql string) error {
 	return conn.Exec(context.Background(), sql).Close()
 }
 
-// Index creates an expression index, which serves queries on the same expression.
+// CreateIndex creates an expression index, which serves queries on the same expression.
 func (db *postgres) Index(field string) error {
 	return db.run(fmt.Sprintf("create index on orders ((doc->>'%s')); analyze orders", field))
 }
@@ -73,8 +73,8 @@ func (db *postgres) PatchAll() error {
 // WaitForIndexes does nothing, because PostgreSQL updates indexes together with the table.
 func (db *postgres) WaitForIndexes() error { return nil }
 
-// Disk returns the disk usage after a checkpoint, which releases the log files that are no longer
-// needed.
+// DiskUsage returns the disk usage after a checkpoint, which releases the log files that are no
+// longer needed.
 func (db *postgres) Disk() (int64, error) {
 	if err := db.run("checkpoint"); err != nil {
 		return 0, err
@@ -149,7 +149,8 @@ func (c *postgresConn) Find(order uint64) error {
 
 func (c *postgresConn) Group() error { return c.rows("group") }
 
-// rows runs a prepared statement and reads all rows. It returns an error if there are none.
+// queryNonEmpty runs a prepared statement and reads all rows. It returns an error if there are
+// none.
 func (c *postgresConn) rows(statement string, params ...[]byte) error {
 	rows := c.conn.ExecPrepared(context.Background(), statement, params, nil, nil)
 	count := 0

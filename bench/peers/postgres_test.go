@@ -62,17 +62,17 @@ func TestPostgres_StoresAndFinds(t *testing.T) {
 		}
 	}
 	if err := c.Get(copyRows + 16); err == nil {
-		t.Error("an order that was never stored is found")
+		t.Error("Get of an order that was never stored succeeded, want an error")
 	}
 	rows := c.(*postgresConn).conn.ExecParams(t.Context(), `select count(*), sum((doc->>'Freight')::int) from orders`, nil, nil, nil, nil).Read()
 	if got := strings.Join([]string{string(rows.Rows[0][0]), string(rows.Rows[0][1])}, " "); got != "10016 10018" {
-		t.Errorf("orders and their freight: got %s, want 10016 10018: two are patched", got)
+		t.Errorf("order count and total freight = %s, want 10016 10018 (two orders were patched)", got)
 	}
 	if bytes, ok := db.Memory(); !ok || bytes < 4<<20 || bytes > 1<<30 {
-		t.Errorf("memory: got %d, %v", bytes, ok)
+		t.Errorf("Memory() = %d, %v, want 4 MiB to 1 GiB", bytes, ok)
 	}
 	if bytes, err := db.Disk(); err != nil || bytes < 16<<20 {
-		t.Errorf("disk: got %d, %v", bytes, err)
+		t.Errorf("Disk() = %d, %v, want at least 16 MiB", bytes, err)
 	}
 }
 
@@ -81,13 +81,13 @@ func TestSubject_OnlySelectsSupportedWorkloads(t *testing.T) {
 		t.Helper()
 		s := subject{kind: "http", workloads: []string{workload.HTTPGet1, workload.HTTPPut1}}
 		if got := s.only(wanted); got != want {
-			t.Errorf("%v: got %q, want %q", wanted, got, want)
+			t.Errorf("onlyFlag(%v) = %q, want %q", wanted, got, want)
 		}
 	}
 	f("get/1,put/1")
 	f("put/1", workload.HTTPPut1, workload.HTTPBulk1)
 	f("", workload.HTTPBulk1)
 	if all := bareWorkloads(); slices.Contains(all, workload.HTTPGet304) {
-		t.Error("bare servers do not support conditional reads")
+		t.Error("baselineWorkloads() includes conditional reads, which the baseline servers do not support")
 	}
 }

@@ -50,9 +50,10 @@ func dataDir(args []string) string {
 	return "."
 }
 
+// baselineServer is the HTTP handler of serve.
 type bareServer struct {
 	response []byte
-	buffers  sync.Pool // holds *[bodyBytes]byte
+	buffers  sync.Pool // holds *[bodyBufferBytes]byte
 	journal  *appender // nil without --durable
 }
 

@@ -79,6 +79,7 @@ func distinctOrder(dst []byte, order uint64) []byte {
 	return dst
 }
 
+// backupRound is one pass over the backup workloads on one database.
 type backupRound struct {
 	config  *Config
 	results *results
@@ -119,8 +120,8 @@ func (r *backupRound) logicalBackups(db Dumper) error {
 	return r.rate(RestoreLogical, func() error { return db.RestoreDump(folder, r.count) })
 }
 
-// rate times work, which processes all orders, and records its rate. It first syncs the disks, so
-// that earlier writes are not measured.
+// measureRate times work, which processes all orders, and records its rate. It first syncs the
+// disks, so that earlier writes are not measured.
 func (r *backupRound) rate(name string, work func() error) error {
 	syncDisks()
 	began := time.Now()

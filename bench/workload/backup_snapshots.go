@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// snapshots runs the workloads that only Rookery supports. It compares snapshots with a copy of the
-// data file, and measures their effect on clients.
+// measureSnapshots runs the workloads that only Rookery supports. It compares snapshots with a copy
+// of the data file, and measures their effect on clients.
 func (r *backupRound) snapshots(s *backupDatabase) error {
 	if !r.config.wantsOtherThan(BackupLogical, RestoreLogical, SizeLogical) {
 		return nil
@@ -52,7 +52,7 @@ func copyFile(from, to string) error {
 	return errors.Join(err, copied.Sync(), copied.Close())
 }
 
-// clientLatency measures the latency of clients in four phases: without a backup, during a
+// measureClientLatency measures the latency of clients in four phases: without a backup, during a
 // snapshot, without a backup again, and during log shipping.
 func (r *backupRound) clientLatency(s *backupDatabase) error {
 	clients, span := &steadyClients{count: r.count}, r.config.span()
@@ -85,7 +85,7 @@ func (r *backupRound) clientLatency(s *backupDatabase) error {
 			return fmt.Errorf("clients beside a backup: %w", err)
 		}
 	}
-	// use the lower baseline, so that a stall of the machine does not favor the backup
+	// Use the lower baseline, so that a stall of the machine does not favor the backup.
 	alone := min(before.percentile(99), after.percentile(99))
 	r.results.add(BackupP99Alone, "µs", float64(alone.Microseconds()))
 	r.results.add(BackupP99During, "µs", float64(during.percentile(99).Microseconds()))

@@ -98,8 +98,8 @@ func (r *catchUpRound) load() error {
 	return WaitUntil("node B has the orders", func() bool { return r.hasAll(1) })
 }
 
-// hasAll reports whether a node has as many orders as were loaded. The clients' puts only overwrite
-// existing orders.
+// hasAllOrders reports whether a node has as many orders as were loaded. The clients' puts only
+// overwrite existing orders.
 func (r *catchUpRound) hasAll(node int) bool {
 	var stats struct{ CountOfDocuments uint64 }
 	return r.nodes.databaseOn(node, catchUpDatabase).doJSON("GET", "/collections/stats", "", &stats) == nil &&

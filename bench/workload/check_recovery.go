@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// check measures how fast the engine verifies its contents, if it is a Checker.
+// measureCheck measures how fast the engine verifies its contents, if it is a Checker.
 func (r *engineRound) check() error {
 	e, ok := r.engine.(Checker)
 	if !ok || !r.config.wants(Check) {
@@ -21,7 +21,7 @@ func (r *engineRound) check() error {
 	return nil
 }
 
-// recovery measures how fast the engine replays its journal, if it is a Recoverer.
+// measureRecovery measures how fast the engine replays its journal, if it is a Recoverer.
 func (r *engineRound) recovery() error {
 	e, ok := r.engine.(Recoverer)
 	if !ok {

@@ -34,7 +34,7 @@ type client struct {
 	position    []byte // Rookery-Position of the last retryable write
 }
 
-// hostOf returns the host:port of an http URL.
+// parseHost returns the host:port of an http URL.
 func hostOf(address string) (string, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" || u.Host == "" {
@@ -72,7 +72,7 @@ func (c *client) do(method, base, path string, id uint64, body []byte) (int, err
 	return c.finishRequest(body)
 }
 
-// expect sends a request, and returns an error unless the response status is 2xx.
+// doExpectSuccess sends a request, and returns an error unless the response status is 2xx.
 func (c *client) expect(method, target string, body []byte) error {
 	if err := c.conn.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
 		return err
@@ -111,8 +111,8 @@ func (c *client) finishRequest(body []byte) (int, error) {
 	return c.readResponse()
 }
 
-// stream sends a request with a chunked body, calling part for each chunk until it returns false.
-// It returns an error unless the response status is 2xx. The server may close the connection
+// stream sends a request with a chunked body, calling nextChunk for each chunk until it returns
+// false. It returns an error unless the response status is 2xx. The server may close the connection
 // afterwards.
 func (c *client) stream(method, target string, part func(dst []byte) (_ []byte, more bool)) error {
 	c.startRequest(method)

@@ -75,6 +75,7 @@ func RunCluster(c *Config, subject string, open func(dir string, orders Orders) 
 	return all.list, nil
 }
 
+// clusterRound is one pass over the workloads on one cluster.
 type clusterRound struct {
 	config  *Config
 	cluster Cluster
@@ -100,7 +101,7 @@ func (r *clusterRound) run() error {
 	return nil
 }
 
-// writes measures the rate of a workload, and records it under name.
+// measureWrites measures the rate of a workload, and records it under name.
 func (r *clusterRound) writes(name, workload string, clients int) (err error) {
 	writers := make([]func(uint64) error, clients)
 	for i := range writers {

@@ -16,7 +16,7 @@ import (
 
 const unreplicatedName = "alone" // name of a database that is on one node only
 
-// faults measures replication, and how slow, killed or paused nodes affect clients.
+// measureFaults measures replication, and how slow, killed or paused nodes affect clients.
 func (r *clusterRound) faults(n *httpCluster) error {
 	if err := n.databaseOn(0, unreplicatedName).createOn(`"A"`); err != nil {
 		return err
@@ -59,8 +59,8 @@ func (r *clusterRound) slowMember(n *httpCluster) error {
 	return errors.Join(err, <-slowed)
 }
 
-// lag measures the replication lag and its baseline. It alternates between the two, so that both
-// see the same disk conditions.
+// measureLag measures the replication lag and its baseline. It alternates between the two, so that
+// both see the same disk conditions.
 func (r *clusterRound) lag(n *httpCluster) error {
 	const idle = 2 * time.Millisecond
 	source, err1 := n.connect(0, replicatedName)
@@ -126,7 +126,8 @@ func (r *clusterRound) catchUp(n *httpCluster) error {
 	return err
 }
 
-// outage is long enough for an election, and for clients to give up on an unresponsive node.
+// outageDuration is long enough for an election, and for clients to give up on an unresponsive
+// node.
 const outage = 1500 * time.Millisecond
 
 func (r *clusterRound) kills(n *httpCluster) error {

@@ -84,11 +84,13 @@ func (h *httpCluster) restart(i int) error {
 	return err
 }
 
-// databaseOn returns a handle that accesses the named database through node i.
+// database returns a handle that accesses the named database through node i.
 func (h *httpCluster) databaseOn(i int, name string) *httpDatabase {
 	return &httpDatabase{host: strings.TrimPrefix(h.processes[i].url, "http://"), name: name, base: "/databases/" + name, orders: h.orders}
 }
 
+// createOnNodes creates the database on the nodes in tags, a comma-separated list of quoted node
+// tags.
 func (d *httpDatabase) createOn(tags string) error {
 	return d.admin("PUT", "/admin/databases?name="+d.name,
 		fmt.Appendf(nil, `{"DatabaseName":%q,"Topology":{"Members":[%s]}}`, d.name, tags))

@@ -17,12 +17,12 @@ type Config struct {
 	Only   []string // names of workloads; empty means all
 	Rounds int      // number of times that each workload is measured; 0 means 3, or 1 with Short
 
-	spanOverride time.Duration // replaces the default span if positive; for tests and short runs
+	spanOverride time.Duration // replaces the default duration if positive; for tests and short runs
 	quiet        bool          // do not print the description of the machine
 }
 
-// Flags defines the flags that all benchmark commands share. Parsing set fills in the returned
-// Config.
+// Flags defines the flags that all benchmark commands share. The returned Config is filled in when
+// the flag set is parsed.
 func Flags(set *flag.FlagSet) *Config {
 	c := &Config{}
 	set.StringVar(&c.Dir, "dir", ".", "folder on the disk to measure")
@@ -62,7 +62,7 @@ func (c *Config) wantsOtherThan(names ...string) bool {
 	return len(c.Only) == 0 || slices.ContainsFunc(c.Only, func(name string) bool { return !slices.Contains(names, name) })
 }
 
-// span returns how long a time-bounded workload is measured, not counting the warm-up.
+// duration returns how long a time-bounded workload is measured, not counting the warm-up.
 func (c *Config) span() time.Duration {
 	switch {
 	case c.spanOverride > 0:

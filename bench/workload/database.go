@@ -42,10 +42,10 @@ type Conn interface {
 // IndexedDatabase is a Database that can query orders by field.
 type IndexedDatabase interface {
 	Database
-	// Index creates an index on a field of the orders, in the way that takes a user the least
+	// CreateIndex creates an index on a field of the orders, in the way that takes a user the least
 	// effort, and waits until all orders are indexed.
 	Index(field string) error
-	// Define creates a user-defined index on a field. It is separate from any existing index.
+	// DefineIndex creates a user-defined index on a field. It is separate from any existing index.
 	Define(field string) error
 	// PatchAll changes one field of every order on the server with a single statement, and waits
 	// until it has finished.
@@ -57,8 +57,8 @@ type IndexedDatabase interface {
 // ScriptedDatabase is an IndexedDatabase whose indexes can be defined as programs.
 type ScriptedDatabase interface {
 	IndexedDatabase
-	// DefineAs creates an index on a field from a program in the given language, and waits until
-	// all orders are indexed.
+	// DefineScriptedIndex creates an index on a field from a program in the given language, and
+	// waits until all orders are indexed.
 	DefineAs(language Language, field string) error
 }
 
@@ -93,14 +93,14 @@ type LocalDatabase interface {
 	// Memory returns the memory of the server's processes. It excludes file-backed pages, which are
 	// cache. ok is false if the system does not report memory usage.
 	Memory() (bytes int64, ok bool)
-	// Disk returns the disk space that all of the server's files occupy.
+	// DiskUsage returns the disk space that all of the server's files occupy.
 	Disk() (bytes int64, err error)
 	// Restart crashes the server and starts it again. It returns the time from that start until an
 	// order has been read.
 	Restart() (time.Duration, error)
 }
 
-// Orders appends the JSON of an order, 1 KB in size, to dst.
+// An OrderGenerator appends the JSON of an order, 1 KB in size, to dst.
 type Orders func(dst []byte, order uint64) []byte
 
 // Names of the server workloads, in the order in which a round runs them.

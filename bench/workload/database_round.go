@@ -58,7 +58,7 @@ func (r *databaseRound) add(name, unit string, value float64) {
 	}
 }
 
-// idle measures the startup time and the memory of the server before any workload has run.
+// measureIdle measures the startup time and the memory of the server before any workload has run.
 func (r *databaseRound) idle() error {
 	if r.local == nil {
 		return nil
@@ -70,7 +70,7 @@ func (r *databaseRound) idle() error {
 	return nil
 }
 
-// bulk loads the database. It always runs, because the other workloads need the orders.
+// measureBulk loads the database. It always runs, because the other workloads need the orders.
 func (r *databaseRound) bulk() error {
 	count := uint64(100_000)
 	if r.config.Short {
@@ -125,8 +125,8 @@ func (r *databaseRound) disk() error {
 	return nil
 }
 
-// requests runs the closed-loop workloads, in which each client sends its next request as soon as
-// it has a response.
+// measureRequests runs the closed-loop workloads, in which each client sends its next request as
+// soon as it has a response.
 func (r *databaseRound) requests() error {
 	for _, w := range []struct {
 		name    string
@@ -158,8 +158,8 @@ func (r *databaseRound) requests() error {
 	return nil
 }
 
-// rate returns the throughput in orders per second of the given number of clients, each with its
-// own connection.
+// measureRate returns the throughput in orders per second of the given number of clients, each with
+// its own connection.
 func (r *databaseRound) rate(clients, ops int, newStep func(c Conn, g int) func() error) (rate float64, err error) {
 	err = r.withConns(clients, func(conns []Conn) (err error) {
 		rate, err = measure(r.config, clients, func(g int) (func() error, int) { return newStep(conns[g], g), ops }, nil)
@@ -168,7 +168,7 @@ func (r *databaseRound) rate(clients, ops int, newStep func(c Conn, g int) func(
 	return rate, err
 }
 
-// withConns opens one connection per client, calls do, and closes the connections. It samples the
+// withConns opens one connection per client, calls fn, and closes the connections. It samples the
 // server's memory while they are still open.
 func (r *databaseRound) withConns(clients int, do func(conns []Conn) error) error {
 	if err := r.settle(); err != nil {
@@ -200,7 +200,7 @@ func (r *databaseRound) settle() error {
 	return nil
 }
 
-// putsWithRevisions measures puts that also create a revision.
+// measurePutsWithRevisions measures puts that also create a revision.
 func (r *databaseRound) putsWithRevisions() error {
 	db, ok := r.db.(VersionedDatabase)
 	if !ok {
@@ -217,14 +217,14 @@ func (r *databaseRound) putsWithRevisions() error {
 	return nil
 }
 
-// newGet returns a step that reads a random stored order.
+// newGetStep returns a step that reads a random stored order.
 func (r *databaseRound) newGet(c Conn, g int) func() error {
 	rng := rand.New(rand.NewPCG(seed, uint64(g)))
 	return func() error { return c.Get(rng.Uint64N(r.loaded)) }
 }
 
-// newGetIfChanged returns a step that reads one of a small set of orders. After the first read of
-// an order, the client has it cached.
+// newGetIfChangedStep returns a step that reads one of a small set of orders. After the first read
+// of an order, the client has it cached.
 func (r *databaseRound) newGetIfChanged(c Conn, g int) func() error {
 	rng := rand.New(rand.NewPCG(seed, uint64(g)))
 	cached := make([]uint64, cachedCount)
@@ -234,17 +234,17 @@ func (r *databaseRound) newGetIfChanged(c Conn, g int) func() error {
 	return func() error { return c.GetIfChanged(cached[rng.IntN(cachedCount)]) }
 }
 
-// newPut returns a step that stores one new order.
+// newPutStep returns a step that stores one new order.
 func (r *databaseRound) newPut(c Conn, _ int) func() error {
 	return func() error { return c.Put(r.next.Add(1) - 1) }
 }
 
-// newBatch returns a step that stores batchCount new orders in one transaction.
+// newBatchStep returns a step that stores batchCount new orders in one transaction.
 func (r *databaseRound) newBatch(c Conn, _ int) func() error {
 	return func() error { return c.Batch(r.next.Add(batchCount)-batchCount, batchCount) }
 }
 
-// newPatch returns a step that patches batchCount stored orders in one transaction.
+// newPatchStep returns a step that patches batchCount stored orders in one transaction.
 func (r *databaseRound) newPatch(c Conn, g int) func() error {
 	rng := rand.New(rand.NewPCG(seed, uint64(g)))
 	orders := make([]uint64, batchCount)
@@ -257,8 +257,8 @@ func (r *databaseRound) newPatch(c Conn, g int) func() error {
 	}
 }
 
-// memory records the peak memory of the server, and its memory once the clients have disconnected
-// and it has had time to release some.
+// measureMemory records the peak memory of the server, and its memory once the clients have
+// disconnected and the server has had time to release unused memory.
 func (r *databaseRound) memory() error {
 	if r.local == nil || !r.config.wants(MemoryPeak, MemoryAfter) {
 		return nil
@@ -275,7 +275,8 @@ func (r *databaseRound) memory() error {
 	return nil
 }
 
-// million loads a million orders, and runs the workloads that depend on the size of the database.
+// measureMillion loads a million orders, and runs the workloads that depend on the size of the
+// database.
 func (r *databaseRound) million() error {
 	count := uint64(1_000_000)
 	if r.config.Short {

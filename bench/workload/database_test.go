@@ -120,10 +120,10 @@ func TestRunGrowth_MeasuresEachSize(t *testing.T) {
 		"put/32 of 120k", "put/32 kept", "get/32 of 120k", "get/32 kept", "find/32 of 120k", "find/32 kept",
 	}
 	if diff := cmp.Diff(names, want); diff != "" || len(d.orders) < 120_000 || !d.closed {
-		t.Errorf("%d orders, closed %v; results (-got +want):\n%s", len(d.orders), d.closed, diff)
+		t.Errorf("%d orders (want at least 120000), closed = %v (want true); results (-got +want):\n%s", len(d.orders), d.closed, diff)
 	}
 	if _, err := RunGrowth(c, "memory", Growth{From: 10, To: 10}, nil); err == nil {
-		t.Error("a database grew from 10 to 10 orders")
+		t.Error("RunGrowth from 10 to 10 orders succeeded, want an error")
 	}
 }
 
@@ -153,7 +153,7 @@ func TestRunDatabase_MeasuresEverything(t *testing.T) {
 	}
 	for _, d := range opened {
 		if open := d.open.Load(); open != 0 || !d.closed {
-			t.Errorf("%d connections are still open; closed: %v", open, d.closed)
+			t.Errorf("open connections = %d, database closed = %v, want 0, true", open, d.closed)
 		}
 	}
 }
@@ -174,20 +174,20 @@ func TestOpenLoop_MeasuresLatencyFromDueTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := steps.Load(); got != 200 {
-		t.Errorf("steps: got %d, want 200: all that were due", got)
+		t.Errorf("ran %d steps, want all 200 that were due", got)
 	}
 	if got := times.percentile(75); got < stall/5 {
-		t.Errorf("a quarter of the steps was due early in the stall; 75 %% took less than %v", got)
+		t.Errorf("a quarter of the steps became due early in the stall, so want a 75th percentile of at least 20ms, but 75 %% took less than %v", got)
 	}
 	if got := times.percentile(100); got < stall {
-		t.Errorf("the longest took %v, want at least %v", got, stall)
+		t.Errorf("maximum latency = %v, want at least %v", got, stall)
 	}
 }
 
 func TestOpenLoop_ReturnsStepError(t *testing.T) {
 	refused := errors.New("refused")
 	if _, err := openLoop(time.Second, 1000, 2, func(int) func() error { return func() error { return refused } }); !errors.Is(err, refused) {
-		t.Errorf("got %v, want %v", err, refused)
+		t.Errorf("runOpenLoop() error = %v, want %v", err, refused)
 	}
 }
 
@@ -205,7 +205,7 @@ func TestClient_StreamsChunkedBody(t *testing.T) {
 			return append(dst, []string{"[1", ",2]"}[n-1]...), n < 2
 		})
 		if (err == nil) != (want == "") || err != nil && err.Error() != want {
-			t.Errorf("%s: got %v, want %q", path, err, want)
+			t.Errorf("stream(%s) error = %v, want %q", path, err, want)
 		}
 	}
 	f("/good", "")
@@ -226,7 +226,7 @@ func TestHTTPConn_SendsCachedETag(t *testing.T) {
 		_, _ = io.WriteString(w, "{}")
 	})
 	conn := &httpConn{client: c, db: &httpDatabase{base: "/databases/a"}, etags: map[uint64]string{}}
-	// GetIfChanged fails unless it gets 200 the first time, and 304 afterwards
+	// GetIfChanged fails unless it gets 200 the first time, and 304 afterwards.
 	for _, order := range []uint64{1, 2, 1, 2, 1} {
 		if err := conn.GetIfChanged(order); err != nil {
 			t.Fatal(err)

@@ -40,14 +40,14 @@ func mix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// documents holds pregenerated templates, so that producing a document costs the measured loop only
-// a copy.
+// documentGenerator holds pregenerated templates, so that producing a document costs the measured
+// loop only a copy.
 type documents struct {
 	templates [][]byte
 }
 
-// newDocuments generates JSON documents of exactly size bytes that compress about as well as real
-// ones.
+// newDocumentGenerator generates templates for JSON documents of exactly size bytes that compress
+// about as well as real ones.
 func newDocuments(size int) *documents {
 	r := rand.New(rand.NewPCG(seed, uint64(size)))
 	d := &documents{}
@@ -66,7 +66,7 @@ func (d *documents) appendTo(dst []byte, i uint64) []byte {
 	return dst
 }
 
-// putNumber writes i to dst as 16 hexadecimal digits.
+// writeHexNumber writes i to dst as 16 hexadecimal digits.
 func putNumber(dst []byte, i uint64) {
 	for k := numberBytes - 1; k >= 0; k-- {
 		dst[k] = "0123456789abcdef"[i&15]

@@ -147,7 +147,7 @@ type engineRound struct {
 	dir       string // directory of engine
 	documents *documents
 	results   *results
-	loaded    uint64 // bulk has stored the documents 0 to loaded-1
+	loaded    uint64 // measureBulk has stored the documents 0 to loaded-1
 }
 
 // run runs every selected workload once, in subdirectories of dir. Most workloads share one

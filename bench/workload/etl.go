@@ -26,7 +26,7 @@ const (
 	ETLPostgresReplace = "to/postgres/replace" // without a script, when all rows already exist
 )
 
-// ETLToRookery returns the workloads that RunETL measures.
+// RookeryETLWorkloads returns the workloads that RunETL measures.
 func ETLToRookery() []string {
 	return []string{
 		ETLBulk, ETLRookery, ETLP99Alone, ETLP99Running, ETLP99CatchUp, ETLP99Outage, ETLControl + ETLP99Running,
@@ -34,7 +34,7 @@ func ETLToRookery() []string {
 	}
 }
 
-// ETLToPostgres returns the workloads that RunETLToWarehouse measures.
+// PostgresETLWorkloads returns the workloads that RunETLToWarehouse measures.
 func ETLToPostgres() []string {
 	return []string{ETLCopy, ETLPostgres, ETLPostgresJS, ETLPostgresReplace}
 }
@@ -60,6 +60,7 @@ func RunETL(c *Config, subject string, s Server) ([]Result, error) {
 	return append(list, slices.DeleteFunc(control, func(r Result) bool { return !strings.HasPrefix(r.Name, ETLControl) })...), err
 }
 
+// etlRound is one pass over the ETL workloads on one source database.
 type etlRound struct {
 	config   *Config
 	results  *results
@@ -135,7 +136,8 @@ func (r *etlRound) rate(name string, work func() error) error {
 }
 
 // createTask creates a connection string with the JSON properties in connection, and an ETL task
-// that uses it. It returns a function that deletes the task.
+// that uses it. extraProperties is appended to the task's JSON properties, and starts with a comma
+// unless it is empty. createTask returns a function that deletes the task.
 func (r *etlRound) createTask(kind, connection, script, more string) (remove func() error, _ error) {
 	r.tasks++
 	name := fmt.Sprint("task-", r.tasks)
@@ -154,8 +156,8 @@ func (r *etlRound) createTask(kind, connection, script, more string) (remove fun
 	}, err
 }
 
-// sendTo creates an ETL task to another Rookery database, and waits until that database has all
-// orders.
+// startTaskAndWait creates an ETL task to another Rookery database, and waits until that database
+// has all orders.
 func (r *etlRound) sendTo(to *httpDatabase, script string) (remove func() error, _ error) {
 	remove, err := r.createTask("Raven", fmt.Sprintf(`"Database":%q,"TopologyDiscoveryUrls":["http://%s"]`, to.name, to.host), script, "")
 	if err != nil {
@@ -207,8 +209,8 @@ func (r *etlRound) toRookery() error {
 	return r.clientLatency(to.process)
 }
 
-// clientLatency measures the latency of puts in four phases: without a task, while a task catches
-// up, while it is up to date, and while its destination is down.
+// measureClientLatency measures the latency of puts in four phases: without a task, while a task
+// catches up, while it is up to date, and while its destination is down.
 func (r *etlRound) clientLatency(destination *process) error {
 	to, err := newHTTPDatabase(destination.url, nil)
 	if err != nil {
@@ -217,8 +219,8 @@ func (r *etlRound) clientLatency(destination *process) error {
 	clients, span := &steadyClients{count: r.count, onlyPuts: true}, r.config.span()
 	period := span
 	if !r.config.Short {
-		// the data file is synced every 30 seconds, and a phase without a sync would look better
-		// than the others
+		// The data file is synced every 30 seconds, and a phase without a sync would look better
+		// than the others.
 		period *= 10
 	}
 	for range steadyConns {

@@ -16,7 +16,7 @@ type Warehouse interface {
 	Close() error
 }
 
-// emptyOrders recreates the destination table, with one column for each field of an order.
+// recreateOrdersTable recreates the destination table, with one column for each field of an order.
 const emptyOrders = `drop table if exists orders;
 create table orders (id text primary key, no text, company text, employee text, orderedat timestamp, freight numeric, lines jsonb, note text)`
 
@@ -60,7 +60,8 @@ func (r *etlRound) toWarehouse(w Warehouse) error {
 			continue
 		}
 		_, err := w.Run(emptyOrders)
-		if err == nil && m.name == ETLPostgresReplace { // preload all rows but the last, whose arrival marks the end
+		// preload all rows but the last, whose arrival marks the end
+		if err == nil && m.name == ETLPostgresReplace {
 			err = copyAll()
 			_, failed := w.Run(fmt.Sprintf("delete from orders where id = 'orders/%d'", r.count))
 			err = errors.Join(err, failed)
@@ -81,7 +82,7 @@ func (r *etlRound) toWarehouse(w Warehouse) error {
 	return nil
 }
 
-// copyLines returns the rows that a task would produce, as input for COPY. Orders contain no
+// buildCopyInput returns the rows that a task would produce, as input for COPY. Orders contain no
 // characters that COPY needs escaped.
 func (r *etlRound) copyLines() (lines []byte, _ error) {
 	for i := range r.count {

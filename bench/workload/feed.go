@@ -69,7 +69,7 @@ func measureReads(c *Config, feed Feed, all *results) error {
 	if err := feed.Load(count); err != nil {
 		return fmt.Errorf("load orders: %w", err)
 	}
-	// warms the caches, and lets the server finish the background work of the load
+	// This first read warms the caches, and lets the server finish the background work of the load.
 	if _, err := readTenths(feed, count, false); err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func readTenths(feed Feed, count uint64, decode bool) (marks [11]time.Time, err 
 	return marks, errors.Join(err, wrong)
 }
 
-// numberOf parses the field No of an order. It returns 0 if the field is not a number.
+// parseOrderNumber parses the field No of an order. It returns 0 if the field is not a number.
 func numberOf(no string) uint64 {
 	n, _ := strconv.ParseUint(no, 16, 64)
 	return n

@@ -20,11 +20,11 @@ func (f listFeed) Read(_ uint64, _ bool, each func(string)) error {
 
 func TestReadTenths_RequiresEachOrderOnceInSequence(t *testing.T) {
 	if marks, err := readTenths(listFeed{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}, 10, false); err != nil || marks[10].Before(marks[0]) {
-		t.Errorf("all orders: %v, %v", marks, err)
+		t.Errorf("readTenths(1 to 10) = %v, %v, want ascending times and no error", marks, err)
 	}
 	for _, feed := range []listFeed{{1, 2, 3, 4, 5, 6, 7, 8, 9}, {1, 2, 3, 4, 5, 6, 7, 8, 10, 9}, {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11}} {
 		if _, err := readTenths(feed, 10, false); err == nil {
-			t.Errorf("%v was accepted", feed)
+			t.Errorf("readTenths(%v) succeeded, want an error", feed)
 		}
 	}
 }

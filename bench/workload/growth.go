@@ -93,7 +93,7 @@ func (r *databaseRound) grow(sizes []uint64) error {
 	return nil
 }
 
-// loadUpTo stores orders until the database has size of them.
+// loadToSize stores orders until the database has size of them.
 func (r *databaseRound) loadUpTo(size uint64) error {
 	for r.next.Load() < size {
 		began := time.Now()

@@ -99,7 +99,7 @@ func (d *httpDatabase) Close() error {
 	return d.admin("DELETE", "/admin/databases", fmt.Appendf(nil, `{"DatabaseNames":[%q],"HardDelete":true}`, d.name))
 }
 
-// hostOfServer is like hostOf, but also accepts an https URL if there are credentials.
+// parseServerHost is like parseHost, but also accepts an https URL if there are credentials.
 func hostOfServer(address string, credentials *tls.Config) (string, error) {
 	if credentials != nil {
 		address = strings.Replace(address, "https://", "http://", 1)
@@ -116,7 +116,8 @@ func (d *httpDatabase) dial() (*client, error) {
 	return c, err
 }
 
-// admin sends one request on a new connection.
+// doOnNewConn sends one request on a new connection. It returns an error unless the response status
+// is 2xx.
 func (d *httpDatabase) admin(method, target string, body []byte) error {
 	c, err := d.dial()
 	if err != nil {
@@ -134,7 +135,7 @@ func (d *httpDatabase) Connect() (Conn, error) {
 	return &httpConn{client: c, db: d, etags: map[uint64]string{}}, nil
 }
 
-// Index runs a query that makes the server create an auto-index on field.
+// CreateIndex runs a query that makes the server create an auto-index on field.
 func (d *httpDatabase) Index(field string) error {
 	return d.queryNonStale("from Orders where " + field + " = 'nobody' limit 1")
 }
@@ -148,7 +149,7 @@ var mapTemplates = map[Language]string{
 
 func (d *httpDatabase) Define(field string) error { return d.DefineAs(LINQ, field) }
 
-// DefineAs puts an index definition in the form that the official clients send.
+// DefineScriptedIndex puts an index definition in the form that the official clients send.
 func (d *httpDatabase) DefineAs(language Language, field string) error {
 	name := "Orders/By" + field + "/" + string(language)
 	definition := fmt.Appendf(nil, `{"Indexes":[{"Name":%q,"Maps":[%q]}]}`, name, fmt.Sprintf(mapTemplates[language], field))

@@ -37,7 +37,7 @@ func (c *httpConn) Put(order uint64) error {
 	return c.document("PUT", order, c.body, 201)
 }
 
-// document sends a request for one order, and returns an error unless the status is want.
+// requestOrder sends a request for one order, and returns an error unless the status is want.
 func (c *httpConn) document(method string, order uint64, body []byte, want int) error {
 	status, err := c.do(method, c.db.base, "/docs?id=orders%2F", order, body)
 	if err == nil && status != want {

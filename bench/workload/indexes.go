@@ -12,14 +12,15 @@ import (
 // the others include unrelated delays.
 const groupRounds = 9
 
-// CompanyOf returns the value of the field Company in the JSON of an order, without quotes.
+// ExtractCompany returns the value of the field Company in the JSON of an order, without quotes.
 func CompanyOf(order []byte) []byte {
 	_, rest, _ := bytes.Cut(order, []byte(`"Company":"`))
 	company, _, _ := bytes.Cut(rest, []byte(`"`))
 	return company
 }
 
-// indexes measures queries by field, the group query, and puts while indexes are being updated.
+// measureIndexes measures queries by field, the group query, and puts while indexes are being
+// updated.
 func (r *databaseRound) indexes() error {
 	db, ok := r.db.(IndexedDatabase)
 	if !ok || !r.config.wants(HTTPIndex, HTTPFind1, HTTPFind32, HTTPGroup, HTTPPutIndexed, HTTPFresh) {
@@ -63,8 +64,8 @@ func (r *databaseRound) indexes() error {
 	return nil
 }
 
-// patchAll measures one statement that patches all orders. It runs before any index exists, so that
-// no indexing is measured.
+// measurePatchAll measures one statement that patches all orders. It runs before any index exists,
+// so that no indexing is measured.
 func (r *databaseRound) patchAll() error {
 	db, ok := r.db.(IndexedDatabase)
 	if !ok || !r.config.wants(HTTPPatchAll) {
@@ -73,7 +74,7 @@ func (r *databaseRound) patchAll() error {
 	return r.timeAllOrders(HTTPPatchAll, db.PatchAll)
 }
 
-// timeAllOrders times do, which processes every order, and records its rate.
+// timeAllOrders times work, which processes every order, and records its rate.
 func (r *databaseRound) timeAllOrders(name string, do func() error) error {
 	if err := r.settle(); err != nil {
 		return err
@@ -86,7 +87,8 @@ func (r *databaseRound) timeAllOrders(name string, do func() error) error {
 	return nil
 }
 
-// scriptedIndexes measures how fast indexes in C# and JavaScript are built over a million orders.
+// measureScriptedIndexes measures how fast indexes in C# and JavaScript are built over a million
+// orders.
 func (r *databaseRound) scriptedIndexes() error {
 	db, ok := r.db.(ScriptedDatabase)
 	if !ok {
@@ -106,14 +108,14 @@ func (r *databaseRound) scriptedIndexes() error {
 	return nil
 }
 
-// newFind returns a step that picks a random order, and queries the orders of its company.
+// newFindStep returns a step that picks a random order, and queries the orders of its company.
 func (r *databaseRound) newFind(c Conn, g int) func() error {
 	rng := rand.New(rand.NewPCG(seed, uint64(g)))
 	return func() error { return c.Find(rng.Uint64N(r.loaded)) }
 }
 
-// group measures the latency of the group query. The first run is not timed, since it may make the
-// server build an index.
+// measureGroupQuery measures the latency of the group query. The first run is not timed, since it
+// may make the server build an index.
 func (r *databaseRound) group(name string) error {
 	if !r.config.wants(name, HTTPPutIndexed) {
 		return nil
@@ -134,7 +136,7 @@ func (r *databaseRound) group(name string) error {
 	})
 }
 
-// millionIndexed measures index builds and the group query on a million orders.
+// measureMillionIndexes measures index builds and the group query on a million orders.
 func (r *databaseRound) millionIndexed() error {
 	db, ok := r.db.(IndexedDatabase)
 	if !ok {

@@ -16,7 +16,7 @@ func (c *Config) bulkCount() uint64 {
 	return 1_000_000
 }
 
-// bulk loads the database. It always runs, because the other workloads need the documents.
+// measureBulk loads the database. It always runs, because the other workloads need the documents.
 func (r *engineRound) bulk() error {
 	before, counted := bytesToDisk()
 	began := time.Now()
@@ -39,7 +39,7 @@ func (r *engineRound) bulk() error {
 // dataBytes returns the total size of the loaded keys and documents.
 func (r *engineRound) dataBytes() float64 { return float64(r.loaded) * (keyBytes + documentBytes) }
 
-// disk measures the disk space that the files occupy, relative to dataBytes.
+// measureDisk measures the disk space that the files occupy, relative to dataBytes.
 func (r *engineRound) disk() error {
 	all := []string{r.dir}
 	data := all
@@ -63,7 +63,7 @@ func (r *engineRound) disk() error {
 	return nil
 }
 
-// bulkInOrder is like bulk, but with ascending keys.
+// measureBulkInOrder is like measureBulk, but with ascending keys.
 func (r *engineRound) bulkInOrder() error {
 	began := time.Now()
 	if err := r.load(r.config.bulkCount(), r.engine.Commit, appendAscendingKey); err != nil {
@@ -89,7 +89,7 @@ func (r *engineRound) load(count uint64, commit func([]Row) error, appendKey fun
 	return nil
 }
 
-// scan reads all rows in key order, repeatedly, for at least a third of the usual span.
+// measureScan reads all rows in key order, repeatedly, for at least a third of the usual duration.
 func (r *engineRound) scan() error {
 	if !r.config.wants(Scan) {
 		return nil

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// latencyAtHalfLoad measures the latency of puts that arrive at half of the server's peak rate.
+// measureLatencyAtHalfLoad measures the latency of puts that arrive at half of the server's peak
+// rate.
 func (r *databaseRound) latencyAtHalfLoad() error {
 	if !r.config.wants(HTTPP99, HTTPStall) {
 		return nil
@@ -31,11 +32,11 @@ func (r *databaseRound) latencyAtHalfLoad() error {
 	})
 }
 
-// openLoop runs rate steps per second for span, and returns their latencies. Each step is due at a
-// fixed time, however long earlier steps take, as requests of independent users are. If no
-// goroutine is free when a step is due, its latency still counts from that time. This avoids
-// coordinated omission: a stall shows in every request that would have arrived during it, not in
-// just one.
+// runOpenLoop runs rate steps per second for the given duration, and returns their latencies. Each
+// step is due at a fixed time, however long earlier steps take, like the requests of independent
+// users. If no goroutine is free when a step is due, its latency still counts from that time. This
+// avoids coordinated omission: a stall shows in every request that would have arrived during it,
+// not in just one.
 func openLoop(span time.Duration, rate float64, goroutines int, newStep func(g int) func() error) (*latencies, error) {
 	var all sync.WaitGroup
 	var count atomic.Int64

@@ -5,7 +5,7 @@ import (
 	"runtime"
 )
 
-// opens measures the cost of a read transaction, if the engine is a ReadOpener.
+// measureReadTransactions measures the cost of a read transaction, if the engine is a ReadOpener.
 func (r *engineRound) opens() error {
 	o, ok := r.engine.(ReadOpener)
 	if !ok || !r.config.wants(Open1, Open64, OpenAllocs) {
@@ -36,7 +36,7 @@ func (r *engineRound) opens() error {
 	return nil
 }
 
-// opensPerCheck is the number of transactions between two reads of the clock.
+// opensPerStep is the number of transactions between two reads of the clock.
 const opensPerCheck = 256
 
 func openMany(o ReadOpener) error {

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 )
 
-// puts measures durable puts of new keys with 1, 64 and 512 writers, and the bytes that the 64
-// writers cause to be written.
+// measurePuts measures durable puts of new keys with 1, 64 and 512 writers, and the bytes that the
+// 64 writers cause to be written.
 func (r *engineRound) puts() error {
 	next := &atomic.Uint64{}
 	next.Store(r.loaded)
@@ -35,8 +35,8 @@ func (r *engineRound) puts() error {
 	return nil
 }
 
-// putsWithBytes runs put/64, and counts the bytes written to the disk until everything has been
-// flushed.
+// measurePutsAndWrittenBytes runs put/64, and counts the bytes written to the disk until everything
+// has been flushed.
 func (r *engineRound) putsWithBytes(next *atomic.Uint64) error {
 	if err := r.engine.Settle(); err != nil {
 		return err
@@ -120,8 +120,8 @@ func newGroupCommitter(e Engine) *groupCommitter {
 	return gc
 }
 
-// runners returns how many groups may be in flight, each with its own goroutine. Pebble is fastest
-// without a limit.
+// runnerCount returns how many groups may be in flight, each with its own goroutine. Pebble is
+// fastest without a limit.
 func (gc *groupCommitter) runners(writers int) int {
 	if _, pipelined := gc.engine.(PipelinedEngine); pipelined {
 		return writers
@@ -180,8 +180,8 @@ func (gc *groupCommitter) runGroup(g *commitGroup) (wait func() error, err error
 	return func() error { return nil }, gc.engine.Commit(g.Take(math.MaxInt))
 }
 
-// waitForFirst blocks until a put is pending. It returns false if the committer is closed and no
-// puts remain.
+// waitForPendingPut blocks until a put is pending. It returns false if the committer is closed and
+// no puts remain.
 func (gc *groupCommitter) waitForFirst() bool {
 	gc.mu.Lock()
 	defer gc.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// reads measures point reads by one and by eight goroutines.
+// measureReads measures point reads by one and by eight goroutines.
 func (r *engineRound) reads() error {
 	for _, w := range []struct {
 		name       string
@@ -48,12 +48,12 @@ func (r *engineRound) readRate(goroutines int) (float64, error) {
 	}, nil)
 }
 
-// readsPerCheck is the number of reads between two checks of the clock. A check costs a twentieth
-// of a read.
+// readsPerStep is the number of database reads between two checks of the clock. A check costs a
+// twentieth of a read.
 const readsPerCheck = 16
 
-// measure runs steps in the given number of goroutines, first for the warm-up and then for the
-// span. It returns their total operations per second during the span.
+// measure runs steps in the given number of goroutines, first for c.warmUp and then for c.duration.
+// It returns their total operations per second after the warm-up.
 //
 // newStep returns the step function for goroutine g, and the number of operations per call. A
 // goroutine stops at its first error, which measure returns. If latencies is not nil, it receives

@@ -53,6 +53,9 @@ func RunRegress(c *Config, s, base Server, length time.Duration) ([]Change, erro
 	})
 }
 
+// comparePairs calls run for the new build and for the base, pair after pair, and returns the
+// change of each workload. It runs at least pairsMin pairs, and after that stops before a pair that
+// would probably exceed length.
 func comparePairs(length time.Duration, now func() time.Time, run func(isBase bool) ([]Result, error)) ([]Change, error) {
 	var ratios results
 	began := now()
@@ -78,7 +81,7 @@ func comparePairs(length time.Duration, now func() time.Time, run func(isBase bo
 	return changes, nil
 }
 
-// changeOf runs a paired t-test on the logarithms of ratios, of which there must be at least
+// estimateChange runs a paired t-test on the logarithms of ratios, of which there must be at least
 // pairsMin.
 func changeOf(name string, ratios []float64) Change {
 	n := float64(len(ratios))

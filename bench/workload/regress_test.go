@@ -25,11 +25,11 @@ func TestComparePairs_DistinguishesSlowdownFromNoiseAndDrift(t *testing.T) {
 		return list.list, nil
 	})
 	if err != nil || runs != 24 {
-		t.Fatalf("%d runs of 12 seconds in five minutes: %v", runs, err)
+		t.Fatalf("comparePairs() made %d runs with error %v, want 24 runs of 12 seconds in five minutes", runs, err)
 	}
 	var table strings.Builder
 	err = PrintChanges(&table, changes)
 	if err == nil || !strings.HasSuffix(err.Error(), "noise: slower") || changes[0].Low > 1 || changes[2].Low < 1 {
-		t.Errorf("got %v, and\n%s", err, &table)
+		t.Errorf("PrintChanges() error = %v, want only the workload slower to be reported; table:\n%s", err, &table)
 	}
 }

@@ -64,7 +64,7 @@ func (d *replicatedDatabase) Settle() error {
 	})
 }
 
-// lastEtagOf returns the etag of the last write that a node has. All nodes reach the same value,
+// fetchLastEtag returns the etag of the last write that a node has. All nodes reach the same value,
 // because no order is written twice between two calls of Settle.
 func lastEtagOf(d *httpDatabase) (string, error) {
 	var stats struct{ DatabaseChangeVector string }

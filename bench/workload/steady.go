@@ -22,7 +22,7 @@ type steadyClients struct {
 	onlyPuts bool
 }
 
-// serve generates load for span, and adds the latencies to times.
+// generateLoad sends requests for the given duration, and adds their latencies to times.
 func (c *steadyClients) serve(span time.Duration, times *latencies) error {
 	more, err := openLoop(span, steadyRequests, len(c.conns), func(g int) func() error {
 		return func() error {

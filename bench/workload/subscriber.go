@@ -27,7 +27,7 @@ type subscriber struct {
 // rawOrder is a batch item whose JSON is not decoded.
 type rawOrder = *goclient.Item[json.RawMessage]
 
-// noOf returns the field No, which is the first field of every order.
+// rawOrderNo returns the field No, which is the first field of every order.
 func noOf(o rawOrder) string {
 	if len(o.JSON) < numberOffset+numberBytes {
 		return ""

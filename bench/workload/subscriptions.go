@@ -34,7 +34,7 @@ const (
 	latencyPutRate = 200
 )
 
-// subscriptionPart is a group of workloads that run on their own server.
+// subscriptionGroup is a group of workloads that run on their own server.
 type subscriptionPart struct {
 	names []string
 	run   func(*subscriber) error
@@ -87,8 +87,8 @@ func RunSubscriptions(c *Config, subject string, s Server) ([]Result, error) {
 	return all.list, nil
 }
 
-// latency measures the delivery latency while one client puts orders at a fixed rate and one worker
-// waits for them.
+// measureLatency measures the delivery latency while one client puts orders at a fixed rate and one
+// worker waits for them.
 func (s *subscriber) latency() error {
 	warm := uint64(s.config.warmUp().Seconds() * latencyPutRate)
 	count := warm + uint64(max(1, 2*s.config.span().Seconds()*latencyPutRate))
@@ -136,7 +136,7 @@ func (s *subscriber) addDelays(median, p99 string, from, until []time.Time) {
 	s.all.add(p99, "ms", milliseconds(delays.percentile(99)))
 }
 
-// concurrentWorkers delivers the same orders first to one slow worker, and then to four.
+// measureConcurrentWorkers delivers the same orders first to one slow worker, and then to four.
 func (s *subscriber) concurrentWorkers() error {
 	count := max(10, uint64(s.config.span()/handlerWait)*3/2)
 	if err := s.Load(count); err != nil {
@@ -180,7 +180,7 @@ func (s *subscriber) drain(names []string, count uint64, handle func([]rawOrder)
 	return float64(count) / time.Duration(took.Load()).Seconds(), err
 }
 
-// backlog measures whether delivery slows down in the course of a large backlog.
+// measureBacklog measures whether delivery slows down in the course of a large backlog.
 func (s *subscriber) backlog() error {
 	count := s.config.bulkCount()
 	if err := s.Load(count); err != nil {

@@ -98,7 +98,7 @@ func (s *subscriber) subscribeMany(where func(i int) string) (names []string, er
 	return names, nil
 }
 
-// puts records the rate of puts under name, and returns the number of orders stored.
+// measurePuts records the rate of puts under name, and returns the number of orders stored.
 func (s *subscriber) puts(name string) (uint64, error) {
 	conns := make([]Conn, manyClients)
 	for i := range conns {

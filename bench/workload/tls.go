@@ -95,7 +95,7 @@ func (r *tlsRound) connect(settings *tls.Config) (Conn, error) {
 	return &httpConn{client: c, db: r.db}, nil
 }
 
-// compare measures a workload on both ports. Their order alternates from round to round.
+// comparePorts measures a workload on both ports. Their order alternates from round to round.
 func (r *tlsRound) compare(name string, round int, step func(Conn) error) (err error) {
 	if !r.config.wants(name) {
 		return nil

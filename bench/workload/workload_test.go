@@ -76,7 +76,7 @@ func TestAppendKey_IsUnique(t *testing.T) {
 	for i := range uint64(100_000) {
 		key := appendKey(nil, i)
 		if len(key) != keyBytes || seen[string(key)] {
-			t.Fatalf("key of document %d: got %x, of %d bytes, seen before: %v", i, key, len(key), seen[string(key)])
+			t.Fatalf("key of document %d: got %x (%d bytes, duplicate: %v), want a unique 16-byte key", i, key, len(key), seen[string(key)])
 		}
 		seen[string(key)] = true
 	}
@@ -125,7 +125,7 @@ func TestGroupCommitter_CommitsRowsOfManyWriters(t *testing.T) {
 				}
 				e.mu.RLock()
 				if _, ok := e.rows[fmt.Sprintf("%d/%d", w, i)]; !ok {
-					t.Errorf("pipelined %v: row %d/%d was acknowledged, but is not there", pipelined, w, i)
+					t.Errorf("pipelined %v: row %d/%d was acknowledged, but is not stored", pipelined, w, i)
 				}
 				e.mu.RUnlock()
 			}
@@ -141,7 +141,7 @@ func TestGroupCommitter_ReturnsErrorToAllWriters(t *testing.T) {
 	for _, engine := range []Engine{e, &pipelinedEngine{memoryEngine: e}} {
 		runWriters(t, engine, 8, func(w int, commit func([]Row) error) {
 			if err := commit([]Row{{Key: []byte{byte(w)}}}); !errors.Is(err, e.commitErr) {
-				t.Errorf("%T: writer %d: got %v", engine, w, err)
+				t.Errorf("%T: writer %d: commit error = %v, want the engine's error", engine, w, err)
 			}
 		})
 	}
@@ -193,7 +193,7 @@ func runShort(t *testing.T, e Engine, wanted ...string) []string {
 	for _, r := range got {
 		names = append(names, r.Name)
 		if r.Subject != "memory" || r.Value < 0 || len(r.Rounds) != 1 {
-			t.Errorf("result: got %+v", r)
+			t.Errorf("result = %+v, want subject memory, a non-negative value and one round", r)
 		}
 	}
 	return names
@@ -252,7 +252,7 @@ func TestAllocatedBytes_CountsTheBlocksOfAllFiles(t *testing.T) {
 		}
 	}
 	if got, err := AllocatedBytes(dir); err != nil || got < 200_000 || got > 400_000 {
-		t.Errorf("got %d, %v, want about 200,000", got, err)
+		t.Errorf("AllocatedBytes() = %d, %v, want about 200,000", got, err)
 	}
 }
 
@@ -261,7 +261,7 @@ func TestAppendAscendingKey_Ascends(t *testing.T) {
 	for i := range uint64(100_000) {
 		key := appendAscendingKey(nil, i)
 		if len(key) != keyBytes || bytes.Compare(key, last) <= 0 {
-			t.Fatalf("key of document %d: got %x after %x", i, key, last)
+			t.Fatalf("key of document %d: got %x, want a 16-byte key greater than %x", i, key, last)
 		}
 		last = key
 	}
@@ -270,7 +270,7 @@ func TestAppendAscendingKey_Ascends(t *testing.T) {
 func TestRunEngine_RefusesUnknownWorkloads(t *testing.T) {
 	_, err := RunEngine(&Config{Only: []string{"put/2"}}, "memory", nil)
 	if want := `-only: no workload is called "put/2"; there are bulk, written/bulk, file/load, disk/load, open/1, open/64, open/allocs, read/1, read/8, scan, check, put/1, put/64, p99/64, bytes/64, put/512, memory, bulk/ascending, recovery`; err == nil || err.Error() != want {
-		t.Errorf("got %v, want %s", err, want)
+		t.Errorf("error = %v, want %s", err, want)
 	}
 }
 
@@ -285,7 +285,7 @@ func TestPrint_WritesJSONLines(t *testing.T) {
 	}
 	want := `{"subject":"rookery","name":"put/64","value":123.4,"unit":"1/s","rounds":[120,123.4,130]}` + "\n"
 	if out.String() != want {
-		t.Errorf("got %swant %s", out.String(), want)
+		t.Errorf("Print() wrote %swant %s", out.String(), want)
 	}
 }
 
@@ -293,7 +293,7 @@ func TestMedian(t *testing.T) {
 	f := func(want float64, values ...float64) {
 		t.Helper()
 		if got := Median(values); got != want {
-			t.Errorf("%v: got %v, want %v", values, got, want)
+			t.Errorf("Median(%v) = %v, want %v", values, got, want)
 		}
 	}
 	f(0)
@@ -306,7 +306,7 @@ func TestFormatNumber(t *testing.T) {
 	f := func(v float64, want string) {
 		t.Helper()
 		if got := FormatNumber(v); got != want {
-			t.Errorf("%v: got %s, want %s", v, got, want)
+			t.Errorf("FormatNumber(%v) = %s, want %s", v, got, want)
 		}
 	}
 	f(0.494, "0.49")
@@ -378,6 +378,6 @@ func TestClient_ExpectFailsOnErrorStatus(t *testing.T) {
 	c, _ := newRecordingServer(t, func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusServiceUnavailable) })
 	err := c.expect("POST", "/databases/a/bulk_docs", []byte("{}"))
 	if want := "POST /databases/a/bulk_docs: status 503"; err == nil || err.Error() != want {
-		t.Errorf("got %v, want %s", err, want)
+		t.Errorf("error = %v, want %s", err, want)
 	}
 }

@@ -5,16 +5,16 @@ import (
 	"strings"
 )
 
-// base58 is Bitcoin's Base58 alphabet: letters and digits without the easily confused 0, O, I and
-// l.
+// base58Alphabet is Bitcoin's Base58 alphabet: letters and digits without the easily confused 0, O,
+// I and l.
 const base58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 
-// width returns the number of characters that encode n bytes. Every encoding of n bytes is padded
-// to this width with leading zeros, so its length reveals n and nothing else. Different n have
-// different widths, because a byte takes 1.37 characters.
+// encodedLen returns the number of characters that encode n bytes. Every encoding of n bytes is
+// padded to this length with leading zeros, so its length reveals n and nothing else. Different n
+// have different lengths, because a byte takes 1.37 characters.
 func width(n int) int { return int(math.Ceil(float64(n) * 8 / math.Log2(58))) }
 
-// encodeBase58 encodes data as one base 58 number, padded to its width with leading zeros.
+// encodeBase58 encodes data as one base 58 number, padded to encodedLen with leading zeros.
 func encodeBase58(data []byte) string {
 	digits := make([]byte, width(len(data))) // most significant digit first
 	for _, b := range data {

@@ -131,7 +131,7 @@ func (r *Ring) Unmask(text string) (id string, version uint32, err error) {
 	return "", 0, ErrInvalid
 }
 
-// associated returns the associated data that is authenticated with the ID: the key version.
+// associatedData returns the associated data that is authenticated with the ID: the key version.
 func (k ringKey) associated() []byte { return binary.BigEndian.AppendUint32(nil, k.version) }
 
 func pad(id string) []byte {

@@ -16,7 +16,7 @@ import (
 
 const alphabet = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 
-// key returns a deterministic key for the given version.
+// testKey returns a deterministic key for the given version.
 func key(version uint32) mask.Key {
 	secret := make([]byte, mask.SecretBytes)
 	random := rand.NewChaCha8([32]byte{byte(version), byte(version >> 8)})
@@ -55,18 +55,18 @@ func TestRing_RoundTrip(t *testing.T) {
 			t.Fatal(err)
 		}
 		if strings.Trim(text, alphabet) != "" {
-			t.Fatalf("%q has other characters", text)
+			t.Fatalf("Mask() = %q, want only Base58 characters", text)
 		}
 		if again, _ := r.Mask(id); again != text {
-			t.Fatalf("masked twice: %q and %q", text, again)
+			t.Fatalf("masking one ID twice gave %q and %q, want equal strings", text, again)
 		}
 		sealed := 16 + 16*((len(id)+1+15)/16)
 		if want := int(math.Ceil(float64(sealed*8) / math.Log2(58))); len(text) != want {
-			t.Fatalf("%d characters for %d bytes, want %d", len(text), len(id), want)
+			t.Fatalf("Mask() returned %d characters for %d bytes, want %d", len(text), len(id), want)
 		}
 		back, version, err := r.Unmask(text)
 		if back != id || version != 1 || err != nil {
-			t.Fatalf("came back as %q, %d, %v", back, version, err)
+			t.Fatalf("Unmask(Mask(id)) = %q, %d, %v, want the ID, 1, nil", back, version, err)
 		}
 	})
 }
@@ -88,7 +88,7 @@ func TestUnmask_RefusesEveryChangedCharacter(t *testing.T) {
 		}
 		for _, bad := range tampered {
 			if got, _, err := r.Unmask(bad); !errors.Is(err, mask.ErrInvalid) || got != "" {
-				t.Fatalf("%q for %q was accepted as %q, %v", bad, text, got, err)
+				t.Fatalf("Unmask(%q), tampered from %q, = %q, %v, want ErrInvalid", bad, text, got, err)
 			}
 		}
 	}
@@ -122,15 +122,15 @@ func TestMask_HidesOrder(t *testing.T) {
 	// matches with probability 1/58. The test allows six standard deviations, and is deterministic
 	// because the key is fixed.
 	if d := math.Abs(float64(ascents) - n/2); d > 6*math.Sqrt(n/12.0) {
-		t.Errorf("%d of %d neighbours ascend", ascents, n)
+		t.Errorf("%d of %d neighbors ascend, want about half", ascents, n)
 	}
 	positions := float64(n * 42)
 	if d := math.Abs(float64(shared) - positions/58); d > 6*math.Sqrt(positions/58) {
-		t.Errorf("neighbours share %d of %.0f characters, want about %.0f", shared, positions, positions/58)
+		t.Errorf("neighbors share %d of %.0f characters, want about %.0f", shared, positions, positions/58)
 	}
 	for c, h := range halves {
 		if total := float64(h[0] + h[1]); math.Abs(float64(h[0]-h[1])) > 6*math.Sqrt(total) {
-			t.Errorf("first character %q: %d in the first half, %d in the second", c, h[0], h[1])
+			t.Errorf("first character %q: %d times in the first half, %d in the second, want similar counts", c, h[0], h[1])
 		}
 	}
 }
@@ -149,7 +149,7 @@ func TestMask_HidesCollection(t *testing.T) {
 			first[text[3]]++
 		}
 		if len(first) != 58 {
-			t.Errorf("%s: %d different characters at one place, want all 58", kind, len(first))
+			t.Errorf("%s: %d different characters at index 3, want all 58", kind, len(first))
 		}
 	}
 }
@@ -159,14 +159,14 @@ func TestRing_OldKeysUnmaskOnly(t *testing.T) {
 	text := masked(t, old, "users/1-A")
 	id, version, err := both.Unmask(text)
 	if id != "users/1-A" || version != 1 || err != nil {
-		t.Errorf("old text: %q, %d, %v", id, version, err)
+		t.Errorf("Unmask(string masked with the old key) = %q, %d, %v, want users/1-A, 1, nil", id, version, err)
 	}
 	fresh := masked(t, both, "users/1-A")
 	if fresh == text || fresh != masked(t, next, "users/1-A") || fresh != masked(t, ring(t, 1, 2), "users/1-A") {
-		t.Error("the newest key does not mask")
+		t.Error("Mask did not use the newest key")
 	}
 	if _, _, err := next.Unmask(text); !errors.Is(err, mask.ErrInvalid) {
-		t.Errorf("a removed key still unmasks: %v", err)
+		t.Errorf("Unmask() after the key was removed = %v, want ErrInvalid", err)
 	}
 	// The version is authenticated, so the same secret with another version is a different key.
 	moved := key(1)
@@ -176,7 +176,7 @@ func TestRing_OldKeysUnmaskOnly(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, _, err := r.Unmask(text); !errors.Is(err, mask.ErrInvalid) {
-		t.Errorf("another version unmasks: %v", err)
+		t.Errorf("Unmask() with the same secret under another version = %v, want ErrInvalid", err)
 	}
 }
 
@@ -185,16 +185,16 @@ func TestRing_RefusesBadKeysAndIDs(t *testing.T) {
 	zeros := mask.Key{Version: 1, Secret: make([]byte, mask.SecretBytes)}
 	for _, keys := range [][]mask.Key{nil, {short}, {zeros}, {key(1), key(1)}, make([]mask.Key, 65)} {
 		if _, err := mask.NewRing(keys...); !errors.As(err, new(*mask.KeyError)) {
-			t.Errorf("%d keys: %v, want a KeyError", len(keys), err)
+			t.Errorf("NewRing(%d keys) = %v, want a KeyError", len(keys), err)
 		}
 	}
 	for _, id := range []string{"", strings.Repeat("x", 513)} {
 		if _, err := ring(t, 1).Mask(id); !errors.As(err, new(*mask.IDError)) {
-			t.Errorf("%d bytes: %v, want an IDError", len(id), err)
+			t.Errorf("Mask(%d bytes) = %v, want an IDError", len(id), err)
 		}
 	}
 	if a, b := mask.NewSecret(), mask.NewSecret(); len(a) != mask.SecretBytes || bytes.Equal(a, b) {
-		t.Error("secrets repeat")
+		t.Error("NewSecret() returned a repeated secret or one of the wrong length")
 	}
 }
 

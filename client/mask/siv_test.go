@@ -30,11 +30,11 @@ func TestSIV_RFC5297Vectors(t *testing.T) {
 		}
 		sealed := s.seal(unhex(t, plaintext), parts...)
 		if got := hex.EncodeToString(sealed); got != strings.ReplaceAll(want, " ", "") {
-			t.Errorf("sealed\n%s, want\n%s", got, want)
+			t.Errorf("seal() =\n%s, want\n%s", got, want)
 		}
 		opened, ok := s.open(sealed, parts...)
 		if !ok || !bytes.Equal(opened, unhex(t, plaintext)) {
-			t.Errorf("opened %x, %v", opened, ok)
+			t.Errorf("open() = %x, %v, want the plaintext, true", opened, ok)
 		}
 	}
 	// A.1: deterministic
@@ -82,7 +82,7 @@ func TestCMAC_RFC4493Vectors(t *testing.T) {
 	} {
 		sum := s.mac.sum(unhex(t, message)[:n])
 		if got := hex.EncodeToString(sum[:]); got != want {
-			t.Errorf("%d bytes: %s, want %s", n, got, want)
+			t.Errorf("CMAC of %d bytes = %s, want %s", n, got, want)
 		}
 	}
 }
@@ -91,7 +91,7 @@ func TestBase58_WidthDeterminesLength(t *testing.T) {
 	seen := map[int]bool{}
 	for n := range maskedBytesMax + 1 {
 		if seen[width(n)] {
-			t.Fatalf("%d bytes take %d characters, as fewer bytes do", n, width(n))
+			t.Fatalf("%d bytes take %d characters, the same as a smaller byte count; want a unique length", n, width(n))
 		}
 		seen[width(n)] = true
 		if n > 64 && n%idOff > 0 {
@@ -100,13 +100,13 @@ func TestBase58_WidthDeterminesLength(t *testing.T) {
 		data := bytes.Repeat([]byte{0xff}, n)
 		text := encodeBase58(data)
 		if back, ok := decodeBase58(text); !ok || !bytes.Equal(back, data) {
-			t.Fatalf("%d bytes of 0xff came back as %x, %v", n, back, ok)
+			t.Fatalf("round trip of %d bytes of 0xff = %x, %v, want the input", n, back, ok)
 		}
 		if back, ok := decodeBase58(encodeBase58(make([]byte, n))); !ok || !bytes.Equal(back, make([]byte, n)) {
-			t.Fatalf("%d zeros came back as %x, %v", n, back, ok)
+			t.Fatalf("round trip of %d zero bytes = %x, %v, want the input", n, back, ok)
 		}
 	}
 	if _, ok := decodeBase58(strings.Repeat("z", width(32))); ok {
-		t.Error("accepted a number that does not fit in 32 bytes")
+		t.Error("decodeBase58 accepted a number that does not fit in 32 bytes")
 	}
 }

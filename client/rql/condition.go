@@ -10,7 +10,7 @@ import (
 // query runs.
 type Condition struct {
 	test     fragment
-	operator string // "and" or "or" to combine terms; empty if test is set
+	operator string // "and" or "or" to combine terms; empty if predicate is set
 	terms    []Condition
 }
 

@@ -64,6 +64,7 @@ func Count() Expression { return Expression{text("count()")} }
 // Sum returns an expression for the sum of the field at path over a group.
 func Sum(path string) Expression { return Expression{call("sum", quoted(path))} }
 
+// functionCall returns a fragment that writes function, followed by its arguments in parentheses.
 func call(function string, arguments ...fragment) fragment {
 	return func(w *writer) {
 		list(w, function+"(", arguments, func(f fragment) fragment { return f })

@@ -36,6 +36,7 @@ func (b Builder) Arguments(options ...client.QueryOption) (rql string, all []cli
 	return rql, all, err
 }
 
+// errorSeq returns a sequence that yields only err.
 func failed[T any](err error) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) { yield(nil, err) }
 }

@@ -34,7 +34,7 @@ func (w *writer) fail(what, want string) {
 	}
 }
 
-// list writes clause followed by the comma-separated items. It writes nothing if there are no
+// writeList writes clause followed by the comma-separated items. It writes nothing if there are no
 // items.
 func list[T any](w *writer, clause string, items []T, of func(T) fragment) {
 	for _, item := range items {
@@ -44,7 +44,7 @@ func list[T any](w *writer, clause string, items []T, of func(T) fragment) {
 	}
 }
 
-// text returns a fragment of literal RQL. The string must come from this package, never from its
+// literal returns a fragment of literal RQL. The string must come from this package, never from its
 // caller.
 func text(rql string) fragment { return func(w *writer) { w.text.WriteString(rql) } }
 
@@ -58,6 +58,8 @@ func join(parts ...fragment) fragment {
 
 var escapes = strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\n", `\n`, "\r", `\r`)
 
+// quotedName returns a fragment that writes name as a quoted RQL string. An empty name or invalid
+// UTF-8 fails the query.
 func quoted(name string) fragment {
 	return func(w *writer) {
 		if name == "" || !utf8.ValidString(name) { // JSON encoding would silently alter invalid UTF-8
@@ -67,6 +69,7 @@ func quoted(name string) fragment {
 	}
 }
 
+// parameter returns a fragment that adds value to the parameters, and writes a reference to it.
 func parameter(value any) fragment {
 	return func(w *writer) {
 		name := "p" + strconv.Itoa(len(w.parameters))

@@ -32,7 +32,7 @@ const (
 	fieldCount
 )
 
-// options returns the storage options that a server would use on a machine of this size.
+// storageOptions returns the storage options that a server would use on a machine of this size.
 func options(dir string) storage.Options {
 	profile := memory.ProfileOf(memory.Detect(os.DirFS("/")).Limit().Bytes)
 	return storage.Options{
@@ -96,7 +96,7 @@ func (e *engine) Commit(rows []workload.Row) error {
 
 // CommitPipelined keeps taking rows while the previous commit is being written, since this commit
 // could not be written yet anyway. Once the previous commit is done, it continues only until it has
-// docFreqMin rows and at least half of the waiting puts, or until the queue is empty. Package database
+// rowsMin rows and at least half of the waiting puts, or until the queue is empty. Package database
 // uses the same policy.
 func (e *engine) CommitPipelined(puts workload.PutQueue) (wait func() error, err error) {
 	const takeCount, rowsMin = 16, 32

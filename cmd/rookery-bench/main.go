@@ -166,7 +166,7 @@ func runRegress(args []string) error {
 	return workload.PrintChanges(os.Stdout, changes)
 }
 
-// serverFlags defines the flags that select the server to measure.
+// defineServerFlags defines the flags that select the server to measure.
 func serverFlags(flags *flag.FlagSet, server *workload.Server, subject *string) {
 	flags.StringVar(&server.URL, "url", "", "address of a running server")
 	flags.StringVar(&server.Bin, "bin", "", "server program to start for each round, with its data below -dir")

@@ -40,9 +40,9 @@ func TestCommands_DeclareTheirAccess(t *testing.T) {
 			t.Errorf("rookery %s does not declare its access: use cli.Requires, cli.UsesFiles or cli.UsesNoData", path)
 		case a.Route == "":
 		case permissions[a.Route] != a.Permission:
-			t.Errorf("rookery %s declares %q, and %s needs %q", path, a.Permission, a.Route, permissions[a.Route])
+			t.Errorf("rookery %s declares %q, but %s needs %q", path, a.Permission, a.Route, permissions[a.Route])
 		case cmd.Flag("cert") == nil:
-			t.Errorf("rookery %s calls the API, and takes no credentials: use cli.WithCredentials", path)
+			t.Errorf("rookery %s calls the API but takes no credentials: use cli.WithCredentials", path)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func TestBackup_CreatesAndRestores(t *testing.T) {
 			notes += "error: " + err.Error()
 		}
 		if !strings.Contains(out+notes, want) {
-			t.Errorf("%q: got %q and %q, want %q", args, out, notes, want)
+			t.Errorf("rookery %q: stdout = %q, stderr = %q, want them to contain %q", args, out, notes, want)
 		}
 	}
 	f("error: the backups need attention", "backup", "status", address, "--check")

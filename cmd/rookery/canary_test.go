@@ -103,7 +103,7 @@ func (s *securedFixture) run(stdin, want string, args ...string) {
 	root.SetArgs(args)
 	err := root.ExecuteContext(s.t.Context())
 	if fmt.Fprint(&out, "error: ", err); !strings.Contains(out.String(), want) {
-		s.t.Errorf("%v: got %q, want %q", args[:2], out.String(), want)
+		s.t.Errorf("rookery %v printed %q, want it to contain %q", args[:2], out.String(), want)
 	}
 	s.assertNoCanary(fmt.Sprint("the output of ", args[:2]), out.Bytes())
 }
@@ -115,7 +115,7 @@ func (s *securedFixture) request(ctx context.Context, wantSuccess bool, method, 
 	s.t.Helper()
 	response, err := cli.Call(ctx, method, s.URL+path, body)
 	if (err == nil) != wantSuccess {
-		s.t.Errorf("%s %s: %v", method, path, err)
+		s.t.Errorf("%s %s: error = %v, want the opposite outcome", method, path, err)
 	}
 	s.assertNoCanary("the response to "+method+" "+path, response)
 	s.assertNoCanary("the error of "+method+" "+path, fmt.Append(nil, err))
@@ -215,7 +215,7 @@ func TestSecrets_AppearNowhere(t *testing.T) {
 	s.start()
 	for name, want := range map[string]string{"etl/orders": canary, "backup/s3": `{"Name":"` + canary + `"}` + "\n"} {
 		if got, err := s.Server.Secret(name); err != nil || got.Reveal() != want {
-			t.Errorf("%s is %q: %v", name, got.Reveal(), err)
+			t.Errorf("Secret(%s) = %q, %v, want the stored value", name, got.Reveal(), err)
 		}
 	}
 	clitest.Must(t, s.Server.AuditLog().Maintain(ctx))
@@ -229,6 +229,6 @@ func TestFindCanary_FindsEncodedAndCompressedSecret(t *testing.T) {
 	clitest.Must(t, err)
 	fmt.Fprint(w, strings.Repeat("x", 100), base64.StdEncoding.EncodeToString([]byte("a"+canary+"bc")), strings.Repeat("x", 100))
 	if clitest.Must(t, archive.Close()); findCanary(compressed.Bytes()) == "" {
-		t.Error("not found")
+		t.Error("findCanary found nothing in a ZIP file with the base64-encoded canary")
 	}
 }

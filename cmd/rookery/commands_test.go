@@ -101,7 +101,7 @@ func TestIndex_PutsShowsAndRemoves(t *testing.T) {
 		t.Helper()
 		out, notes, err := program.Run(t, in, append([]string{"index", args[0], address}, args[1:]...)...)
 		if err != nil || !strings.Contains(out, wantOut) || !strings.Contains(notes, wantNotes) {
-			t.Errorf("%q: got %q, notes %q, %v; want %q, notes %q", args, out, notes, err, wantOut, wantNotes)
+			t.Errorf("index %q: stdout %q, stderr %q, error %v; want stdout to contain %q and stderr %q", args, out, notes, err, wantOut, wantNotes)
 		}
 	}
 	expectError := func(in, want string, args ...string) {
@@ -129,7 +129,7 @@ func TestIndex_PutsShowsAndRemoves(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !strings.Contains(definition, "h => {") {
-		t.Errorf("got %s, want the map as it was written", definition)
+		t.Errorf("index show printed %s, want the map as it was written", definition)
 	}
 	f("", "", "index Herons/ByWeight reset", "reset", "Herons/ByWeight")
 	expectError("", "None", "delete", "Herons/ByWeight", "None")

@@ -74,7 +74,7 @@ func TestExamples_AreValidInvocations(t *testing.T) {
 				for _, args := range parseInvocations(line) {
 					found, err := validateInvocation(args)
 					if err != nil {
-						t.Errorf("%s\n%v", line, err)
+						t.Errorf("invalid example %s\n%v", line, err)
 					}
 					commandsByLine[line] = append(commandsByLine[line], cli.CommandPath(found))
 				}
@@ -101,7 +101,7 @@ func TestManPages_RenderTextLiterally(t *testing.T) {
 		`rookery get \(aqa\eb\(aq \-x`,
 	} {
 		if !strings.Contains(page, want) {
-			t.Errorf("got no %q in:\n%s", want, page)
+			t.Errorf("man page does not contain %q:\n%s", want, page)
 		}
 	}
 }

@@ -81,7 +81,7 @@ func TestFailure_NeverPrintsRawResponseBody(t *testing.T) {
 	for _, name := range []string{"page", "gateway", "json"} {
 		for _, command := range []string{"healthcheck", "index list", "inspect io"} {
 			if code, got := program.Outcome(t, "", append(strings.Fields(command), other.URL+"/"+name)...); code != cli.ExitFailure || strings.ContainsAny(got, "<{") {
-				t.Errorf("%s with %s: got %d and %q", command, name, code, got)
+				t.Errorf("%s against the %s response: exit code %d, output %q, want code 1 and no raw HTML or JSON", command, name, code, got)
 			}
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// insert stores n generated payments, and returns the expected profile of each customer.
+// insertPayments stores n generated payments, and returns the expected profile of each customer.
 func insert(tb testing.TB, store *client.Store, n, customers int) map[string]*fraud.Profile {
 	tb.Helper()
 	ctx, want := tb.Context(), map[string]*fraud.Profile{}
@@ -63,7 +63,7 @@ func TestProfiles(t *testing.T) {
 		got := profileOf(t.Context(), t, store, customer)
 		near := math.Abs(got.Total-w.Total) < 0.001 && math.Abs(got.Squares-w.Squares) < 0.1
 		if got.Count != w.Count || got.Abroad != w.Abroad || got.Largest != w.Largest || !near {
-			t.Errorf("got %+v, want %+v", got, w)
+			t.Errorf("profile = %+v, want %+v", got, w)
 		}
 	}
 
@@ -85,6 +85,6 @@ func TestProfiles(t *testing.T) {
 	}
 	t.Logf("%d of %d thefts caught; %d of 40,000 payments were false alarms", caught, stolen, falseAlarms)
 	if caught*100 < stolen*90 || falseAlarms > 20 {
-		t.Error("too few thefts caught, or too many false alarms")
+		t.Error("want at least 9 in 10 thefts caught, and at most 20 false alarms")
 	}
 }

@@ -6,7 +6,8 @@ const (
 	// countMin is the number of payments that a profile needs before it is meaningful.
 	countMin = 20
 	// An amount is usual if it is at most this many standard deviations above the mean. The lower
-	// limit applies to payments abroad by customers who rarely pay abroad.
+	// limit applies to a payment abroad if less than a fifth of the customer's payments were
+	// abroad.
 	deviationsAtHome, deviationsAbroad = 8, 4
 )
 

@@ -31,8 +31,8 @@ type killingTransport struct {
 	next      http.RoundTripper
 	savesLeft int // until the kill
 	afterSave bool
-	// killedOn holds the payments on which a worker has been killed. Each is used only once,
-	// because repeated failures would make it a dead letter.
+	// killedOn holds the payments on which a worker has been killed. A payment causes at most one
+	// kill, because repeated failures would make it a dead letter.
 	killedOn *sync.Map
 
 	ctx  context.Context //nolint:containedctx // canceled when the simulated process dies
@@ -45,7 +45,7 @@ func (k *killingTransport) RoundTrip(req *http.Request) (*http.Response, error) 
 		if k.savesLeft--; k.savesLeft <= 0 {
 			body, _ := req.GetBody()
 			text, _ := io.ReadAll(body)
-			// the first command deletes the payment
+			// The first command of the save deletes the payment, so it has the payment's ID.
 			_, again := k.killedOn.LoadOrStore(regexp.MustCompile(`payments/[\d-]+`).FindString(string(text)), true)
 			fatal = !again
 		}
@@ -139,7 +139,7 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 						err = errors.Join(queue.Queue{Store: store, Session: session}.Work(m.ctx), store.Close(ctx))
 					}
 					if m.ctx.Err() == nil {
-						t.Errorf("a worker has ended: %v", err)
+						t.Errorf("a worker ended without being killed: %v", err)
 						return
 					}
 				}
@@ -173,11 +173,11 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 				}
 				got := slices.DeleteFunc(slices.Clone(account.Payments), func(id string) bool { return !strings.HasPrefix(id, fmt.Sprintf("payments/%d-", p)) })
 				if !slices.Equal(got, want) {
-					t.Errorf("%s has, from producer %d,\n%v, want\n%v", id, p, got, want)
+					t.Errorf("payments booked on %s from producer %d =\n%v, want\n%v", id, p, got, want)
 				}
 			}
 			if account.Balance != sum {
-				t.Errorf("%s has %d, want %d", id, account.Balance, sum)
+				t.Errorf("balance of %s = %d, want %d", id, account.Balance, sum)
 			}
 		}
 	})
@@ -204,7 +204,7 @@ func TestQueue_LateWorkerDoesNotBookTwice(t *testing.T) {
 		before := accountOf(t, q, id).Balance
 		must(t, q.Book(t.Context(), late, late.Items[0]))
 		if after := accountOf(t, q, id).Balance; before != 5 || after != 5 {
-			t.Errorf("the balance was %d and is %d, want 5", before, after)
+			t.Errorf("balance = %d before and %d after the late booking, want 5 both times", before, after)
 		}
 	})
 }
@@ -252,7 +252,7 @@ func TestQueue_KeepsTheOrderAcrossARetry(t *testing.T) {
 		network := &http.Client{Transport: &failOnceTransport{next: node.HTTPClient().Transport}}
 		workFor(t, queue.Queue{Store: rookerytest.Open(t, node, client.Config{URLs: []string{"http://node"}, HTTPClient: network})}, 5*time.Second)
 		if got := accountOf(t, q, id).Payments; !slices.Equal(got, want) {
-			t.Errorf("got %v, want %v", got, want)
+			t.Errorf("booked payments = %v, want %v", got, want)
 		}
 	})
 }

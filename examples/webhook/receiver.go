@@ -50,7 +50,7 @@ func Receiver(secret string, handle func(id string, document json.RawMessage) er
 				failed = append(failed, map[string]string{"Id": id, "Error": err.Error()})
 			}
 		}
-		// if the response is lost, the server retries
+		// Ignore write errors: if the response is lost, the server retries.
 		_ = json.NewEncoder(w).Encode(map[string]any{"Failed": failed})
 	}), nil
 }

@@ -55,13 +55,13 @@ func TestReceiver_GetsAFailedDocumentAgain(t *testing.T) {
 	must(t, session.SaveChanges(t.Context()))
 	for range 2 {
 		if id := <-got; id != "orders/1" {
-			t.Errorf("got %q", id)
+			t.Errorf("delivered document = %q, want orders/1", id)
 		}
 	}
 
 	unsigned := httptest.NewRecorder()
 	receiver.ServeHTTP(unsigned, httptest.NewRequest(http.MethodPost, "/", strings.NewReader(`{}`)))
 	if unsigned.Code != http.StatusUnauthorized {
-		t.Errorf("an unsigned request gets %d", unsigned.Code)
+		t.Errorf("status of an unsigned request = %d, want 401", unsigned.Code)
 	}
 }

@@ -11,7 +11,7 @@ import (
 // directRequire matches the direct requirements in go.mod, and captures the module path.
 var directRequire = regexp.MustCompile(`(?m)^(?:require )?\s*([\w./-]+\.[\w./-]+) v\S+$`)
 
-// documented finds the Go modules that have a row in docs/dependencies.md.
+// documentedModule matches the rows of docs/dependencies.md, and captures the module path.
 var documented = regexp.MustCompile("(?m)^\\| `([\\w.-]+\\.[a-z]+/[\\w./-]+)`")
 
 // The dependencies page lists exactly the modules that the code imports.

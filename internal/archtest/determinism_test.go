@@ -11,8 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// deterministic lists the packages whose behavior a test must be able to reproduce exactly. They
-// get their file system, clock and randomness from the caller.
+// deterministicPackages lists the packages whose behavior a test must be able to reproduce exactly.
+// They get their file system, clock and randomness from the caller.
 var deterministic = []string{
 	"internal/storage", "internal/documents/docstore", "internal/base/jsondoc", "internal/base/changevector", "internal/base/sortkey",
 	"internal/query/rql", "internal/query", "internal/documents/salvage", "internal/base/vfs/memfs", "internal/base/vfs/errorfs",
@@ -25,12 +25,12 @@ var determinismExempt = []string{"internal/query/index", "internal/query/patch",
 // allowedModules lists the only third-party modules that the storage layers may use.
 var allowedModules = []string{"golang.org/x/sys", "golang.org/x/crypto", "github.com/klauspost/compress", "github.com/zeebo/xxh3"}
 
-// within reports whether pkg is one of roots or a subpackage of one.
+// isInPackageTree reports whether pkg is one of roots or a subpackage of one.
 func within(pkg string, roots []string) bool {
 	return slices.ContainsFunc(roots, func(root string) bool { return pkg == root || strings.HasPrefix(pkg, root+"/") })
 }
 
-// wallClock lists the functions of package time that read the clock or wait on it.
+// wallClockFuncs lists the functions of package time that read the clock or wait on it.
 var wallClock = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Tick", "NewTicker", "NewTimer"}
 
 // seededRandNames lists the names in math/rand/v2 that do not use the global random source.

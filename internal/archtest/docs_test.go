@@ -101,7 +101,7 @@ func TestDocs_DetectsBrokenReferences(t *testing.T) {
 		pages["docs/a.md"] = text
 		exists := func(name string) bool { return pages[name] != "" || name == "README.md" }
 		if got := brokenReferences(pages, exists, map[string]bool{"TestX_Y": true}); len(got) != want {
-			t.Errorf("%q: got %q, want %d", text, got, want)
+			t.Errorf("brokenReferences(%q) = %q, want %d problems", text, got, want)
 		}
 	}
 	f("[b](b.md), [up](../README.md), [far](https://example.org/x), [x](b.md#get-xy), `TestX_Y`", 0)

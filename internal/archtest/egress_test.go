@@ -18,7 +18,7 @@ func TestTasks_DialThroughEgressPolicy(t *testing.T) {
 		}
 		text, _ := os.ReadFile(path.Join(root, name)) // the file may be deleted, but still in the git index
 		if found := directDial.Find(text); found != nil {
-			t.Errorf("%s uses %s: connect with Dial or Transport of outgoing.Policy", name, found)
+			t.Errorf("%s uses %s: connect with Dial or Transport of egress.Policy", name, found)
 		}
 	}
 }

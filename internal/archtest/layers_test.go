@@ -52,9 +52,9 @@ func packageDir(name string) string {
 	return name
 }
 
-// upwardImports returns one sentence for each import that goes from a folder to one above it, and for each
-// package outside the folders. No line in layers.txt allows these. The rule also holds for xxxtest
-// packages.
+// upwardImports returns a message for each import from a layer above the importing package, and for
+// each package of internal that is in no layer. No line in layers.txt can allow these. The rule
+// also holds for xxxtest packages.
 func upwardImports(files []sourceFile) []string {
 	found := map[string]bool{}
 	for _, f := range files {
@@ -169,7 +169,8 @@ func allowsTest(from, to string) bool {
 	return isTestPackage(to) || to == "." || within(to, []string{"internal/base/vfs", from})
 }
 
-// isTestPackage says whether only tests live in pkg or import it: those have no line in layers.txt.
+// isTestPackage reports whether pkg contains only tests or is imported only by tests. Such packages
+// have no line in layers.txt.
 func isTestPackage(pkg string) bool {
 	return strings.HasSuffix(path.Base(pkg), "test") || pkg == "test" || strings.HasPrefix(pkg, "test/")
 }
@@ -211,8 +212,8 @@ func (r importRules) violations(files []sourceFile) []string {
 	return found
 }
 
-// withinModule converts an import path to a directory relative to the repository root. It returns
-// false for other modules and the standard library.
+// moduleRelativeDir converts an import path to a directory relative to the repository root. It
+// returns false for other modules and the standard library.
 func withinModule(imported string) (string, bool) {
 	if imported == module {
 		return ".", true
@@ -364,7 +365,7 @@ func TestParseLayers_RejectsMalformedInput(t *testing.T) {
 		t.Helper()
 		_, _, err := parseLayers(text)
 		if err == nil || err.Error() != want {
-			t.Errorf("%q: got %v, want %s", text, err, want)
+			t.Errorf("parseLayers(%q) error = %v, want %s", text, err, want)
 		}
 	}
 	f("internal/server/api", `layers.txt line 1: want "package: imports", have "internal/server/api"`)

@@ -36,7 +36,7 @@ func (f sourceFile) imports() []string {
 	return paths
 }
 
-// line formats pos as "file:line".
+// position formats pos as "file:line".
 func (f sourceFile) line(pos token.Pos) string {
 	return f.name + ":" + strconv.Itoa(f.fset.Position(pos).Line)
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// restartAt restarts all nodes. addresses maps old addresses to new ones; other nodes keep theirs.
+// restartWithAddresses restarts all nodes. addresses maps old addresses to new ones; a node that is
+// not listed keeps its address.
 func (tc *testCluster) restartAt(addresses map[string]string) {
 	tc.t.Helper()
 	for _, n := range tc.nodes {
@@ -62,11 +63,11 @@ func TestSetAddress_WorksWithoutALeader(t *testing.T) {
 			t.Fatal(err)
 		}
 		if node, _ := s.nodes[0].State().Node("B"); node.URL != "http://b2" || node.Address != "b2" {
-			t.Errorf("node B is %+v", node)
+			t.Errorf("node B = %+v, want URL http://b2 and address b2", node)
 		}
 		_, err := s.nodes[0].SetAddress(t.Context(), "", "Z", "http://z", "z")
 		if _, ok := errors.AsType[*state.NodeMissingError](err); !ok {
-			t.Errorf("unknown node: got %v", err)
+			t.Errorf("SetAddress(unknown node) = %v, want *state.NodeMissingError", err)
 		}
 	})
 }

@@ -43,7 +43,7 @@ func BenchmarkCompareExchange(b *testing.B) {
 			b.RunParallel(func(pb *testing.PB) {
 				for pb.Next() {
 					if !put(b, c, fmt.Sprint("key/", n.Add(1)), 0, object, "").Successful {
-						b.Error("a put was not successful")
+						b.Error("put of a new key failed, want success")
 					}
 				}
 			})

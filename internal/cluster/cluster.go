@@ -89,22 +89,23 @@ func (o *Options) setDefaults() {
 type Cluster struct {
 	holds transactionHolds
 
-	options          Options
-	env              *storage.Env
-	store            *raftstore.Store // owned by the Raft loop
-	valueStore       *values.Store    // owned by the Raft loop
-	valueReader      *values.Reader
-	identity         atomic.Pointer[raftstore.Identity]
-	address          atomic.Pointer[string] // where other nodes connect to this one
-	encryption       values.Encryption
-	commandBytesMax  int
-	now              func() time.Time
-	published        atomic.Pointer[publishedState]
-	leadership       atomic.Pointer[leaderState]
-	elections        electionTracker
-	machine          *stateMachine       // owned by the Raft loop
-	log              *raft.Log           // owned by the Raft loop
-	endEpoch         context.CancelFunc  // owned by the Raft loop; stops it for the current log
+	options         Options
+	env             *storage.Env
+	store           *raftstore.Store // owned by the Raft loop
+	valueStore      *values.Store    // owned by the Raft loop
+	valueReader     *values.Reader
+	identity        atomic.Pointer[raftstore.Identity]
+	address         atomic.Pointer[string] // where other nodes connect to this one
+	encryption      values.Encryption
+	commandBytesMax int
+	now             func() time.Time
+	published       atomic.Pointer[publishedState]
+	leadership      atomic.Pointer[leaderState]
+	elections       electionTracker
+	machine         *stateMachine // owned by the Raft loop
+	log             *raft.Log     // owned by the Raft loop
+	// owned by the Raft loop; makes the loop stop running the current log and open the next one
+	endEpoch         context.CancelFunc
 	proposals        chan *raft.Proposal // to the Raft loop; if full, Propose blocks until its ctx ends
 	calls            chan func()         // functions for the Raft loop to run; see runOnLoop
 	received         chan []byte         // Raft messages from peers; if full, their connections block
@@ -121,7 +122,7 @@ type Cluster struct {
 	stop context.CancelFunc
 	wg   sync.WaitGroup // all goroutines except the Raft loop
 	done chan struct{}  // closed when the Raft loop has exited
-	// failed is the error that stopped the Raft loop, or nil if Close stopped it. It is written
+	// loopErr is the error that stopped the Raft loop, or nil if Close stopped it. It is written
 	// before done is closed.
 	failed error
 	close  func() error // calls shutDown once
@@ -150,10 +151,11 @@ type Result struct {
 
 // pendingProposal is a proposal in flight, with the channel on which its proposer waits.
 type pendingProposal struct {
+	// random number that matches the applied log entry to this proposal; see newTicket
 	ticket  uint64
 	term    uint64 // term in which the log accepted it
 	data    []byte
-	claimed atomic.Bool    // set by the log accepting it or the proposer withdrawing it; see claim
+	claimed atomic.Bool    // set when the log accepts the proposal or the proposer withdraws it; see claim
 	result  chan Result    // capacity 1, so the Raft loop never blocks on a proposer that has left
 	sealer  *values.Sealer // used only by the proposer; nil unless the command was sealed
 }
@@ -214,8 +216,8 @@ func openEnv(o Options) (env *storage.Env, truncated bool, err error) {
 	return env, truncated, err
 }
 
-// closeAfter closes env and returns err. An error from Close is dropped, since it adds nothing to
-// err.
+// closeOnError closes env after the failure err, and returns err. An error from Close is dropped,
+// since it adds nothing to err.
 func closeAfter(env *storage.Env, err error) error {
 	_ = env.Close()
 	return err
@@ -317,21 +319,22 @@ func (c *Cluster) waitIndexInEpoch(ctx context.Context, epoch int, index uint64)
 	}
 }
 
-// Propose puts p's command into the log and returns what became of it once it is applied here.
-// Propose sets p.At and p.Ticket, and the ids of a CreateDatabase that has none. A refused
-// command's error is returned as such.
+// Propose appends p's command to the Raft log, and returns its result once this node has applied
+// it. It sets p.At and p.Ticket, and generates any IDs that a CreateDatabase command lacks. If the
+// state machine rejects the command, Propose returns that error unwrapped.
 //
-// It goes to the leader, whoever that is. While there is none, or while one follows on another,
-// Propose waits and tries again, as long as nothing was decided.
+// The command is forwarded to the current leader. While there is no leader, or while leadership is
+// changing, Propose waits and retries, as long as the command has not been decided.
 //
-// An *UncertainError means that the command may still take effect: repeated with the same
-// RequestID, it does so once. After any other error it did nothing and never will: that of ctx,
-// *storage.DiskFullError, fault.TooLarge, *ClosedError, *FailedError, *raft.NoLeaderError when
-// there was no leader until ctx ended. A node that is cut off does not wait for the deadline of
+// An *UncertainError means that the command may still take effect. If the caller repeats it with
+// the same RequestID, it takes effect only once. After any other error, the command has had no
+// effect and never will. Those errors are the error of ctx, *storage.DiskFullError, an error of
+// kind fault.TooLarge, *ClosedError, *FailedError, and *raft.NoLeaderError if there was no leader
+// until ctx ended. A node that is partitioned from the majority does not wait for the deadline of
 // ctx, and wraps the error in a *NoMajorityError.
 //
 // An excluded node returns an *ExcludedError. Nodes that were left out of a recovery may still form
-// a majority, but whatever they decide is discarded when they rejoin.
+// a majority, but whatever they commit is discarded when they rejoin.
 func (c *Cluster) Propose(ctx context.Context, p Proposal) (Result, error) {
 	if _, announces := p.Command.(state.SetNodeURL); !announces {
 		if err := c.Excluded(); err != nil {
@@ -366,7 +369,7 @@ func (c *Cluster) proposeWithRetry(ctx context.Context, p Proposal) (Result, err
 		if !noLeader && (!uncertain || p.RequestID == "" && !mutation.Is(mutation.RepeatUncertain) || c.IsAlone()) ||
 			c.awaitLeaderChange(ctx) != nil {
 			if wasUncertain && noLeader {
-				err = lastErr // "nothing was changed" holds only for this attempt
+				err = lastErr // only this attempt is known to have had no effect; an earlier one may still commit
 			}
 			return result, err
 		}
@@ -471,7 +474,7 @@ func abandonProposal(p Proposal, pp *pendingProposal, err error) (Result, error)
 }
 
 // withCommandType adds p's command type to an *UncertainError from the state machine, which does
-// not know the type.
+// not know the type. It matches only the state machine's own error, not one that a command wraps.
 func withCommandType(r Result, p Proposal) Result {
 	if uncertain, ok := r.Err.(*UncertainError); ok { //nolint:errorlint // the machine's own, not one that a command wraps
 		r.Err = &UncertainError{Command: p.Command.Type(), Cause: uncertain.Cause}
@@ -558,7 +561,7 @@ func (c *Cluster) newRand() *rand.Rand {
 	return rand.New(rand.NewPCG(c.rand.Uint64(), c.rand.Uint64()))
 }
 
-// withIDs returns cmd with random IDs in place of its empty ones.
+// withRandomIDs returns cmd with random IDs in place of its empty ones.
 func (c *Cluster) withIDs(cmd state.CreateDatabase) state.CreateDatabase {
 	c.randMu.Lock()
 	defer c.randMu.Unlock()

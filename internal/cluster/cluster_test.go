@@ -44,7 +44,7 @@ func propose(t testing.TB, c *cluster.Cluster, cmd state.Command) cluster.Result
 	t.Helper()
 	r, err := c.Propose(t.Context(), cluster.Proposal{Command: cmd})
 	if err != nil {
-		t.Fatalf("%#v: %v", cmd, err)
+		t.Fatalf("Propose(%#v): %v", cmd, err)
 	}
 	return r
 }
@@ -72,7 +72,7 @@ func TestOpen_NewNodeLeadsAClusterOfOne(t *testing.T) {
 	}
 	s := c.State()
 	if n, ok := s.Node("A"); !ok || n.URL != "http://a" || c.Tag() != "A" || len(s.ClusterID) != 36 || s.TopologyEtag != 1 || c.Term() < 1 {
-		t.Errorf("state = %+v, tag %q, term %d", s, c.Tag(), c.Term())
+		t.Errorf("state = %+v, tag %q, term %d; want node A at http://a, a cluster GUID, topology etag 1 and a term of at least 1", s, c.Tag(), c.Term())
 	}
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
@@ -103,7 +103,7 @@ func TestPropose_ReturnsOnceApplied(t *testing.T) {
 	}
 	d, ok := c.State().Database("shop")
 	if !ok || d.Etag != r.Index || len(d.ID) != 22 || d.Topology.TopologyID == d.ID || !d.Topology.NodesModifiedAt.Equal(noon) {
-		t.Errorf("database = %+v, index %d", d, r.Index)
+		t.Errorf("database = %+v, want etag %d, distinct database and topology IDs, and NodesModifiedAt at noon", d, r.Index)
 	}
 	if _, ok := before.Database("shop"); ok {
 		t.Error("the earlier State was modified")
@@ -130,7 +130,7 @@ func TestPropose_RejectsInvalidCommandsBeforeAppending(t *testing.T) {
 	f(cluster.Proposal{Command: state.SetNodeURL{Tag: "A", URL: string(make([]byte, 2000))}}, fault.TooLarge)
 	f(cluster.Proposal{Command: state.SetNodeURL{Tag: "A"}, RequestID: string(make([]byte, 300))}, fault.Invalid)
 	if got := c.State().Index; got != index {
-		t.Errorf("index moved from %d to %d", index, got)
+		t.Errorf("index moved from %d to %d, want no new log entries", index, got)
 	}
 }
 
@@ -150,7 +150,7 @@ func TestPropose_RepeatedRequestSurvivesRestart(t *testing.T) {
 	c = open(t, options(fs))
 	again, err := c.Propose(t.Context(), p)
 	if err != nil || again.Index != first.Index || mustDatabase(t, c, "a").ID != id {
-		t.Errorf("again = %+v, %v, want %+v", again, err, first)
+		t.Errorf("retried Propose = %+v, %v, want %+v", again, err, first)
 	}
 }
 
@@ -158,7 +158,7 @@ func mustDatabase(t testing.TB, c *cluster.Cluster, name string) *state.Database
 	t.Helper()
 	d, ok := c.State().Database(name)
 	if !ok {
-		t.Fatalf("there is no database %q", name)
+		t.Fatalf("database %q does not exist", name)
 	}
 	return d
 }
@@ -168,8 +168,8 @@ func TestOpen_RestoresTheState(t *testing.T) {
 	fs := memfs.New()
 	var want string
 	var index uint64
-	// With the default, everything is replayed from the log. With 1, everything comes from
-	// snapshots. With 5, both are used.
+	// The values are for Options.SnapshotEvery. With the default (0), the State is replayed from
+	// the log. With 1, it comes from snapshots. With 5, both are used.
 	for i, every := range []int{0, 1, 5, 5, 1, 0} {
 		o := options(fs)
 		o.SnapshotEvery = every
@@ -212,7 +212,7 @@ func TestCluster_CompactsItsLog(t *testing.T) {
 	if err := env.View(func(tx *storage.ReadTx) error {
 		log, ok := tx.Tree("raft.log")
 		if !ok || log.Entries() > 10 {
-			t.Errorf("the log has %d entries", log.Entries())
+			t.Errorf("the log has %d entries, want at most 10", log.Entries())
 		}
 		return nil
 	}); err != nil {
@@ -247,7 +247,7 @@ func TestCluster_ConcurrentProposers(t *testing.T) {
 	for _, list := range indexes {
 		for _, index := range list {
 			if seen[index] {
-				t.Errorf("index %d was given twice", index)
+				t.Errorf("index %d was assigned to two commands", index)
 			}
 			seen[index] = true
 		}
@@ -285,7 +285,7 @@ func TestCluster_WaitIndex(t *testing.T) {
 		t.Errorf("err = %v, want *ClosedError", err)
 	}
 	if c.Failed() != nil {
-		t.Errorf("Failed = %v after Close", c.Failed())
+		t.Errorf("Failed() = %v after Close, want nil", c.Failed())
 	}
 }
 
@@ -335,8 +335,8 @@ func TestCluster_SurvivesPowerCuts(t *testing.T) {
 		}
 		return state.CreateDatabase{Name: fmt.Sprint("db", i)}
 	}
-	// work returns the database names after each acknowledged command. The last element must
-	// survive the cut.
+	// runWorkload returns the database names after each acknowledged command. The last element must
+	// survive the power cut.
 	work := func(fs vfs.FS) []string {
 		acked := []string{""}
 		o := options(fs)
@@ -357,7 +357,7 @@ func TestCluster_SurvivesPowerCuts(t *testing.T) {
 	counting := memfs.New()
 	all := work(counting)
 	if len(all) != decisions+1 {
-		t.Fatalf("the run without a cut stopped after %d commands", len(all)-1)
+		t.Fatalf("the run without a power cut stopped after %d commands", len(all)-1)
 	}
 	step := 1
 	if testing.Short() {

@@ -17,8 +17,8 @@ func (c *Cluster) UnreachableNodes() map[string]error {
 	return unreachable
 }
 
-// Refusals returns the recent connections that this node has refused and whose Number is greater
-// than after.
+// Refusals returns the recent connections that this node has refused, limited to those whose Number
+// is greater than after.
 func (c *Cluster) Refusals(after uint64) []transport.Refusal {
 	if c.endpoint == nil {
 		return nil

@@ -36,7 +36,7 @@ func (c *Cluster) Leadership() Leadership {
 	}
 }
 
-// tagOf returns the tag of the node with the given Raft ID, or "" if there is none.
+// nodeTag returns the tag of the node with the given Raft ID, or "" if there is none.
 func (c *Cluster) tagOf(raftID uint64) string {
 	node, _ := c.State().NodeByID(raftID)
 	return node.Tag
@@ -52,7 +52,8 @@ type LeaderChange struct {
 	Reason raft.Reason // why the previous leader lost leadership
 }
 
-// reasonTexts has a format for each reason. Its argument names the previous leader.
+// reasonTexts has a format string for each reason. The argument of each format names the previous
+// leader.
 var reasonTexts = map[raft.Reason]string{
 	raft.Reconnected:  "contact with %s is back, without an election",
 	raft.LeaderSilent: "%s stopped responding",
@@ -103,22 +104,24 @@ type electionTracker struct {
 	stalledTicksLeft int         // ticks after a stall until raftStatus is trusted again
 }
 
-// leadershipChanged publishes a new Raft status. The Raft loop calls it.
+// onLeadershipChange publishes a new Raft status. The Raft loop calls it.
 func (c *Cluster) leadershipChanged(status raft.Status) {
 	e := &c.elections
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if reported := c.leadership.Load(); reported.Leader == 0 && reported.Reason == raft.Stalled &&
 		(status.Reason == raft.NewerTerm || status.Reason == raft.NoMajority) {
-		status.Reason = raft.Stalled // the loop sees only the consequence of the stall
+		// report the stall as the cause, because the Raft loop sees only its consequence
+		status.Reason = raft.Stalled
 	}
 	e.raftStatus, e.stalledTicksLeft = status, 0
 	c.publishLeadershipLocked(status)
 	c.resetStallTimerLocked()
 }
 
-// onTick is called by the Raft loop on each tick. It resets the stall timer, republishes the
-// leadership if it has survived a stall, and reports whether the disk is stalled.
+// onTick is called by the Raft loop on each tick. It resets the stall timer, and reports whether
+// the disk is stalled. If this node is still the leader stallRecoveryTicks after a stall, onTick
+// publishes its leadership again.
 func (c *Cluster) onTick() (diskStalled bool) {
 	e := &c.elections
 	e.mu.Lock()
@@ -134,8 +137,8 @@ func (c *Cluster) onTick() (diskStalled bool) {
 	return c.options.DiskStalled != nil && c.options.DiskStalled()
 }
 
-// resetStallTimerLocked restarts the stall timer if this node is the leader. electionTracker.mu must be
-// held.
+// resetStallTimerLocked restarts the stall timer if this node is the leader. electionTracker.mu
+// must be held.
 func (c *Cluster) resetStallTimerLocked() {
 	switch e := &c.elections; {
 	case c.options.StallTimeout == 0 || e.raftStatus.Role != raft.Leader:

@@ -59,7 +59,7 @@ type JoinError struct {
 	Reason string
 	Remedy string
 	// Forming reports whether the node is forming its own cluster: it has added other nodes, which
-	// have not arrived yet. This happens when two nodes are configured to join each other.
+	// have not joined yet. This happens when two nodes are configured to join each other.
 	Forming bool
 }
 
@@ -80,7 +80,7 @@ func (e *JoinError) Error() string {
 type NoMajorityError struct {
 	Silent []string // tags of the unreachable voters
 	Voters int
-	Cause  error // what is known about the request's outcome
+	Cause  error // the underlying error, which indicates whether the request may still take effect
 }
 
 func (e *NoMajorityError) Kind() fault.Kind { return fault.Unavailable }

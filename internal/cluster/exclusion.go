@@ -14,13 +14,14 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// A node that its cluster refuses is excluded: what it writes would reach no other node, and the
-// remedies move its files aside. It therefore accepts no writes (ADR 0110).
+// A node is excluded when its cluster refuses its connections. An excluded node accepts no writes
+// (ADR 0110), because they would reach no other node, and would be lost when the operator repairs
+// the node, which moves its files aside.
 //
 // One member's refusal is enough if the member has proof: the node is a copy, was removed, was left
-// out of a recovery, or runs too old a build. Any other refusal, such as that of a certificate, may
-// be the refusing member's own fault. Those exclude the node only when a majority of the voters
-// agrees, so two nodes can never exclude each other.
+// out of a recovery, or runs too old a build. Any other refusal, such as a rejected certificate,
+// may be the refusing member's own fault. Such refusals exclude the node only when they come from a
+// majority of the voters, so two nodes can never exclude each other.
 
 // ExcludedError reports that the cluster refuses this node, which therefore accepts no writes.
 type ExcludedError struct {
@@ -82,13 +83,14 @@ type refusalTracker struct {
 	current atomic.Pointer[raftstore.Refusals] // immutable, and never nil after load
 	changed chan struct{}                      // capacity 1
 
-	mu    sync.Mutex           // guards since, and serializes changes of current
+	mu    sync.Mutex           // guards refusingSince, and serializes changes of current
 	since map[uint64]time.Time // when each member began to refuse without proof, by Raft ID
 }
 
 // load starts with the refusals that were stored before the last shutdown.
 func (t *refusalTracker) load(stored raftstore.Refusals) {
-	if stored.NewestVersion != state.NewestVersion { // the build was replaced
+	// the node now runs a different build, so refusals of an outdated build no longer apply
+	if stored.NewestVersion != state.NewestVersion {
 		stored.Peers = slices.DeleteFunc(stored.Peers, func(r raftstore.Refusal) bool {
 			return r.Cause == raftstore.RefusedOutdated
 		})
@@ -116,7 +118,7 @@ func (c *Cluster) recordHandshake(self, peer uint64, refused *transport.RefusedE
 	i := slices.IndexFunc(next.Peers, func(r raftstore.Refusal) bool { return r.RaftID == peer })
 	switch {
 	case i >= 0 && next.Peers[i].Cause == raftstore.RefusedRemoved:
-		return // a Raft ID never becomes a member again
+		return // a removed Raft ID never becomes a member again
 	case i >= 0 && next.Peers[i].Cause == raftstore.RefusedCopy && refused == nil && c.Failed() != nil:
 		return // a copy has stopped its Raft loop, and applies no entries until it restarts
 	case refused == nil:
@@ -143,7 +145,8 @@ func (c *Cluster) recordHandshake(self, peer uint64, refused *transport.RefusedE
 	}
 }
 
-// persistsLocked reports whether peer has been refusing this node for refusalGrace.
+// gracePeriodOverLocked reports whether peer has been refusing this node for at least refusalGrace.
+// The first call for a peer starts that period.
 func (t *refusalTracker) persistsLocked(peer uint64, now time.Time) bool {
 	if _, ok := t.since[peer]; !ok {
 		t.since[peer] = now
@@ -151,6 +154,7 @@ func (t *refusalTracker) persistsLocked(peer uint64, now time.Time) bool {
 	return now.Sub(t.since[peer]) >= refusalGrace
 }
 
+// refusalCause classifies a refused handshake.
 func causeOf(refused *transport.RefusedError) raftstore.RefusalCause {
 	switch {
 	case refused.Removed:
@@ -218,20 +222,21 @@ func (c *Cluster) saveRefusals(ctx context.Context, saved *raftstore.Refusals) {
 	}
 }
 
-// storeRefusals writes on the Raft loop, which owns the environment, or directly once that has
-// ended.
+// storeRefusals writes r to the storage environment. It does so on the Raft loop, which owns the
+// environment, or directly if the loop has exited.
 func (c *Cluster) storeRefusals(ctx context.Context, r raftstore.Refusals) error {
 	var err error
 	if c.runOnLoop(ctx, func() { err = raftstore.SaveRefusals(c.env, r) }) == nil {
 		return err
 	}
-	<-c.done // the loop has ended, or ends with ctx
+	<-c.done // the loop has exited, or is about to because ctx has ended
 	return raftstore.SaveRefusals(c.env, r)
 }
 
-// WriteGuard returns a function that reports why a database that is opened now must refuse writes,
-// or nil. Besides the errors of Excluded it returns a *MovedError once the node has left or
-// rejoined the cluster: the database is then about to be closed, and its files are not used again.
+// WriteGuard returns a function for a database that is being opened now. The function returns an
+// error if the database must reject writes, and nil otherwise. Besides the errors of Excluded, it
+// returns a *MovedError once the node has left or rejoined the cluster: the database is then about
+// to be closed, and its files are not used again.
 func (c *Cluster) WriteGuard() func() error {
 	raftID := c.RaftID()
 	return func() error {

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// passTime lets virtual time pass.
+// sleepVirtual sleeps for d in the virtual time of the synctest bubble.
 func passTime(d time.Duration) { <-time.After(d) }
 
 // wantExcluded checks that n is excluded for a reason that contains text.
@@ -72,7 +72,7 @@ func TestExcluded_NodesLeftOutOfARecovery(t *testing.T) {
 				passTime(time.Second)
 				wantNotExcluded(t, s.nodes...)
 				if got, want := isMoved(guard()), remedy == "rejoin"; got != want {
-					t.Errorf("the guard of a database that was opened earlier returns %v", guard())
+					t.Errorf("write guard from before the recovery = %v, want a *MovedError only after a rejoin", guard())
 				}
 			})
 		})
@@ -110,7 +110,7 @@ func TestExcluded_RemovedAfterItsLogHasFailed(t *testing.T) {
 	})
 }
 
-// The nodes are partitioned, so the test supplies all handshake responses that node A gets.
+// Node A is partitioned from the others, so the test supplies all handshake responses that it gets.
 func TestExcluded_ByCause(t *testing.T) {
 	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
@@ -124,7 +124,7 @@ func TestExcluded_ByCause(t *testing.T) {
 		wantNotExcluded(t, a) // the refusals may be transient
 		passTime(6 * time.Second)
 		a.RecordHandshake(b.RaftID(), expired)
-		wantNotExcluded(t, a) // one node may be wrong
+		wantNotExcluded(t, a) // a refusal by one node alone may be that node's fault
 		a.RecordHandshake(c.RaftID(), expired)
 		wantExcluded(t, a, "certificate expired")
 		s.stop(a)

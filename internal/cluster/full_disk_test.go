@@ -70,10 +70,10 @@ func TestPropose_RefusedByAFullDiskStaysRefused(t *testing.T) {
 		t.Helper()
 		d, _ := c.State().Database("kept")
 		if n := c.State().DatabaseCount(); n != created+more || d == nil || len(d.Settings) > 0 || exists(c, "refused") {
-			t.Errorf("%s: %d databases, want %d; the one whose settings were refused has %d", what, n, created+more, len(d.Settings))
+			t.Errorf("%s: %d databases, want %d; the rejected PutSettings left %d bytes of settings, want 0", what, n, created+more, len(d.Settings))
 		}
 		if got := contents(t, c, "kept"); got != "" {
-			t.Errorf("%s: %s, want no values", what, got)
+			t.Errorf("%s: values = %s, want none", what, got)
 		}
 	}
 	check("on the full disk", 0)
@@ -129,13 +129,14 @@ func TestPropose_SignalsUncertaintyWhenLeaderCannotSave(t *testing.T) {
 		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 		leader := s.leader(s.nodes...)
 		leader.disk.SetSizeBytesMax(leader.disk.UsedBytes())
-		// a retry from then on would fail because the database exists
+		// Free the space soon. If Propose retried after that, it would fail because the database
+		// exists.
 		space := time.AfterFunc(time.Millisecond, func() { leader.disk.SetSizeBytesMax(0) })
 		defer space.Stop()
 		large := state.CreateDatabase{Name: "large", Record: []byte(`{"X":"` + randomLetters(rand.New(rand.NewPCG(3, 4)), 300_000) + `"}`)}
 		_, err := leader.Propose(t.Context(), cluster.Proposal{Command: large})
 		if !errors.As(err, new(*cluster.UncertainError)) || !errors.As(err, new(*storage.DiskFullError)) {
-			t.Fatalf("got %v, want a *cluster.UncertainError because of the disk", err)
+			t.Fatalf("Propose = %v, want a *cluster.UncertainError that wraps a *storage.DiskFullError", err)
 		}
 		s.mustPropose(s.without(leader)[0], state.CreateDatabase{Name: "other"})
 		s.wantConverged()
@@ -191,7 +192,7 @@ func TestPropose_StaysUncertainWithoutALeader(t *testing.T) {
 		defer cancel()
 		large := state.CreateDatabase{Name: "large", Record: []byte(`{"X":"` + randomLetters(rand.New(rand.NewPCG(3, 4)), 300_000) + `"}`)}
 		if _, err := leader.Propose(ctx, cluster.Proposal{Command: large, RequestID: "once"}); !errors.As(err, new(*cluster.UncertainError)) {
-			s.t.Errorf("got %v, want a *cluster.UncertainError", err)
+			s.t.Errorf("Propose = %v, want a *cluster.UncertainError", err)
 		}
 	})
 }

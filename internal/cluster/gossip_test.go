@@ -15,7 +15,7 @@ func (n *node) statusAges(t *testing.T) string {
 	var b strings.Builder
 	for _, status := range n.PeerStatuses() {
 		if r, err := gossip.DecodeRecord(status.Payload); err != nil || r.Version != status.Tag {
-			t.Errorf("status of node %s is %+v, error %v", status.Tag, r, err)
+			t.Errorf("status of node %s = %+v, %v, want a record whose Version is the node's tag", status.Tag, r, err)
 		}
 		b.WriteString(status.Tag + strings.Repeat(".", int(time.Since(status.At)/time.Second)) + " ")
 	}
@@ -38,7 +38,7 @@ func TestPublishStatus_ReachesAllNodes(t *testing.T) {
 		wants := func(n *node, want string) {
 			t.Helper()
 			if got := n.statusAges(t); got != want {
-				t.Errorf("node %s knows %q, want %q", n.Tag(), got, want)
+				t.Errorf("status ages on node %s = %q, want %q", n.Tag(), got, want)
 			}
 		}
 		s.leader(a, b, c)

@@ -2,15 +2,16 @@ package cluster
 
 import "sync"
 
-// transactionHolds counts the callers of HoldTransactions by database ID.
+// transactionHolds counts the active holds (see HoldTransactions) by database ID.
 type transactionHolds struct {
 	mu     sync.Mutex // guards counts
 	counts map[string]int
 }
 
-// HoldTransactions keeps the rows of cluster-wide transactions that this node's replica applies
-// from now on, until release is called. A backup holds them from before it fixes the state of the
-// documents until it has read the rows. Calling release again has no effect.
+// HoldTransactions prevents the removal of the stored rows of a database's cluster-wide
+// transactions, for all transactions that this node's replica applies from now until release is
+// called. A backup takes a hold before it takes its snapshot of the documents, and releases it
+// after it has read the rows. Calling release again has no effect.
 //
 // A row is removed only when every replica has confirmed it, so a hold works by delaying this
 // node's confirmation; see HoldsTransactions.
@@ -19,8 +20,9 @@ func (c *Cluster) HoldTransactions(id string) (release func()) {
 	return sync.OnceFunc(func() { c.holds.add(id, -1) })
 }
 
-// HoldsTransactions reports whether this node must not confirm transactions of a database now. The
-// caller reads the index that it wants to confirm before it asks.
+// HoldsTransactions reports whether a hold currently forbids this node to confirm the transactions
+// of a database. The caller must read the index that it wants to confirm before calling
+// HoldsTransactions.
 func (c *Cluster) HoldsTransactions(id string) bool {
 	c.holds.mu.Lock()
 	defer c.holds.mu.Unlock()

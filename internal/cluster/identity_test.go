@@ -20,7 +20,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// deleteIdentity removes the stored identity, as in logs of older versions, and returns it.
+// deleteIdentity removes the stored identity, so that the log looks like one from an older version.
+// It returns the removed identity as JSON.
 func deleteIdentity(t *testing.T, disk *memfs.FS) (before string) {
 	t.Helper()
 	o := options(disk)
@@ -94,7 +95,7 @@ func TestOpen_JoinedNodeWithoutLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c := open(t, options(disk)); c.Tag() != "D" || c.State().ClusterID != identity.ClusterID || c.State().Index != 0 {
-		t.Errorf("opened as node %s of cluster %s, at index %d", c.Tag(), c.State().ClusterID, c.State().Index)
+		t.Errorf("opened as node %s of cluster %s, at index %d; want node D of the joined cluster at index 0", c.Tag(), c.State().ClusterID, c.State().Index)
 	}
 }
 
@@ -105,6 +106,6 @@ func TestOpen_RefusesSeveralNodesWithoutIdentity(t *testing.T) {
 	clustertest.Bootstrap(t, disk, "System", "B", state.Node{Tag: "A"}, state.Node{Tag: "B"})
 	deleteIdentity(t, disk)
 	if _, err := cluster.Open(options(disk)); fault.Of(err) != fault.Corrupt {
-		t.Errorf("got %v, want an error of kind Corrupt", err)
+		t.Errorf("Open = %v, want an error of kind Corrupt", err)
 	}
 }

@@ -36,7 +36,7 @@ func (c *Cluster) startIncarnation(truncated bool) error {
 		return nil
 	}
 	if truncated {
-		id.Runs = nil // votes may be lost, so peers must not take this for the node that cast them
+		id.Runs = nil // votes may have been lost, so peers must not mistake this node for the one that cast them
 		c.options.Logger.Error("the end of the Raft log is lost, including entries and votes that this node has acknowledged",
 			"remedy", remedyForCopies(id.Tag))
 	}
@@ -78,8 +78,9 @@ func (c *Cluster) checkIncarnation(from transport.Identity) error {
 	case ok && last == current:
 		return nil
 	case ok && !descendsFrom(from, last):
-		// From this version on, the copy has written in an epoch of its own (ADR 0106). While the
-		// original is connected, the two would share one replication position.
+		// From DurabilityVersion on, the copy has made its writes in an epoch of its own (ADR
+		// 0106), so it may hand them over. That is not allowed while the original is connected,
+		// because the two would share one replication position.
 		refused := copyRefusal(from)
 		refused.MayHandOver = c.State().ClusterVersion() >= state.DurabilityVersion && !c.endpoint.IsConnected(from.RaftID, last.Number)
 		return refused
@@ -100,7 +101,7 @@ func (c *Cluster) checkIncarnation(from transport.Identity) error {
 			return err
 		}
 		c.incarnations.seen.Store(&seen)
-		// earlier processes are gone, even if their connections look alive
+		// earlier processes of that node have exited, even if their connections look alive
 		c.endpoint.CloseOlderIncarnations(from.RaftID, current.Number)
 		return nil
 	})
@@ -123,6 +124,7 @@ func (c *Cluster) refuseOverlap(from transport.Identity, incarnation raftstore.I
 	}
 }
 
+// copyRefusal returns the refusal for a node whose data directory is a copy.
 func copyRefusal(from transport.Identity) *transport.RefusedError {
 	return &transport.RefusedError{
 		Reason: fmt.Sprintf("the data directory of node %s is a copy, or was restored from an old one: another start of that node is known here",

@@ -20,7 +20,7 @@ func wantStopped(t *testing.T, n *node) {
 	select {
 	case <-n.Done():
 		if err := n.Failed(); err == nil || !strings.Contains(err.Error(), "'rookery cluster remove URL ") {
-			t.Errorf("the Raft loop exited with %v", err)
+			t.Errorf("Failed() = %v, want an error that suggests 'rookery cluster remove'", err)
 		}
 	case <-time.After(time.Minute):
 		t.Errorf("a copy of node %s was not detected", n.Tag())
@@ -48,7 +48,7 @@ func TestCluster_RefusesACopyOfANode(t *testing.T) {
 			wantStopped(t, copied)
 			time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 			if lead := copied.Leadership(); lead.Leader == copied.Tag() || last.Failed() != nil {
-				t.Errorf("the copy leads, or has stopped the node: %+v, %v", lead, last.Failed())
+				t.Errorf("leadership on the copy = %+v, Failed() on the original = %v; want another leader and nil", lead, last.Failed())
 			}
 			s.stop(copied)
 		}
@@ -57,8 +57,8 @@ func TestCluster_RefusesACopyOfANode(t *testing.T) {
 	})
 }
 
-// A node that was restored from an old copy has lost its later votes. It is refused however often
-// it restarts, until it is removed and joins again.
+// A node that was restored from an old copy has lost its later votes. It is refused no matter how
+// often it restarts, until it is removed and joins again.
 func TestCluster_RefusesAnOldCopy(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	runThreeNodes(t, func(s *testCluster) {
@@ -190,7 +190,7 @@ func TestCluster_ClosesConnectionsOfOlderIncarnations(t *testing.T) {
 		s.start(last)
 		began := time.Now()
 		if _, _, err := conn.Receive(); err == nil || time.Since(began) > time.Second {
-			s.t.Errorf("the connection ended after %v with %v", time.Since(began), err)
+			s.t.Errorf("Receive returned after %v with %v, want an error within 1s", time.Since(began), err)
 		}
 	})
 }

@@ -16,7 +16,7 @@ const (
 	queuedCallsMax    = 16
 	queuedMessagesMax = 1024
 	// promotionLagMax is how many entries a learner may lag behind and still be promoted to voter.
-	// It catches up on that many in a moment.
+	// A learner can catch up on that many entries quickly.
 	promotionLagMax = 1000
 	// reconcileInterval is the interval between two checks of the membership. It is also the pause
 	// between retries.
@@ -24,20 +24,21 @@ const (
 	// contactInterval is the interval between attempts to contact a node that does not respond, and
 	// the timeout of each attempt.
 	contactInterval = time.Second
-	// removalNoticesMax is how often the leader tries to notify a removed node. A node that is down
-	// learns of its removal when it comes back and contacts the others.
+	// removalNoticesMax is how many times the leader tries to notify a removed node. A node that is
+	// down learns of its removal when it comes back and contacts the others.
 	removalNoticesMax = 5
 	// memberChangeTimeout limits a membership change that another node has forwarded, or that the
 	// reconciler makes.
 	memberChangeTimeout = 15 * time.Second
-	// majorityWait is how long a request waits on a node that is partitioned from the majority. It
-	// is long enough to reconnect when the other nodes have just come back.
+	// majorityTimeout is how long a request waits on a node that is partitioned from the majority.
+	// It is long enough to reconnect when the other nodes have just come back.
 	majorityWait = 3 * time.Second
-	// refusalGrace is how long a member must refuse this node without proof before that counts. A
-	// node that restarts after a power cut is refused until its old connections have timed out.
+	// refusalGrace is how long a member must keep refusing this node without proof before the
+	// refusal counts toward exclusion (see exclusion.go). The delay is needed because a node that
+	// restarts after a power cut is refused until its old connections have timed out.
 	refusalGrace = 5 * time.Second
-	// heartbeatPoll is the interval at which the leader checks which nodes have responded, before a
-	// membership change.
+	// heartbeatPollInterval is the interval at which the leader checks which nodes have responded,
+	// before a membership change.
 	heartbeatPoll = 10 * time.Millisecond
 	// pingTimeout is how long Ping waits for a node.
 	pingTimeout = 2 * time.Second

@@ -124,6 +124,8 @@ func (c *Cluster) localIdentity() transport.Identity {
 	}
 }
 
+// nodeAddresses returns the address that the State records for the node with the given Raft ID, if
+// there is one.
 func (c *Cluster) addressesOf(id uint64) []string {
 	if node, ok := c.State().NodeByID(id); ok && node.Address != "" {
 		return []string{node.Address}
@@ -164,7 +166,8 @@ func (c *Cluster) admit(from transport.Identity) error {
 	return c.checkIncarnation(from)
 }
 
-// raftTransport carries Raft messages over the lanes of the endpoint.
+// raftTransport carries Raft messages over the endpoint. Urgent messages use the heartbeat lane,
+// and all others use the log lane.
 type raftTransport struct{ c *Cluster }
 
 var _ raft.Transport = raftTransport{}
@@ -209,12 +212,12 @@ func (c *Cluster) jsonService(handle func(ctx context.Context, request []byte) (
 			c.options.Logger.Debug("failed to send a response to a node", "node", conn.Peer.Tag, "err", err)
 			return
 		}
-		_, _, _ = conn.Receive() // wait until the peer has read the response and closed
+		_, _, _ = conn.Receive() // wait until the peer has read the response and closed the connection
 	}
 }
 
-// roundTrip sends a JSON request over conn, decodes the response into response, and closes conn. It
-// returns an error of the other node as a *RemoteError.
+// roundTrip sends a JSON request over conn, decodes the response into response, and closes conn. If
+// the other node responds with an error, roundTrip returns it as a *RemoteError.
 func roundTrip(ctx context.Context, conn *transport.Conn, request, response any) error {
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
@@ -243,7 +246,7 @@ func roundTrip(ctx context.Context, conn *transport.Conn, request, response any)
 type Peer struct {
 	Tag string
 	transport.PeerState
-	Matches uint64 // the peer's match index; known only on the leader
+	Matches uint64 // index of the last log entry that the peer is known to have; set only on the leader
 }
 
 // Peers returns the state of the connections to all other nodes, sorted by tag.

@@ -116,7 +116,8 @@ func (c *Cluster) replaceLog(b raftstore.Batch) error {
 	if err := c.store.Replace(b); err != nil {
 		return err
 	}
-	// the cluster that this node leaves may still commit them
+	// the outcome of pending proposals is uncertain, because the cluster that this node is leaving
+	// may still commit them
 	c.machine.failAll(&UncertainError{Cause: &MovedError{}})
 	c.endEpoch()
 	return nil
@@ -209,7 +210,7 @@ func (c *Cluster) awaitReadIndex(ctx context.Context) error {
 
 // HasPreJoinDatabases reports whether the databases in the data directory date from before this
 // node joined its cluster. They must be moved aside before any database is opened, because a
-// replica that was away from its group does not know what the group has deleted.
+// replica that was separated from its group does not know what the group has deleted.
 func (c *Cluster) HasPreJoinDatabases() bool { return c.identity.Load().Former }
 
 // MarkPreJoinDatabasesMoved durably records that the databases from before the join have been moved

@@ -18,7 +18,7 @@ type stateMachine struct {
 	publish    func(s *state.State, term uint64)
 	applied    *applyBatch        // result of the last Apply, until it is published
 	installed  *installedSnapshot // result of the last Install, until it is published
-	pending    []*pendingProposal // this node's proposals that the log has accepted, in that order
+	pending    []*pendingProposal // this node's proposals that the log has accepted, in order of acceptance
 	publishErr error              // an error in Publish, which the next Apply returns
 	onApplied  func(AppliedCommand)
 }
@@ -34,6 +34,8 @@ type AppliedCommand struct {
 
 var _ raft.StateMachine = (*stateMachine)(nil)
 
+// Apply applies entries, but keeps the result invisible until Publish. logOnly reports that the
+// entries have changed the State, which is durable only through the log.
 func (m *stateMachine) Apply(entries []raft.Entry) (logOnly bool, err error) {
 	if m.publishErr != nil {
 		return false, m.publishErr
@@ -164,11 +166,11 @@ type applyBatch struct {
 	valueStore *values.Store // nil: compute only the State
 	state      *state.State
 	term       uint64 // term of the last entry
-	logOnly    bool   // a command has changed the State, so it is durable only in the log
+	logOnly    bool   // a command has changed the State, and only the log makes that change durable
 	results    []ticketResult
 	writer     *values.Writer // nil until an entry changes the value store
 
-	collect  bool // whether to collect commands for Options.OnApplied
+	collect  bool // whether to fill commands, for Options.OnApplied
 	commands []AppliedCommand
 }
 
@@ -259,6 +261,7 @@ func (a *applyBatch) markDropped(index uint64, before, next *state.State, name s
 	return a.writer.MarkDropped(index, id)
 }
 
+// ensureWriter begins the transaction of the value store, unless it has begun already.
 func (a *applyBatch) ensureWriter() (err error) {
 	if a.writer == nil {
 		a.writer, err = a.valueStore.Begin()

@@ -33,7 +33,7 @@ func TestMachine_DeliversResultsInLogOrder(t *testing.T) {
 	answers := make(chan Result, proposals)
 	entries := make([]raft.Entry, proposals)
 	for i := range entries {
-		ticket := uint64(i*7919%1009 + 1) // distinct and unordered
+		ticket := uint64(i*7919%1009 + 1) // tickets are distinct, and not in ascending order
 		data, err := AppendProposal(nil, Proposal{Command: state.SetNodeURL{Tag: "A"}, Ticket: ticket})
 		if err != nil {
 			t.Fatal(err)
@@ -73,7 +73,7 @@ func TestMachine_RejectsRetriedConfChange(t *testing.T) {
 			t.Fatal(err)
 		}
 		if want := i > 0; e.Rejected != want {
-			t.Errorf("request number %d: refused is %v, want %v", i+1, e.Rejected, want)
+			t.Errorf("attempt %d: Rejected = %v, want %v", i+1, e.Rejected, want)
 		}
 	}
 }

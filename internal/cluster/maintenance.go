@@ -11,7 +11,7 @@ import (
 )
 
 // OfferLeadership starts a leadership transfer if this node is the leader. The target is the voter
-// with the highest match index among the nodes whose tags eligible accepts. It does not wait for
+// with the highest match index for which eligible returns true. OfferLeadership does not wait for
 // the outcome.
 func (c *Cluster) OfferLeadership(ctx context.Context, eligible func(tag string) bool) error {
 	return c.runOnLoop(ctx, func() {
@@ -30,9 +30,10 @@ func (c *Cluster) OfferLeadership(ctx context.Context, eligible func(tag string)
 	})
 }
 
-// checkRebuilt refuses an empty node that has the URL of a member. Under a new tag, the node would
-// stay without databases, next to a voter that never returns. It must not take the member's place
-// automatically either, because its data directory may only have failed to mount.
+// checkRebuilt refuses to add an empty node that has the URL of an existing member, which suggests
+// that the member was rebuilt. Under a new tag, the node would get none of the member's databases,
+// and the old member would remain as a voter that never returns. The node must not take the
+// member's place automatically either, because its data directory may only have failed to mount.
 func (c *Cluster) checkRebuilt(n NewNode, peer transport.Identity) error {
 	st, url := c.State(), cmp.Or(n.URL, peer.URL)
 	if n.Tag != "" || url == "" || st.ClusterVersion() < state.ObserverVersion || st.ReservedFor(url) != "" {
@@ -41,7 +42,7 @@ func (c *Cluster) checkRebuilt(n NewNode, peer transport.Identity) error {
 	var memberTag string
 	for _, node := range st.Nodes {
 		if node.Instance == peer.Instance {
-			return nil // it was added already, and does not know that yet
+			return nil // the node was already added, but has not learned that yet
 		}
 		if node.URL == url && node.Tag == c.Tag() {
 			return nil // the nodes share one URL, as behind a load balancer

@@ -37,15 +37,16 @@ func (c *Cluster) reconcileMembers(ctx context.Context) {
 
 // memberReconciler holds the state of reconcileMembers.
 type memberReconciler struct {
-	c              *Cluster
-	lastAttempt    map[uint64]time.Time // when each node was last contacted, by Raft ID
-	lastProbe      time.Time
-	removalNotices map[uint64]int // notices sent to each removed node; removalNoticesMax once one has arrived
+	c           *Cluster
+	lastAttempt map[uint64]time.Time // when each node was last contacted, by Raft ID
+	lastProbe   time.Time
+	// notices sent to each removed node; set to removalNoticesMax once a notice is delivered
+	removalNotices map[uint64]int
 }
 
 // probeLinks sends an empty message to each other node once per contactInterval, so that every node
 // knows which links work, including idle ones. It also closes stale connections, and stops this
-// node if it is a copy.
+// node if it runs on a copy of another node's data directory.
 func (r *memberReconciler) probeLinks(ctx context.Context) {
 	if now := r.c.now(); now.Sub(r.lastProbe) >= contactInterval {
 		r.lastProbe = now
@@ -109,9 +110,9 @@ func (r *memberReconciler) reconcileAsLeader(ctx context.Context) {
 	}
 }
 
-// removeIfRefusing removes a node that was added but refuses to join, because it has databases or
-// other members by now. If two nodes have added each other, the one with the lower instance ID
-// waits for the other one to give up.
+// removeIfRefusing removes a node that was added but refuses to join, because it has gained
+// databases or other members in the meantime. If two nodes have added each other, the node with the
+// lower instance ID waits for the other node to give up.
 func (r *memberReconciler) removeIfRefusing(ctx context.Context, n state.Node, cause error) {
 	c := r.c
 	refused, ok := errors.AsType[*RemoteError](cause)
@@ -147,7 +148,8 @@ func (r *memberReconciler) findPeers(ctx context.Context) {
 			continue
 		}
 		err := r.withShortTimeout(ctx, func(ctx context.Context) error { return c.endpoint.Handshake(ctx, n.ID()) })
-		// only the peer's refusal counts: this node refuses removed nodes too
+		// Only a refusal by the peer counts. The handshake also fails if this node refuses a
+		// removed peer.
 		if refused, ok := errors.AsType[*transport.RefusedError](err); ok && refused.Removed && refused.By != "" {
 			leave := func() error {
 				if c.identity.Load().RaftID != self {
@@ -163,8 +165,8 @@ func (r *memberReconciler) findPeers(ctx context.Context) {
 	}
 }
 
-// isDue reports whether the node with the given Raft ID may be contacted again, and records the
-// attempt if so.
+// tryStartAttempt reports whether the node with the given Raft ID may be contacted again, and
+// records the attempt if so.
 func (r *memberReconciler) isDue(id uint64) bool {
 	now := r.c.now()
 	if now.Sub(r.lastAttempt[id]) < contactInterval {
@@ -174,6 +176,7 @@ func (r *memberReconciler) isDue(id uint64) bool {
 	return true
 }
 
+// withShortTimeout calls f with a timeout of contactInterval.
 func (r *memberReconciler) withShortTimeout(ctx context.Context, f func(context.Context) error) error {
 	return r.withTimeout(ctx, contactInterval, f)
 }

@@ -42,7 +42,7 @@ type NewNode struct {
 type MemberResult struct {
 	Index    uint64 // index of the log entry that made the change
 	Tag      string
-	Outcomes []state.Outcome // for a removal, the databases that are gone because they had no other replica
+	Outcomes []state.Outcome // for a removal, the databases that were deleted because they had no other replica
 }
 
 // ChangeMembers changes the membership, and returns once the leader has made the change and this
@@ -94,8 +94,8 @@ func (c *Cluster) explainMissingMajority(err error) error {
 	return e
 }
 
-// isNoLeader reports whether err means that the request did not reach a leader. It had no effect
-// then, and can be retried.
+// isNoLeader reports whether err means that the request did not reach a leader. Such a request had
+// no effect, and can be retried.
 func isNoLeader(err error) bool {
 	_, isLocal := errors.AsType[*raft.NoLeaderError](err)
 	remote, isRemote := errors.AsType[*RemoteError](err)
@@ -114,7 +114,7 @@ func (c *Cluster) handleMemberChange(ctx context.Context, request []byte) (any, 
 	return c.changeMembers(ctx, change)
 }
 
-// changeMembers is ChangeMembers on the leader.
+// changeMembersAsLeader makes the change on this node, which must be the leader.
 func (c *Cluster) changeMembers(ctx context.Context, change MemberChange) (MemberResult, error) {
 	p := Proposal{RequestID: change.Request}
 	switch {
@@ -144,7 +144,7 @@ type nodeChange struct {
 	force bool // skip the quorum check
 }
 
-// changeMember changes the role of an existing member, or removes it.
+// changeExistingMember changes the role of a member, or removes the member.
 func (c *Cluster) changeMember(ctx context.Context, p Proposal, change nodeChange) (MemberResult, error) {
 	kind, tag := change.kind, change.tag
 	node, ok := c.State().Node(tag)
@@ -231,9 +231,9 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 			Data: pp.data, Claim: pp.claim, OnAccepted: func(term uint64, err error) { c.machine.onAccepted(pp, term, err) },
 		}
 		propose := func() {
-			// Another change may have been applied since the wait. On the Raft loop none can come
-			// between the check and the proposal, so two changes that are only safe one at a time
-			// cannot both pass.
+			// Another change may have been applied since the wait, so check again. On the Raft
+			// loop, nothing can be applied between the check and the proposal. This prevents two
+			// changes that are each safe alone, but not together, from both passing.
 			if change.quorum.check() == nil {
 				c.log.ProposeConfChange(proposal, change.kind, change.id)
 			} else if proposal.Claim() {
@@ -251,8 +251,8 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 	}
 }
 
-// addNode adds a node as a learner, and returns once the node is adopted. The node catches up and
-// is promoted to voter in the background.
+// addNode adds a node as a learner, and returns once the node has accepted its membership (see
+// adopt). The node catches up and is promoted to voter in the background.
 func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberResult, error) {
 	peer, err := c.probeNode(ctx, n.Address)
 	if err != nil {
@@ -288,7 +288,8 @@ func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberRes
 		return MemberResult{}, err
 	}
 	tag := result.Outcomes[0].Name
-	// the version was raised just before the commit; the node is not adopted yet
+	// Check again: the cluster version may have been raised just before the commit. The node is not
+	// adopted yet, so it can simply be removed.
 	if refused := c.checkNewcomer(peer, n.Address); refused != nil {
 		_, err := c.proposeChange(ctx, Proposal{Command: state.RemoveNode{Tag: tag}}, raft.Remove, id)
 		return MemberResult{}, errors.Join(refused, err)
@@ -374,6 +375,8 @@ func (c *Cluster) adopt(ctx context.Context, n state.Node) error {
 	return c.sendJoinRequest(ctx, n, req)
 }
 
+// sendJoinRequest sends req to the joinService of n. It fails if another instance now listens at
+// the address of n.
 func (c *Cluster) sendJoinRequest(ctx context.Context, n state.Node, req joinRequest) error {
 	conn, err := c.endpoint.DialAddress(ctx, n.Address, joinService)
 	if err != nil { // the node may have announced a newer address
@@ -423,7 +426,7 @@ func (c *Cluster) join(req joinRequest) (bool, error) {
 	case isMember:
 		return true, nil
 	case sameCluster && order == state.Behind:
-		// it was left out of a recovery: it may rejoin, and its databases are moved aside
+		// This node was left out of a recovery. It may rejoin, and its databases are moved aside.
 	case sameCluster:
 		return false, &JoinError{
 			Reason: "the cluster was recovered there without this node",
@@ -452,7 +455,7 @@ func (c *Cluster) join(req joinRequest) (bool, error) {
 func (c *Cluster) leave() error {
 	c.options.Logger.Warn("this node was removed from its cluster, and is alone now", "node", c.Tag())
 	previous := c.identity.Load()
-	// a new Raft ID, so that messages in flight to the old one are dropped
+	// Use a new Raft ID, so that messages in flight to the old ID are dropped.
 	b := c.bootstrapBatch("A", c.newTicket(), c.options.NodeURL)
 	if b.Identity != nil {
 		b.Identity.Instance, b.Identity.Starts, b.Identity.Runs = previous.Instance, previous.Starts, previous.Runs

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// change calls ChangeMembers with the timeout of an operator's request.
+// changeMembers calls ChangeMembers on n with the timeout of an operator's request.
 func (tc *testCluster) change(n *node, c cluster.MemberChange) error {
 	ctx, cancel := context.WithTimeout(tc.t.Context(), 15*time.Second+7*time.Millisecond)
 	defer cancel()
@@ -39,7 +39,7 @@ func TestChangeMembers_SixJoinAtOnce(t *testing.T) {
 			s.start(n)
 			joins.Go(func() {
 				if err := s.change(members[i%3], cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
-					t.Errorf("%s: %v", n.address, err)
+					t.Errorf("add node at %s: %v", n.address, err)
 				}
 			})
 		}
@@ -51,8 +51,8 @@ func TestChangeMembers_SixJoinAtOnce(t *testing.T) {
 	})
 }
 
-// With two voters, one cannot remove the other while that one is unreachable. The error explains
-// the remedy.
+// With two voters, the leader cannot remove the other voter while it is unreachable. The error
+// explains the remedy.
 func TestChangeMembers_NamesUnreachableVoters(t *testing.T) {
 	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
@@ -79,7 +79,7 @@ func TestChangeMembers_NamesUnreachableVoters(t *testing.T) {
 			}
 		}
 		if now := first.State(); len(now.Nodes) != 1 {
-			t.Errorf("the nodes are %+v", now.Nodes)
+			t.Errorf("nodes = %+v, want only one", now.Nodes)
 		}
 	})
 }
@@ -99,11 +99,11 @@ func TestChangeMembers_PromotesOnlyReplicatingNodes(t *testing.T) {
 		}
 		promotion := cluster.MemberChange{Role: &state.ChangeRole{Tag: tag, Role: state.Member}}
 		if err := s.change(first, promotion); err == nil || !strings.Contains(err.Error(), "does not follow the leader") {
-			s.t.Errorf("while it is down: got %v", err)
+			s.t.Errorf("promotion of a stopped node = %v, want an error that it does not follow the leader", err)
 		}
 		s.start(absent)
 		if err := s.change(first, promotion); err != nil || first.State().Voters() != 3 {
-			s.t.Errorf("when it is back: got %v, and %d voters", err, first.State().Voters())
+			s.t.Errorf("promotion after the restart = %v with %d voters, want nil with 3", err, first.State().Voters())
 		}
 	})
 }
@@ -121,7 +121,7 @@ func TestChangeMembers_KeepsTheLastVoter(t *testing.T) {
 		start := time.Now()
 		err := s.change(first, cluster.MemberChange{Remove: first.Tag()})
 		if _, ok := errors.AsType[*state.InvalidCommandError](err); !ok || time.Since(start) > time.Second {
-			t.Errorf("after %v: %v", time.Since(start), err)
+			t.Errorf("removal of the last voter returned after %v with %v, want *state.InvalidCommandError within 1s", time.Since(start), err)
 		}
 	})
 }
@@ -143,7 +143,7 @@ func TestHandOver_LeavesALeader(t *testing.T) {
 			}
 			after := s.leader(s.without(before)...)
 			if after == before || time.Since(start) > 5*tick {
-				t.Errorf("node %s leads after node %s, %v later", after.Tag(), before.Tag(), time.Since(start))
+				t.Errorf("node %s succeeded node %s after %v, want another leader within 5 ticks", after.Tag(), before.Tag(), time.Since(start))
 			}
 		})
 	}
@@ -164,13 +164,13 @@ func TestChangeMembers_JoinEachOther(t *testing.T) {
 				}
 			}()
 			var joins sync.WaitGroup
-			for i, n := range s.nodes { // as --join does
+			for i, n := range s.nodes { // retry in the same way as the --join flag
 				to := s.nodes[(i+1)%len(s.nodes)]
 				joins.Go(func() {
 					for range 60 {
 						if len(n.State().Nodes) == 1 {
-							// the node that added it may join another cluster before it sends the
-							// log
+							// Ignore errors: the node that adds n may itself join another cluster
+							// before it sends the log.
 							_ = s.change(to, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}})
 						} else if !n.IsForming() {
 							return
@@ -183,7 +183,7 @@ func TestChangeMembers_JoinEachOther(t *testing.T) {
 			time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
 			for _, n := range s.nodes {
 				if now := n.State(); now.ClusterID != s.nodes[0].State().ClusterID || now.Voters() != len(s.nodes) {
-					t.Errorf("seed %d: node at %s is in cluster %s with %+v", seed, n.address, now.ClusterID, now.Nodes)
+					t.Errorf("seed %d: node at %s is in cluster %s with %+v, want all nodes as voters of one cluster", seed, n.address, now.ClusterID, now.Nodes)
 				}
 			}
 		})
@@ -198,7 +198,7 @@ func TestChangeMembers_AddsAMemberOnce(t *testing.T) {
 		for _, n := range s.without(leader) {
 			result, err := leader.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}})
 			if err != nil || result.Tag != n.Tag() || len(leader.State().Nodes) != 3 {
-				t.Errorf("node %s is added as %+v: %v", n.Tag(), result, err)
+				t.Errorf("adding member %s again = %+v, %v, want its current tag and no new node", n.Tag(), result, err)
 			}
 		}
 	})

@@ -130,7 +130,8 @@ func (tc *testCluster) mustPropose(n *node, cmd state.Command) {
 	}
 }
 
-// leader waits until all of nodes agree on one of them as the leader, and returns it.
+// waitForLeader waits until the given nodes agree that one of them is the leader, and returns that
+// node.
 func (tc *testCluster) leader(nodes ...*node) *node {
 	tc.t.Helper()
 	for range 1000 {
@@ -141,7 +142,7 @@ func (tc *testCluster) leader(nodes ...*node) *node {
 		}
 		time.Sleep(tick) //nolint:forbidigo // virtual time
 	}
-	tc.t.Fatal("no leader")
+	tc.t.Fatal("the nodes did not agree on a leader within 1000 ticks")
 	return nil
 }
 
@@ -153,7 +154,7 @@ func (tc *testCluster) wantConverged() string {
 	want := stateText(tc.nodes[0].State()) + contents(tc.t, tc.nodes[0].Cluster, "db")
 	for _, n := range tc.nodes {
 		if got := stateText(n.State()) + contents(tc.t, n.Cluster, "db"); got != want {
-			tc.t.Errorf("node %s has\n%s\nnode %s has\n%s", n.Tag(), got, tc.nodes[0].Tag(), want)
+			tc.t.Errorf("nodes have diverged: node %s has\n%s\nnode %s has\n%s", n.Tag(), got, tc.nodes[0].Tag(), want)
 		}
 	}
 	return want
@@ -167,7 +168,7 @@ func TestCluster_SurvivesLossOfLeader(t *testing.T) {
 	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
 		next := values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}
-		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"}) // whether or not it is the leader
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"}) // works whether or not this node is the leader
 		s.mustPropose(s.nodes[1], next)
 		s.wantConverged()
 
@@ -183,7 +184,7 @@ func TestCluster_SurvivesLossOfLeader(t *testing.T) {
 		s.nodes = append(s.nodes, leader)
 		s.wantConverged()
 		if got := contents(t, leader.Cluster, "db"); got != "users| 13\n" {
-			t.Errorf("the node that was away has %q", got)
+			t.Errorf("identities on the restarted node = %q, want users| 13", got)
 		}
 		mustDatabase(t, leader.Cluster, "without-one")
 	})
@@ -218,7 +219,7 @@ func TestPropose_RetriesSupersededEntry(t *testing.T) {
 		s.wantConverged()
 		mustDatabase(t, old.Cluster, "won")
 		if got := contents(t, old.Cluster, "db"); got != "late| 1\n" {
-			t.Errorf("identities are %q", got)
+			t.Errorf("identities = %q, want late| 1", got)
 		}
 	})
 }
@@ -317,11 +318,11 @@ func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 					s.mustPropose(first, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}})
 				}
 				var joins sync.WaitGroup
-				for _, n := range s.nodes[1:] { // concurrently
+				for _, n := range s.nodes[1:] { // all nodes join concurrently
 					joins.Go(func() {
 						result, err := first.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}})
 						if err != nil {
-							t.Errorf("%s: %v", n.address, err)
+							t.Errorf("add node at %s: %v", n.address, err)
 						}
 						_ = result
 					})
@@ -343,13 +344,13 @@ func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 				}
 				time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
 				if got := leader.State(); len(got.Nodes) != 1 || got.ClusterID == other.State().ClusterID || got.DatabaseCount() != 0 {
-					t.Errorf("the removed node has %d nodes, %d databases, cluster %s", len(got.Nodes), got.DatabaseCount(), got.ClusterID)
+					t.Errorf("the removed node has %d nodes, %d databases, cluster %s; want a new, empty single-node cluster", len(got.Nodes), got.DatabaseCount(), got.ClusterID)
 				}
 				s.mustPropose(leader, state.CreateDatabase{Name: "alone"})
 				s.mustPropose(other, state.CreateDatabase{Name: "still-there"})
 				_, err := other.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: leader.address}})
 				if err == nil || !strings.Contains(err.Error(), "it has 1 databases") {
-					t.Errorf("a node with databases joins: %v", err)
+					t.Errorf("adding a node that has databases = %v, want a refusal", err)
 				}
 			})
 		})

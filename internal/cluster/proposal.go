@@ -100,6 +100,7 @@ func DecodeProposal(data []byte) (Proposal, error) {
 	return Proposal{Command: cmd, RequestID: h.RequestID, At: h.At.UTC(), Ticket: h.Ticket, SealedFor: h.SealedFor}, nil
 }
 
+// decodeAs decodes data as an envelope that holds a command of the named type.
 func decodeAs(typeName string, data []byte) (commandHeader, state.Command, error) {
 	decode, ok := decoders[typeName]
 	if !ok {

@@ -106,7 +106,7 @@ func TestProposal_RaiseVersionStopsOlderBuilds(t *testing.T) {
 			_, err = cluster.DecodeProposal(text)
 		}
 		if err != nil || !bytes.Contains(text, []byte(want)) {
-			t.Errorf("got %s and %v, want %s", text, err, want)
+			t.Errorf("encoded RaiseVersion = %s, %v, want a decodable entry that contains %s", text, err, want)
 		}
 	}
 }
@@ -157,7 +157,7 @@ func TestDecodeProposal_Refuses(t *testing.T) {
 	}
 	proposal(``, fault.Corrupt)
 	proposal(`{"Version":1,"Command":{}}`, fault.Corrupt)
-	// written by a newer version, as the error explains
+	// An unknown type means that a newer version wrote the entry, so it is not reported as corrupt.
 	proposal(`{"Type":"Unheard","Version":1,"Command":{}}`, fault.Unavailable)
 	proposal(`{"Type":"SetDisabled","Version":1,"Command":{"Names":7}}`, fault.Corrupt)
 	proposal(`{"Type":"SetDisabled","Version":1}`, fault.Corrupt)
@@ -238,7 +238,7 @@ func TestApply_IsDeterministic(t *testing.T) {
 				t.Fatalf("results differ: %v, %v", r1, r2)
 			}
 			if kept.Index != index {
-				t.Fatalf("index = %d after entry %d", kept.Index, index)
+				t.Fatalf("State.Index = %d, want %d", kept.Index, index)
 			}
 			stored := state.AppendState(nil, reread)
 			if !bytes.Equal(state.AppendState(nil, kept), stored) {
@@ -260,7 +260,7 @@ func sameRecords(t *rapid.T, a, b *state.State) {
 	for d := range a.Databases() {
 		other, ok := b.Database(d.Name)
 		if !ok {
-			t.Fatalf("database %q is gone", d.Name)
+			t.Fatalf("database %q is missing from the decoded State", d.Name)
 		}
 		if x, y := d.AppendRecord(nil, nil), other.AppendRecord(nil, nil); !bytes.Equal(x, y) || !json.Valid(x) {
 			t.Fatalf("records differ:\n%s\n%s", x, y)
@@ -284,7 +284,7 @@ func FuzzDecodeProposal(f *testing.F) {
 		p, err := cluster.DecodeProposal(data)
 		if err != nil {
 			if k := fault.Of(err); k != fault.Corrupt && k != fault.Unavailable {
-				t.Fatalf("kind of %v is %v", err, k)
+				t.Fatalf("kind of %v is %v, want Corrupt or Unavailable", err, k)
 			}
 			return
 		}

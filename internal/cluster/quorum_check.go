@@ -42,8 +42,9 @@ func IsUnsafeChange(err error) bool {
 	return isLocal || isRemote && remote.UnsafeChange
 }
 
-// CheckRemoval asks the leader whether the cluster keeps its majority without the node called tag,
-// and changes nothing. Its errors are those of ChangeMembers. An unknown node is not an error.
+// CheckRemoval asks the leader whether the cluster would keep its majority without the node with
+// the given tag, and changes nothing. It returns the same errors as ChangeMembers, except that an
+// unknown node is not an error.
 func (c *Cluster) CheckRemoval(ctx context.Context, tag string) error {
 	if c.endpoint == nil {
 		return nil
@@ -58,13 +59,13 @@ func (c *Cluster) CheckRemoval(ctx context.Context, tag string) error {
 // quorumCheck decides on the leader whether a majority of the voters remains after a change.
 //
 // A voter counts only if the leader has received a Raft message from it after the check began. The
-// state of its connections would not do: a node that was killed a moment ago, is paused, or whose
+// state of the connection is not enough: a node that was killed a moment ago, is paused, or whose
 // Raft loop hangs still looks connected. A nil *quorumCheck allows every change.
 type quorumCheck struct {
 	c             *Cluster
 	kind          raft.ChangeType
 	tag           string
-	initialCounts map[uint64]uint64 // the message counts when the check began
+	initialCounts map[uint64]uint64 // messages received from each node when the check began, by Raft ID
 }
 
 func (c *Cluster) newQuorumCheck(kind raft.ChangeType, tag string) *quorumCheck {

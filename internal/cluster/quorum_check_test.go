@@ -19,7 +19,7 @@ func TestChangeMembers_KeepsAReachableMajority(t *testing.T) {
 	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
 		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
-		passTime(time.Second) // both followers acknowledge the entry, not only a majority
+		passTime(time.Second) // wait until both followers have acknowledged the entry, not only a majority
 		leader := s.leader(s.nodes...)
 		follower, down := s.without(leader)[0], s.without(leader)[1]
 		refused := func(change cluster.MemberChange, want string) {

@@ -28,9 +28,9 @@ type Recovery struct {
 	Shared      []string     // databases that also had replicas on lost nodes, and may lack their documents
 }
 
-// Recover makes the node whose log is in o.Dir the only node of its cluster, in one transaction. If
-// commit is false, it changes nothing and only returns the plan. The log must not be open
-// elsewhere. Errors: *RecoveryError, and the errors of Open.
+// Recover makes the node whose log is in options.Dir the only node of its cluster, in one
+// transaction. If commit is false, it changes nothing and only returns the plan. The log must not
+// be open elsewhere. Errors: *RecoveryError, and the errors of Open.
 //
 // The whole log is kept, including a tail that may not be committed, because that tail may contain
 // an acknowledged command.
@@ -55,7 +55,7 @@ func Recover(o Options, commit bool) (Recovery, error) {
 	return r.plan, errors.Join(err, env.Close())
 }
 
-// recovery holds the state of one call of Recover.
+// recoverer holds the state of one call of Recover.
 type recovery struct {
 	env   *storage.Env
 	store *raftstore.Store
@@ -154,7 +154,7 @@ func (r *recovery) forceNewCluster(commit bool) error {
 	return r.rows.Commit(writer)
 }
 
-// planOf describes what node loses in a recovery from the State before to the State next.
+// newRecoveryPlan describes what node loses in a recovery from the State before to the State next.
 func planOf(before, next *state.State, node state.Node) Recovery {
 	plan := Recovery{Node: node}
 	for _, n := range before.Nodes {

@@ -59,7 +59,7 @@ func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 		}
 		if plan.Node.Tag != tag || len(plan.Lost) != 2 || plan.Unconfirmed < 2 ||
 			cmp.Diff(plan.Gone, []string{"elsewhere"}) != "" || cmp.Diff(plan.Shared, []string{"db"}) != "" {
-			t.Errorf("the plan is %+v", plan)
+			t.Errorf("plan = %+v, want 2 lost nodes, at least 2 unconfirmed entries, Gone [elsewhere] and Shared [db]", plan)
 		}
 		done, err := cluster.Recover(options(survivor.disk), true)
 		if err != nil || cmp.Diff(done, plan) != "" {
@@ -70,11 +70,11 @@ func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 		s.mustPropose(survivor, state.CreateDatabase{Name: "after"})
 		for name, want := range map[string]bool{"db": true, "unsure": true, "after": true, "elsewhere": false} {
 			if d, ok := survivor.State().Database(name); ok != want || ok && len(d.Topology.Nodes()) != 1 {
-				t.Errorf("database %q: %v", name, d)
+				t.Errorf("database %q = %v, want a single replica, or no database if it was only on a lost node", name, d)
 			}
 		}
 		if got := contents(t, survivor.Cluster, "db"); got != "users| 1\n" {
-			t.Errorf("identities are %q", got)
+			t.Errorf("identities = %q, want users| 1", got)
 		}
 
 		for _, n := range lost { // they are still a majority of the old configuration
@@ -84,7 +84,7 @@ func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 		for _, p := range lost[0].Peers(t.Context()) {
 			if p.Tag == tag && (p.Err == nil || !strings.Contains(p.Err.Error(), "restart that node with --join")) {
-				t.Errorf("a node that was left out gets the error %v", p.Err)
+				t.Errorf("a node that was left out gets the error %v, want a hint to use --join", p.Err)
 			}
 		}
 		for _, n := range lost {
@@ -125,15 +125,15 @@ func TestRecover_IsAtomic(t *testing.T) {
 			_, IsAlone := errors.AsType[*cluster.RecoveryError](err)
 			switch {
 			case failed == nil && !IsAlone:
-				t.Fatalf("cut at operation %d: Recover succeeded, but the node is not recovered: %v", op, err)
+				t.Fatalf("power cut at operation %d: Recover succeeded, but the node is not recovered: %v", op, err)
 			case !IsAlone && (err != nil || cmp.Diff(left, plan) != ""):
-				t.Fatalf("cut at operation %d: the node is neither unchanged nor recovered: %+v, %v", op, left, err)
+				t.Fatalf("power cut at operation %d: the node is neither unchanged nor recovered: %+v, %v", op, left, err)
 			case !IsAlone:
 				before++
 			}
 			if failed == nil {
 				if before < 3 {
-					t.Errorf("only %d cuts came before the commit", before)
+					t.Errorf("only %d power cuts came before the commit, want at least 3", before)
 				}
 				return
 			}
@@ -141,7 +141,8 @@ func TestRecover_IsAtomic(t *testing.T) {
 	})
 }
 
-// The lost nodes may have committed more entries, whose indexes are remembered elsewhere.
+// The lost nodes may have committed more entries, and the indexes of those entries may be stored
+// outside the log. The recovered log must not use them again.
 func TestRecover_DoesNotReuseIndexes(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	runThreeNodes(t, func(s *testCluster) {

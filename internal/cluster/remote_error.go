@@ -10,10 +10,12 @@ import (
 // RemoteError is an error that another node has returned.
 type RemoteError struct {
 	Text string
-	Of   fault.Kind
+	// Of is the kind of the original error.
+	Of fault.Kind
 	// NoLeader reports that the request had no effect, because the node is not the leader.
 	NoLeader bool `json:",omitempty"`
-	// Refuses reports that the error was a JoinError. Forming is the field of that JoinError.
+	// Refuses reports that the original error was a *JoinError. Forming then has the value of
+	// JoinError.Forming.
 	Refuses bool `json:",omitempty"`
 	Forming bool `json:",omitempty"`
 	// UnsafeChange reports that the error was an UnsafeChangeError.

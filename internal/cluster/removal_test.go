@@ -33,15 +33,15 @@ func TestRemoval_FailsPendingRequests(t *testing.T) {
 		}
 		s.network.Heal(gone.address)
 		if err := <-waited; err != nil && !isMoved(err) { // the leader's response may already have been in flight
-			t.Errorf("Barrier returns %v", err)
+			t.Errorf("Barrier = %v, want nil or a *MovedError", err)
 		}
 		if err := <-proposed; !isMoved(err) {
-			t.Errorf("Propose returns %v", err)
+			t.Errorf("Propose = %v, want a *MovedError", err)
 		}
 		time.Sleep(tick) //nolint:forbidigo // virtual time
 		now := gone.State()
 		if len(now.Nodes) != 1 || now.DatabaseCount() != 0 || now.Nodes[0].RaftID == 0 {
-			t.Errorf("the removed node has %d databases, and is %+v", now.DatabaseCount(), now.Nodes)
+			t.Errorf("the removed node has %d databases and nodes %+v, want no databases and one node with a new Raft ID", now.DatabaseCount(), now.Nodes)
 		}
 	})
 }
@@ -66,7 +66,7 @@ func TestRemoval_StopsDialingDeadNode(t *testing.T) {
 		before := s.network.Dials(gone.address)
 		time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 		if more := s.network.Dials(gone.address) - before; more > 0 {
-			t.Errorf("it was dialed %d more times", more)
+			t.Errorf("the removed node was dialed %d more times, want 0", more)
 		}
 		s.network.Heal(gone.address)
 		time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time

@@ -57,18 +57,18 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	})
 	_, err := submit(values.Transaction{Name: "db", Documents: []values.DocumentWrite{document(marker+"/d", 0)}})
 	if conflict, ok := errors.AsType[*values.TransactionConflictError](err); !ok || conflict.ID != marker+"/d" || conflict.Actual != first.Index {
-		t.Errorf("got %v", err)
+		t.Errorf("unexpected result: err = %v", err)
 	}
 	_, err = submit(values.Transaction{Name: "db", Exchanges: []values.ExchangeWrite{{Key: marker + "/k"}}})
 	if conflict, ok := errors.AsType[*values.TransactionConflictError](err); !ok || conflict.Key != marker+"/k" {
-		t.Errorf("got %v", err)
+		t.Errorf("unexpected result: err = %v", err)
 	}
 	was, err := submit(values.PutCompareExchange{Name: "db", Key: marker + "/k", Value: value})
 	if err != nil || was.Exchange.Successful || was.Exchange.Index != first.Index || string(was.Exchange.Value) != string(value) {
-		t.Errorf("got %+v, %v", was.Exchange, err)
+		t.Errorf("compare-exchange result = %+v, %v, want the stored value in plaintext", was.Exchange, err)
 	}
 	if was, err = submit(values.DeleteCompareExchange{Name: "db", Key: marker + "/K", Index: first.Index}); err != nil || string(was.Exchange.Value) != string(value) {
-		t.Errorf("got %+v, %v", was.Exchange, err)
+		t.Errorf("compare-exchange result = %+v, %v, want the stored value in plaintext", was.Exchange, err)
 	}
 	put(t, c, marker+"/Second", 0, "2", `{"a":"`+marker+`"}`)
 	propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: marker + "|", Count: 7}}})
@@ -110,7 +110,7 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 		return nil
 	})
 	if fault.Of(err) != fault.Corrupt || !strings.Contains(err.Error(), "another key") {
-		t.Errorf("got %v", err)
+		t.Errorf("unexpected result: err = %v", err)
 	}
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
@@ -118,7 +118,7 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	c = open(t, options(disk)) // no key
 	_, err = c.Propose(t.Context(), cluster.Proposal{Command: newPut(t, "a", 0, "1", "")})
 	if !strings.Contains(fmt.Sprint(err), `"db" is encrypted`) {
-		t.Errorf("got %v", err)
+		t.Errorf("unexpected result: err = %v", err)
 	}
 }
 
@@ -131,14 +131,14 @@ func wantNotOnDisk(t *testing.T, disk *memfs.FS, words ...string) {
 		}
 		for _, word := range words {
 			if bytes.Contains(bytes.ToLower(f), bytes.ToLower([]byte(word))) {
-				t.Errorf("%s holds %q", name, word)
+				t.Errorf("file %s contains the plaintext %q", name, word)
 			}
 		}
 	}
 }
 
 // A command that was sealed for a database has no effect on a database that was recreated under the
-// same name. Neither has a plaintext command on an encrypted database.
+// same name. A plaintext command has no effect on an encrypted database either.
 func TestSealed_RejectsCommandForAnotherDatabase(t *testing.T) {
 	c := openWithEncryptedDatabase(t, memfs.New())
 	old, _ := c.State().Database("db")
@@ -152,11 +152,11 @@ func TestSealed_RejectsCommandForAnotherDatabase(t *testing.T) {
 			}
 			_, err := c.ProposeRaw(t.Context(), cluster.Proposal{Command: newPut(t, "a", 0, "1", ""), SealedFor: sealedFor})
 			if _, ok := errors.AsType[*state.DatabaseMissingError](err); !ok {
-				t.Errorf("encrypted %v, sealed for %q: got %v", encrypted, sealedFor, err)
+				t.Errorf("encrypted %v, sealed for %q: got %v, want *state.DatabaseMissingError", encrypted, sealedFor, err)
 			}
 		}
 		if got := contents(t, c, "db"); got != "" {
-			t.Errorf("got %s", got)
+			t.Errorf("unexpected contents of the database: %s", got)
 		}
 		now, _ := c.State().Database("db")
 		propose(t, c, state.DeleteDatabases{Names: []string{"db"}})
@@ -192,7 +192,7 @@ func TestSealed_ListsMoreThanOneRun(t *testing.T) {
 		return nil
 	})
 	if err != nil || !slices.Equal(got, all) {
-		t.Errorf("%d of %d keys, or not in order: %v", len(got), len(all), err)
+		t.Errorf("List returned %d of %d keys and error %v, want all keys in order", len(got), len(all), err)
 	}
 }
 
@@ -207,12 +207,12 @@ func TestSealed_LongestNames(t *testing.T) {
 	})
 	propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: key[1:] + "|", Count: 1}}})
 	if got := contents(t, c, "db"); !strings.Contains(got, id) || !strings.Contains(got, key) || !strings.Contains(got, key[1:]+"|") {
-		t.Errorf("got %s", got)
+		t.Errorf("unexpected contents of the database: %s", got)
 	}
 	checkValues(t, c)
 	_, err := c.Propose(t.Context(), cluster.Proposal{Command: values.DeleteCompareExchange{Name: "db", Key: key + "k"}})
 	if _, ok := errors.AsType[*values.CompareExchangeKeyTooLongError](err); !ok {
-		t.Errorf("got %v", err)
+		t.Errorf("unexpected result: err = %v", err)
 	}
 }
 
@@ -235,7 +235,7 @@ func TestSealed_ValueIsBoundToItsKey(t *testing.T) {
 		Documents: []values.DocumentWrite{{ID: "a", Document: value}},
 	})
 	a, b, doc := sealed.Exchanges[0], sealed.Exchanges[1], sealed.Documents[0]
-	const nonceText = 1 + 24*4/3 // length of the nonce's prefix in the JSON string
+	const nonceText = 1 + 24*4/3 // the opening quote and the 24-byte nonce in base64
 	if a.Key != doc.ID || string(a.Value[:nonceText]) == string(b.Value[:nonceText]) {
 		t.Fatalf("want deterministic names and distinct nonces for values: %+v", sealed)
 	}
@@ -259,13 +259,13 @@ func TestSealed_ValueIsBoundToItsKey(t *testing.T) {
 		t.Error(err)
 	}
 	if err := read(values.ExchangeWrite{Key: b.Key, Value: a.Value}); fault.Of(err) != fault.Corrupt {
-		t.Errorf("the value of another key: %v", err)
+		t.Errorf("reading a value that was sealed for another key = %v, want kind Corrupt", err)
 	}
 	c = openWithEncryptedDatabase(t, memfs.New())
 	d = mustDatabase(t, c, "db")
 	sealed = text(values.Transaction{Name: "db", Documents: []values.DocumentWrite{{ID: "a", Document: value}}})
 	if err := read(values.ExchangeWrite{Key: sealed.Documents[0].ID, Value: sealed.Documents[0].Document}); fault.Of(err) != fault.Corrupt {
-		t.Errorf("a document as a value: %v", err)
+		t.Errorf("reading a sealed document as a value = %v, want kind Corrupt", err)
 	}
 }
 
@@ -276,6 +276,6 @@ func TestSealed_FailsWithoutRandomness(t *testing.T) {
 	c := open(t, o)
 	propose(t, c, state.CreateDatabase{Name: "db", Encrypted: true})
 	if _, err := c.Propose(t.Context(), cluster.Proposal{Command: newPut(t, "a", 0, "1", "")}); !errors.Is(err, io.EOF) {
-		t.Errorf("got %v", err)
+		t.Errorf("unexpected result: err = %v", err)
 	}
 }

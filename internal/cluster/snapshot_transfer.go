@@ -63,7 +63,7 @@ func (c *Cluster) sendSnapshot(ctx context.Context, to uint64, rows *values.Snap
 func (c *Cluster) receiveSnapshot(ctx context.Context, conn *transport.Conn) {
 	if err := c.readSnapshot(ctx, conn); err != nil {
 		c.options.Logger.Warn("failed to receive a Raft snapshot", "from", conn.Peer.Tag, "err", err)
-		_ = conn.Send(errorKind, []byte(err.Error())) // best effort: the sender may be gone
+		_ = conn.Send(errorKind, []byte(err.Error())) // best effort: the sender may have disconnected
 		return
 	}
 	if err := conn.Send(responseKind, nil); err == nil {

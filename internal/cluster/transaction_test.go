@@ -77,7 +77,7 @@ func TestTransaction_AllOrNothing(t *testing.T) {
 		Documents: []values.DocumentWrite{{ID: "USERS/1", Guard: first}, {ID: "b", AnyGuard: true}},
 	}).Index
 	if got := contents(t, c, "db"); got != "" {
-		t.Errorf("left: %s", got)
+		t.Errorf("values after the deletions = %s, want none", got)
 	}
 	propose(t, c, values.Transaction{Name: "db", Unguarded: true, Documents: []values.DocumentWrite{document("free", 99)}})
 	if got := contents(t, c, "db"); got != "" {
@@ -108,14 +108,14 @@ func TestTransaction_RepeatedRequestsGetTheFirstOutcome(t *testing.T) {
 	}
 	c = open(t, options(fs))
 	if again, err := once("won", 0); err != nil || again.Index != won.Index || again.Transaction == nil {
-		t.Errorf("repeated: %+v, %v, want index %d", again, err, won.Index)
+		t.Errorf("retried request = %+v, %v, want index %d", again, err, won.Index)
 	}
 	// the conflict is repeated, although the document is deleted by now
 	if _, again := once("lost", 0); lost == nil || again == nil || again.Error() != lost.Error() {
 		t.Errorf("retry after a conflict: %v, want %v", again, lost)
 	}
 	if got := contents(t, c, "db"); got != "" {
-		t.Errorf("a repeated request did something: %s", got)
+		t.Errorf("a retried request changed the values: %s", got)
 	}
 }
 
@@ -148,18 +148,18 @@ func TestTransaction_IsPurgedWhenConfirmed(t *testing.T) {
 		t.Helper()
 		propose(t, c, values.ConfirmTransactions{Name: "db", DatabaseID: id, Tag: tag, Index: index})
 		if got := strings.Count(pendingOf(t, c, "db", 0), "\n"); got != left {
-			t.Errorf("%d rows left, want %d", got, left)
+			t.Errorf("%d pending transactions, want %d", got, left)
 		}
 	}
 	confirm(id1, "A", last, 5) // for another database that had the same name
 	confirm(d.ID, "B", last, 5)
 	confirm(d.ID, "A", last-2, 2)
 	if first, err := c.DatabasesWithTransactions(); err != nil || len(first) != 1 || first[d.ID] != last-1 {
-		t.Errorf("DatabasesWithTransactions() = %v, %v", first, err)
+		t.Errorf("DatabasesWithTransactions() = %v, %v, want the oldest unconfirmed index, or nothing once all are confirmed", first, err)
 	}
 	confirm(d.ID, "A", last, 0)
 	if first, err := c.DatabasesWithTransactions(); err != nil || len(first) != 0 {
-		t.Errorf("DatabasesWithTransactions() = %v, %v", first, err)
+		t.Errorf("DatabasesWithTransactions() = %v, %v, want the oldest unconfirmed index, or nothing once all are confirmed", first, err)
 	}
 }
 
@@ -173,7 +173,7 @@ func TestTransaction_IsPurgedWithItsDatabase(t *testing.T) {
 		index = propose(t, c, state.SetNodeURL{Tag: "A", URL: fmt.Sprint("http://", index)}).Index
 	}
 	if first, err := c.DatabasesWithTransactions(); err != nil || len(first) != 0 {
-		t.Errorf("rows left: %v, %v", first, err)
+		t.Errorf("DatabasesWithTransactions() = %v, %v, want none", first, err)
 	}
 }
 
@@ -193,7 +193,7 @@ func TestTransaction_IsKeptForPromotableReplica(t *testing.T) {
 		for i, tag := range []string{member, added} {
 			s.mustPropose(n, values.ConfirmTransactions{Name: "db", DatabaseID: d.ID, Tag: tag, Index: n.State().Index})
 			if got := strings.Count(pendingOf(s.t, n.Cluster, "db", 0), "\n"); got != 1-i {
-				s.t.Errorf("%d rows are left after %s has confirmed, want %d", got, tag, 1-i)
+				s.t.Errorf("%d transactions are pending after %s has confirmed, want %d", got, tag, 1-i)
 			}
 		}
 	})

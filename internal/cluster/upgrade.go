@@ -21,7 +21,7 @@ type Upgrade struct {
 	commonVersion int // the highest version that all nodes can switch to
 }
 
-// UpgradeState says what an operator has to do about an upgrade.
+// UpgradeState indicates what an operator has to do about an upgrade.
 type UpgradeState string
 
 // The upgrade states.
@@ -79,7 +79,8 @@ func (c *Cluster) fetchBuilds(ctx context.Context, st *state.State) Upgrade {
 // continues once it is upgraded again. No protocol can prevent this, because an older build does
 // not honor the promises of a newer one.
 func (c *Cluster) FinishUpgrade(ctx context.Context, requestID string) (Upgrade, error) {
-	if err := c.Barrier(ctx); err != nil { // so that the list of nodes is current, and the commit follows soon
+	// The barrier makes the list of nodes current, and ensures that the commit can follow soon.
+	if err := c.Barrier(ctx); err != nil {
 		return Upgrade{}, err
 	}
 	st := c.State()
@@ -130,7 +131,8 @@ func evaluateUpgrade(version int, builds []NodeBuild) Upgrade {
 	return u
 }
 
-// obstacleAt returns a sentence on why the node keeps the cluster at version, or "" if it does not.
+// describeObstacle returns a sentence that explains why the node prevents an upgrade from version,
+// or "" if it does not.
 func (b NodeBuild) obstacleAt(version int) string {
 	switch {
 	case b.NewestVersion == 0:

@@ -26,7 +26,7 @@ type valueModel struct {
 	values     map[string]modelValue // by lower-case key
 	identities map[string]modelIdentity
 	results    map[string]string // by request ID
-	encrypted  bool              // keys then keep the case of their last put, and identities are in lower case
+	encrypted  bool              // if true, keys keep the case of their last put, and identities are in lower case
 }
 
 type modelValue struct {
@@ -45,7 +45,7 @@ func newValueModel() *valueModel {
 	return &valueModel{values: map[string]modelValue{}, identities: map[string]modelIdentity{}, results: map[string]string{}}
 }
 
-// contents returns what the function contents should return for a database that matches the model.
+// contents returns the text that formatValues should return for a database that matches the model.
 func (m *valueModel) contents() string {
 	var b strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(m.values)) {
@@ -237,7 +237,8 @@ func TestValues_SurvivePowerCuts(t *testing.T) {
 		_, err := c.Propose(t.Context(), cluster.Proposal{Command: command(i), RequestID: fmt.Sprint("request", i)})
 		return err
 	}
-	// work returns the number of acknowledged commands, or -1 if the database was not created.
+	// runWorkload returns the number of acknowledged commands, or -1 if the database was not
+	// created.
 	work := func(fs vfs.FS) int {
 		o := options(fs)
 		o.SnapshotEvery = 4
@@ -259,7 +260,7 @@ func TestValues_SurvivePowerCuts(t *testing.T) {
 	const all = "key0 3 {\"Object\":0}\nkey3 6 {\"Object\":3}\nkey6 9 {\"Object\":6}\nusers| 3\n"
 	counting := memfs.New()
 	if n := work(counting); n != commands {
-		t.Fatalf("the run without a cut stopped after %d commands", n)
+		t.Fatalf("the run without a power cut stopped after %d commands", n)
 	}
 	step := 1
 	if testing.Short() {
@@ -275,14 +276,15 @@ func TestValues_SurvivePowerCuts(t *testing.T) {
 		for _, mode := range memfs.CrashModes() {
 			cuts++
 			c := open(t, options(disk.AfterCrash(mode, uint64(op))))
-			// the last acknowledged command, the interrupted one, and the rest
+			// Retry the last acknowledged command and the interrupted command, and then run the
+			// rest.
 			for i := max(acked-1, 0); i < commands; i++ {
 				if err := propose(c, i); err != nil {
 					t.Fatalf("op %d, %v, command %d: %v", op, mode, i, err)
 				}
 			}
 			if got := withoutIndexes(contents(t, c, "db")); got != withoutIndexes(all) {
-				t.Errorf("op %d, %v, %d acknowledged: got %s", op, mode, acked, got)
+				t.Errorf("op %d, %v, %d acknowledged: values = %s, want each command applied exactly once", op, mode, acked, got)
 			}
 			checkValues(t, c)
 			if err := c.Close(); err != nil {

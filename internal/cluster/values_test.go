@@ -89,7 +89,7 @@ func TestCompareExchange_PutAndDeleteNeedTheIndex(t *testing.T) {
 	c := openWithDatabase(t, options(memfs.New()))
 	first := put(t, c, "Emails/A", 0, `{"n":1.50}`, "")
 	if !first.Successful || first.Index == 0 || string(first.Value) != `{"Object":{"n":1.50}}` {
-		t.Fatalf("first put: %+v", first)
+		t.Fatalf("first put = %+v, want success with a nonzero index and the stored value", first)
 	}
 	f := func(got *values.ExchangeOutcome, successful bool, index uint64, value string) {
 		t.Helper()
@@ -109,13 +109,13 @@ func TestCompareExchange_PutAndDeleteNeedTheIndex(t *testing.T) {
 	}
 	f(remove(first.Index), false, second.Index, `{"Object":2}`)
 	if got := contents(t, c, "db"); got != fmt.Sprintf("Emails/A %d {\"Object\":2}\n", second.Index) {
-		t.Errorf("contents: %s", got)
+		t.Errorf("values = %s, want them unchanged by the rejected or retried commands", got)
 	}
 	f(remove(second.Index), true, c.State().Index, `{"Object":2}`)
 	f(remove(second.Index), false, c.State().Index, "")
 	f(remove(0), false, c.State().Index, "")
 	if got := contents(t, c, "db"); got != "" {
-		t.Errorf("left: %s", got)
+		t.Errorf("unexpected values remain: %s", got)
 	}
 }
 
@@ -135,15 +135,15 @@ func TestCompareExchange_ListsInTheOrderOfKeys(t *testing.T) {
 		}
 		counts, err := v.Counts()
 		if counts != (values.Counts{CompareExchange: 5}) {
-			t.Errorf("counts = %+v", counts)
+			t.Errorf("Counts() = %+v, want 5 compare-exchange values", counts)
 		}
 		return err
 	})
 	if d := cmp.Diff([]string{"B/1", "b/10", "b/2"}, keys); err != nil || d != "" {
-		t.Errorf("%v %s", err, d)
+		t.Errorf("List: error %v, keys (-want +got): %s", err, d)
 	}
 	if got := contents(t, c, "db2"); got != "" {
-		t.Errorf("another database has %s", got)
+		t.Errorf("values of another database = %s, want none", got)
 	}
 }
 
@@ -157,7 +157,7 @@ func TestCompareExchange_Refuses(t *testing.T) {
 			t.Errorf("%T: %v, want kind %v", cmd, err, kind)
 		}
 		if _, missing := errors.AsType[*state.DatabaseMissingError](err); !missing && c.State().Index != before {
-			t.Errorf("%T went into the log", cmd)
+			t.Errorf("the invalid %T was appended to the log", cmd)
 		}
 	}
 	long := strings.Repeat("k", values.CompareExchangeKeyBytesMax)
@@ -177,10 +177,10 @@ func TestCompareExchange_Refuses(t *testing.T) {
 	f(fault.Invalid, values.SeedIdentity{Name: "db", Identity: strings.Repeat("u", 512) + "|", Value: 1})
 
 	if _, err := values.NewPutCompareExchange("db", "k", 0, json.RawMessage(`1`), json.RawMessage(`{"@expires":"soon"}`)); fault.Of(err) != fault.Invalid {
-		t.Errorf("a bad time: %v", err)
+		t.Errorf("NewPutCompareExchange with an invalid @expires = %v, want kind Invalid", err)
 	}
 	if err := c.ViewValues("nope", func(*values.View) error { return nil }); fault.Of(err) != fault.NotFound {
-		t.Errorf("view of a missing database: %v", err)
+		t.Errorf("ViewValues(missing database) = %v, want kind NotFound", err)
 	}
 }
 
@@ -193,7 +193,7 @@ func TestIdentities_RejectOverflow(t *testing.T) {
 		Name: "db", Takes: []values.IdentityRequest{{Identity: "orders|", Count: 1}, {Identity: "users|", Count: 1}},
 	}})
 	if fault.Of(err) != fault.Invalid || !strings.Contains(err.Error(), "no numbers left") {
-		t.Errorf("err = %v", err)
+		t.Errorf("Propose = %v, want an error that the identity has no numbers left", err)
 	}
 	if got, want := contents(t, c, "db"), fmt.Sprintf("users| %d\n", int64(math.MaxInt64)); got != want {
 		t.Errorf("contents %s, want %s", got, want)
@@ -262,13 +262,13 @@ func TestValues_RetriedRequestAppliesOnce(t *testing.T) {
 		r4.Exchange.Value = nil // the deleted value is not stored with the result
 		f("delete", remove, r4)
 		if got := contents(t, c, "db"); got != "users| 1\n" {
-			t.Errorf("contents: %s", got)
+			t.Errorf("values = %s, want them unchanged by the rejected or retried commands", got)
 		}
 	}
 }
 
-// A command deletes expired values, oldest first and a limited number at a time. Other databases
-// keep theirs.
+// ExpireCompareExchange deletes the values that have expired, and keeps the values whose expiration
+// time was postponed or removed.
 func TestCompareExchange_Expires(t *testing.T) {
 	c := openWithDatabase(t, options(memfs.New()))
 	at := func(d time.Duration) string {
@@ -295,16 +295,16 @@ func TestCompareExchange_Expires(t *testing.T) {
 	got := contents(t, c, "db")
 	for _, key := range []string{"kept ", "later ", "moved "} {
 		if !strings.Contains(got, key) {
-			t.Errorf("%sis gone: %s", key, got)
+			t.Errorf("key %swas deleted before it expired; values: %s", key, got)
 		}
 	}
 	if strings.Count(got, "\n") != 3 {
-		t.Errorf("left: %s", got)
+		t.Errorf("unexpected values remain: %s", got)
 	}
 	err := c.ViewValues("db", func(v *values.View) error {
 		due, ok, err := v.FirstExpiry()
 		if !ok || !due.Equal(noon.Add(time.Minute)) {
-			t.Errorf("next expiry %v %v", due, ok)
+			t.Errorf("FirstExpiry() = %v, %v, want one minute after noon", due, ok)
 		}
 		return err
 	})
@@ -341,12 +341,12 @@ func TestValues_ArePurgedWithTheirDatabase(t *testing.T) {
 	propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 7}}})
 	propose(t, c, state.DeleteDatabases{Names: []string{"db"}})
 	if err := c.ViewValues("db", func(*values.View) error { return nil }); fault.Of(err) != fault.NotFound {
-		t.Errorf("values of a database that is being deleted: %v", err)
+		t.Errorf("values of a database that is being deleted: %v, want kind NotFound", err)
 	}
 	propose(t, c, state.ConfirmDeletion{Name: "db", DatabaseID: old.ID, Tag: "A"})
 	propose(t, c, state.CreateDatabase{Name: "db"})
 	if got := contents(t, c, "db"); got != "" {
-		t.Errorf("the new database has %s", got)
+		t.Errorf("values of the recreated database = %s, want none", got)
 	}
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
@@ -356,7 +356,7 @@ func TestValues_ArePurgedWithTheirDatabase(t *testing.T) {
 		propose(t, c, state.SetDisabled{Names: []string{"db"}})
 	}
 	if got := c.ExchangeRows(); got != 0 {
-		t.Errorf("%d rows are left", got)
+		t.Errorf("%d compare-exchange rows remain after the purge, want 0", got)
 	}
 	if got := contents(t, c, "stays"); got != "users| 1\n" {
 		t.Errorf("another database lost its values: %q", got)

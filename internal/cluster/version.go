@@ -57,8 +57,8 @@ func (c *Cluster) raiseIfAlone(ctx context.Context, to int) error {
 	return err
 }
 
-// checkNewcomer returns a *JoinError if the build or the settings of a joining node do not allow
-// the cluster's version.
+// checkJoiningNodeVersion returns a *JoinError if the build or the settings of a joining node do
+// not allow the cluster's version.
 func (c *Cluster) checkNewcomer(peer transport.Identity, address string) error {
 	switch b, version := buildOf(peer), c.State().ClusterVersion(); {
 	case b.NewestVersion < version:
@@ -77,8 +77,8 @@ func (c *Cluster) checkNewcomer(peer transport.Identity, address string) error {
 	return nil
 }
 
-// checkOutdated refuses a member that runs a build from before the cluster's version. Such a node
-// rarely gets this far, because it cannot read its own log.
+// checkOutdated refuses a member whose build does not support the cluster's version. Such a node
+// rarely gets as far as connecting, because it cannot read its own log.
 func checkOutdated(from transport.Identity, version int) *transport.RefusedError {
 	supported := buildOf(from).NewestVersion
 	if supported >= version {
@@ -97,7 +97,7 @@ type NodeBuild struct {
 	Build          string // product version; empty if the node does not report it
 	NewestVersion  int    // the highest version that its build knows; 0 if the node was not reached
 	AllowedVersion int    // the highest version that its settings allow; 0 means no limit
-	Obstacle       string // a sentence on why it blocks an upgrade; empty if it does not
+	Obstacle       string // a sentence that explains why the node blocks an upgrade; empty if it does not
 }
 
 func buildOf(id transport.Identity) NodeBuild {

@@ -35,7 +35,7 @@ func (s *signaling) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // runPipelined blocks the journal write of the first command, and runs the others one by one while
 // it is blocked. release lets the write finish with the given error or nil, and returns the errors
-// of all commands, the first one first.
+// of all commands in the order of the arguments.
 func runPipelined(t *testing.T, db *database.DB, disk *errorfs.FS, first database.Command, others ...database.Command) (release func(error) []error) {
 	t.Helper()
 	g := disk.Hold(storagetest.IsJournalWrite)
@@ -76,7 +76,7 @@ func TestDo_RunsTheNextBatchWhileOneIsWritten(t *testing.T) {
 		}
 	}
 	if got := text(t, db, "a"); got != `{"v":1}` || text(t, db, "b4") == "" {
-		t.Errorf("a reader sees %s after the commands completed", got)
+		t.Errorf("a reader sees a=%s after the commands completed, want the new version and all other documents", got)
 	}
 	if s := db.Env().Stats(); s.Commits != before.Commits+2 || s.CommitsAhead != 1 {
 		t.Errorf("%d commits, %d of them ahead of another; want 2 and 1", s.Commits-before.Commits, s.CommitsAhead)
@@ -97,7 +97,7 @@ func TestDo_FailedWriteFailsNextBatch(t *testing.T) {
 			conflict.In.Expected = docstore.At(vector(1))
 			others := []database.Command{
 				put("b", `{}`), conflict, &database.Delete{ID: "a"},
-				&writeThenFail{id: "c", fail: func() error { return errors.New("guilty") }}, // forces a rollback
+				&writeThenFail{id: "c", fail: func() error { return errors.New("injected command failure") }}, // forces a rollback
 			}
 			release := runPipelined(t, db, disk, put("a", `{"v":1}`), others...)
 			for i, err := range release(cause) {
@@ -150,12 +150,12 @@ func TestDo_FullDiskFailsNextBatch(t *testing.T) {
 	must(t, db.Failed())
 	must(t, db.Do(t.Context(), put("c", `{}`)))
 	if a, b, c := text(t, db, "a"), text(t, db, "b")+text(t, db, "b2"), text(t, db, "c"); a != `{"v":0}` || b != "" || c != "{}" {
-		t.Errorf("a=%s b=%s c=%s", a, b, c)
+		t.Errorf("a=%s b=%s c=%s, want the old a, no b, and the new c", a, b, c)
 	}
 }
 
-// waitsThenFails makes the commit below its transaction fail, and then fails itself to force a
-// rollback. The other commands in its batch must not run again.
+// failBaseCommand makes the commit that its transaction is based on fail, and then fails itself to
+// force a rollback. The other commands in its batch must not run again.
 type waitsThenFails struct {
 	database.Command
 	open chan<- error
@@ -163,14 +163,14 @@ type waitsThenFails struct {
 
 func (w *waitsThenFails) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if tx.Base() == nil {
-		return errors.New("it runs on top of no other commit")
+		return errors.New("test setup failed: the transaction has no base commit")
 	}
 	w.open <- vfs.ErrNoSpace
 	_ = tx.Base().Wait()
 	if err := w.Command.Run(tx, store); err != nil {
 		return err
 	}
-	return errors.New("guilty")
+	return errors.New("injected command failure")
 }
 
 // noise returns n random characters, which compress poorly.

@@ -71,7 +71,7 @@ func wantWholeOrNothing(t *testing.T, disk *memfs.FS, content string, acked bool
 		_, exists, err = db.Store().Attachment(tx, "a", "x")
 		chunks, _ := tx.Sections("blob-chunks")
 		if left := db.Store().Blobs().Stats(tx).Loose; left != 0 || !exists && chunks.State().Rows != 0 {
-			t.Errorf("%d loose streams and %d chunks are left over", left, chunks.State().Rows)
+			t.Errorf("%d unreferenced streams and %d chunks remain after the cleanup", left, chunks.State().Rows)
 		}
 		return err
 	}))
@@ -85,7 +85,7 @@ func wantWholeOrNothing(t *testing.T, disk *memfs.FS, content string, acked bool
 	must(t, err)
 	defer r.Close()
 	if got, err := io.ReadAll(r); err != nil || string(got) != content {
-		t.Errorf("got %d bytes, %v", len(got), err)
+		t.Errorf("ReadAll = %d bytes, %v, want the complete content", len(got), err)
 	}
 }
 
@@ -108,13 +108,13 @@ func TestContent_StaysWhileItIsRead(t *testing.T) {
 	must(t, db.Do(ctx, &database.Delete{ID: "a"}))
 	db.WaitCleaned()
 	if got, err := io.ReadAll(r); err != nil || string(got) != content {
-		t.Errorf("got %d bytes, %v", len(got), err)
+		t.Errorf("ReadAll = %d bytes, %v, want the complete content", len(got), err)
 	}
 	r.Close()
 	db.WaitCleaned()
 	must(t, db.View(func(tx *storage.ReadTx) error {
 		if left := db.Store().Blobs().Stats(tx); left != (blob.Stats{}) {
-			t.Errorf("left: %+v", left)
+			t.Errorf("blob stats after the cleanup = %+v, want zero", left)
 		}
 		return nil
 	}))

@@ -138,7 +138,7 @@ func (m *attachmentMachine) put(t *rapid.T) {
 	h := m.model[id]
 	if missing := (*docstore.MissingDocumentError)(nil); !h.exists {
 		if !errors.As(err, &missing) {
-			t.Fatalf("put to a missing document: got %v", err)
+			t.Fatalf("put to a missing document = %v, want a *docstore.MissingDocumentError", err)
 		}
 		return
 	}
@@ -150,10 +150,10 @@ func (m *attachmentMachine) put(t *rapid.T) {
 func (m *attachmentMachine) abort(t *rapid.T) {
 	uploads := m.db.NewUploads()
 	defer uploads.Close()
-	broken := errors.New("the client went away")
+	broken := errors.New("client disconnected")
 	_, err := uploads.Read(context.Background(), io.MultiReader(strings.NewReader(drawContent(t)), failingReader{broken}))
 	if !errors.Is(err, broken) {
-		t.Fatalf("a broken stream: got %v", err)
+		t.Fatalf("Read of a failing stream = %v, want the stream's error", err)
 	}
 }
 
@@ -224,7 +224,7 @@ func (m *attachmentMachine) check(t *rapid.T) {
 	stats, err := m.db.Stats()
 	mustRapid(t, err)
 	if stats.Attachments != want {
-		t.Fatalf("got %+v, want %+v", stats.Attachments, want)
+		t.Fatalf("attachment stats = %+v, want %+v", stats.Attachments, want)
 	}
 	mustRapid(t, m.db.View(func(tx *storage.ReadTx) error {
 		for id, h := range m.model {
@@ -241,7 +241,7 @@ func (m *attachmentMachine) wantDocument(t *rapid.T, tx *storage.ReadTx, id stri
 	doc, ok, err := m.db.Store().Get(tx, id)
 	mustRapid(t, err)
 	if ok != h.exists {
-		t.Fatalf("%s is there: %v", id, ok)
+		t.Fatalf("document %s exists = %v, want the opposite", id, ok)
 	}
 	current := attachedDocument{attachments: h.attachments}
 	current.addRevision()
@@ -292,7 +292,7 @@ func (m *attachmentMachine) wantNothingLeft(t *rapid.T) {
 		mustRapid(t, err)
 		chunks, ok := tx.Sections("blob-chunks")
 		if left := m.db.Store().Blobs().Stats(tx); stats != (attachment.Stats{}) || left != (blob.Stats{}) || ok && chunks.State().Rows != 0 {
-			t.Fatalf("left: %+v, %+v, %d chunks", stats, left, chunks.State().Rows)
+			t.Fatalf("after deleting everything: attachments %+v, blobs %+v, %d chunks; want none", stats, left, chunks.State().Rows)
 		}
 		return nil
 	}))

@@ -81,12 +81,12 @@ func TestIndex_OlderFilesAreRebuiltOnlyIfTheyMissedADelete(t *testing.T) {
 	withUsersIndexed(t, o, put("users/3", someUser), put("orders/1", `{"@metadata":{"@collection":"Orders"}}`), &database.Delete{ID: "orders/1"})
 	copyDirectory(t, saved, disk, indexes)
 	if rows, envID := withUsersIndexed(t, o); rows != 3 || envID != first {
-		t.Errorf("after a delete in another collection: %d rows, want 3; rebuilt: %v", rows, envID != first)
+		t.Errorf("after a delete in another collection: %d index entries, want 3; rebuilt: %v", rows, envID != first)
 	}
 	withUsersIndexed(t, o, &database.Delete{ID: "users/2"})
 	copyDirectory(t, saved, disk, indexes)
 	if rows, _ := withUsersIndexed(t, o); rows != 2 {
-		t.Errorf("after a delete of a user: %d rows, want 2", rows)
+		t.Errorf("after a delete of a user: %d index entries, want 2", rows)
 	}
 }
 
@@ -97,7 +97,7 @@ func TestAdoptIndexes_KeepsThemUnderANewDatabaseID(t *testing.T) {
 	must(t, database.AdoptIndexes(o))
 	second := put("users/2", someUser)
 	if rows, envID := withUsersIndexed(t, o, second); rows != 2 || envID != first {
-		t.Errorf("%d rows, want 2; rebuilt: %v", rows, envID != first)
+		t.Errorf("%d index entries, want 2; rebuilt: %v", rows, envID != first)
 	}
 }
 
@@ -105,7 +105,7 @@ func TestCopyTo_EncryptsAndOpenReadOnlyReads(t *testing.T) {
 	from, to := optionsOn(memfs.New()), optionsOn(memfs.New())
 	to.Encryption = storagetest.Encryption(crypt.Preferred(), 1)
 	if _, err := database.OpenReadOnly(to); !errors.As(err, new(*storage.MissingError)) {
-		t.Fatalf("an empty directory: %v", err)
+		t.Fatalf("OpenReadOnly(empty directory) = %v, want a *storage.MissingError", err)
 	}
 	withUsersIndexed(t, from, put("users/1", someUser))
 	must(t, database.CopyTo(t.Context(), from, to, nil))
@@ -116,6 +116,6 @@ func TestCopyTo_EncryptsAndOpenReadOnlyReads(t *testing.T) {
 		t.Error("the copy lacks the document, or is not encrypted")
 	}
 	if err := db.Do(t.Context(), put("users/2", someUser)); !errors.As(err, new(*storage.ReadOnlyError)) {
-		t.Errorf("a write: %v", err)
+		t.Errorf("Do on a read-only database = %v, want a *storage.ReadOnlyError", err)
 	}
 }

@@ -16,7 +16,8 @@ type batch struct {
 	commands      []*pending
 	sizeBytes     int // the total size of the commands' documents
 	queuedAtStart int // the length of the queue when the batch started
-	// the commit that the batch started on; the outcomes are valid only if it becomes durable
+	// base is the commit that the batch started on. The outcomes are valid only if it becomes
+	// durable.
 	base *storage.Pending
 
 	touched      []string         // the collections that the batch wrote to
@@ -28,7 +29,8 @@ type batch struct {
 }
 
 // run runs the commands in one transaction, and returns the commit for the caller to wait on. If a
-// command fails after changing something, it keeps its error, and the others run again without it.
+// command fails after changing something, the transaction is rolled back; that command keeps its
+// error, and the other commands run again without it.
 func (b *batch) run() (*storage.Pending, error) {
 	for range rollbackCountMax {
 		commit, rolledBack, err := b.try()
@@ -42,9 +44,9 @@ func (b *batch) run() (*storage.Pending, error) {
 	return nil, b.runOneByOne()
 }
 
-// try runs the commands that have not failed yet, and those that arrive while the previous commit
-// is being written. If a command fails after changing something, try commits nothing and reports
-// rolledBack.
+// runOnce runs the commands that have not failed yet, and the commands that arrive while the
+// previous commit is being written. If a command fails after changing something, runOnce commits
+// nothing and reports rolledBack.
 func (b *batch) try() (commit *storage.Pending, rolledBack bool, err error) {
 	b.events = b.events[:0]
 	tx, err := b.begin()
@@ -123,9 +125,9 @@ func (b *batch) grow(tx *storage.WriteTx) bool {
 	return false
 }
 
-// isWorthWriting reports whether the batch is large enough that the disk should not wait for more.
-// That is the case if it has many bytes, or many commands and at least as many as remain queued.
-// The remaining ones form the next batch while this one is written.
+// isLargeEnough reports whether the batch should be written without waiting for more commands. That
+// is the case if it has many bytes, or if it has many commands and at least as many as remain
+// queued. The remaining commands form the next batch while this one is written.
 func (b *batch) isWorthWriting() bool {
 	n := len(b.commands)
 	return b.sizeBytes >= worthWritingBytes || n >= worthWritingCount && n >= b.db.queue.count()

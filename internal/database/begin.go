@@ -22,8 +22,8 @@ type PendingBatch struct {
 // caller.
 var errOutOfOrder = errors.New("the batch before this one is not applied yet")
 
-// Begin is an asynchronous Do. The batch is applied only after the batch after, which may be nil.
-// If after fails, the batch is not applied and fails with the same error. Begin returns at once,
+// Begin is an asynchronous Do. The batch is applied only after previous, which may be nil. If
+// previous fails, the batch is not applied and fails with the same error. Begin returns at once,
 // and the caller must call Wait.
 func (db *DB) Begin(ctx context.Context, batch *Batch, after *PendingBatch) *PendingBatch {
 	b := &PendingBatch{batch: batch, done: make(chan struct{})}
@@ -58,7 +58,7 @@ func (b *PendingBatch) Wait() error {
 	return b.err
 }
 
-// isOutOfOrder reports whether tx could become durable without the batch that c must follow.
+// isOutOfOrder reports whether tx could become durable without the batch that b must follow.
 func (b *Batch) isOutOfOrder(tx *storage.WriteTx) bool {
 	b.outOfOrder = b.after != nil && !tx.Includes(b.after.ranIn)
 	return b.outOfOrder

@@ -29,14 +29,14 @@ func TestBegin_RunsWhilePreviousBatchIsWritten(t *testing.T) {
 	g.Open <- nil
 	must(t, errors.Join(first.Wait(), second.Wait()))
 	if got := text(t, db, "a"); got != `{"v":2}` {
-		t.Errorf("got %s", got)
+		t.Errorf("document a = %s, want the version of the second batch", got)
 	}
 }
 
 // All batches are begun at once, so they reach the queue in any order.
 func TestBegin_AppliesInOrderUpToTheFirstRefused(t *testing.T) {
 	const failAt = 30
-	db, errRejected := open(t, memfs.New(memfs.WithoutCrashes())), errors.New("guilty")
+	db, errRejected := open(t, memfs.New(memfs.WithoutCrashes())), errors.New("injected command failure")
 	var all []*database.PendingBatch
 	var last *database.PendingBatch
 	for i := range 40 {
@@ -49,15 +49,15 @@ func TestBegin_AppliesInOrderUpToTheFirstRefused(t *testing.T) {
 	}
 	for i, b := range all {
 		if err := b.Wait(); i < failAt && err != nil || i >= failAt && !errors.Is(err, errRejected) {
-			t.Errorf("batch %d: %v", i, err)
+			t.Errorf("batch %d: error %v, want nil before batch 30 and the injected error from there on", i, err)
 		}
 	}
 	if b := db.Batches(); b.Commands != failAt+1 || b.Refused != 1 {
-		t.Errorf("%d commands are counted, %d as refused", b.Commands, b.Refused)
+		t.Errorf("%d commands, %d refused; want 31 and 1", b.Commands, b.Refused)
 	}
 	stats, err := db.Stats()
 	if got := text(t, db, "last"); err != nil || got != `{"v":29}` || stats.Documents.LastEtag != failAt {
-		t.Errorf("got %s after %d writes: %v", got, stats.Documents.LastEtag, err)
+		t.Errorf("document = %s, last etag %d, error %v; want version 29 at etag 30", got, stats.Documents.LastEtag, err)
 	}
 }
 
@@ -74,6 +74,6 @@ func TestBegin_AppliesNothingBehindAFailedCommit(t *testing.T) {
 	disk.Fail(nil)
 	err := db.Begin(t.Context(), batchOf(put("b", `{}`)), first).Wait()
 	if _, full := errors.AsType[*storage.DiskFullError](err); !full || text(t, db, "b") != "" {
-		t.Errorf("got %v, and the document %q", err, text(t, db, "b"))
+		t.Errorf("second batch = %v, document b = %q; want a *storage.DiskFullError and no document", err, text(t, db, "b"))
 	}
 }

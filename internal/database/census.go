@@ -6,9 +6,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ApplyCensus deletes the documents that were deleted elsewhere while this replica was
-// disconnected, using one part of another replica's document list. After the last part, it advances
-// the settled vector.
+// ApplyCensus deletes the documents that were deleted on other replicas while this replica was
+// disconnected. It compares with one part of a census, which is another replica's list of its
+// documents. After the last part, it advances the settled vector (the writes that every replica
+// has).
 type ApplyCensus struct {
 	Part    bundle.Census
 	Settled changevector.Vector

@@ -29,8 +29,8 @@ func watchAll(t testing.TB, db *database.DB) *changes.Subscription {
 	return s
 }
 
-// takeEvents returns the queued document events of s in the form "Put id", followed by the etag if
-// etags is true.
+// takeEvents returns the queued document events of sub in the form "Put id", followed by the etag
+// if withEtags is true.
 func takeEvents(t testing.TB, s *changes.Subscription, etags bool) (out []string) {
 	t.Helper()
 	list, err := s.Take(nil)
@@ -63,7 +63,7 @@ func TestChanges_OmitRejectedCommands(t *testing.T) {
 		s := watchAll(t, db)
 		cmds := []database.Command{put("a", `{}`)}
 		for i := range failing {
-			cmds = append(cmds, &writeThenFail{id: fmt.Sprint("bad", i), fail: func() error { return errors.New("guilty") }})
+			cmds = append(cmds, &writeThenFail{id: fmt.Sprint("bad", i), fail: func() error { return errors.New("injected command failure") }})
 		}
 		cmds = append(cmds, &writeThenFail{id: "defect", fail: func() error { panic("defect") }}, put("b", `{}`))
 		runQueued(t, db, cmds)

@@ -47,7 +47,7 @@ func (c *cleaner) close() {
 	}
 }
 
-// wake schedules a pass if there are loose streams.
+// wake schedules a pass if there are streams that no attachment references.
 func (c *cleaner) wake() {
 	var stats blob.Stats
 	err := c.db.View(func(tx *storage.ReadTx) error {
@@ -93,7 +93,7 @@ func (c *cleaner) shouldRun() bool {
 	return false
 }
 
-// clean removes all loose streams that are not in use.
+// clean removes all unreferenced streams that are not being uploaded or read.
 func (c *cleaner) clean() error {
 	var garbage []blob.Number
 	err := c.db.View(func(tx *storage.ReadTx) error {
@@ -184,7 +184,7 @@ func (c *cleaner) endRead(n blob.Number) {
 	}
 }
 
-// cleanContent is the command that removes some of the chunks of a loose stream.
+// cleanContent is the command that removes some of the chunks of an unreferenced stream.
 type cleanContent struct {
 	number blob.Number
 	done   bool

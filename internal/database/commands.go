@@ -195,7 +195,7 @@ func (c *NextHiLo) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 // SizeBytes implements Command.
 func (c *NextHiLo) SizeBytes() int { return len(c.In.Tag) }
 
-// ReturnHiLo returns the unused end of a HiLo range.
+// ReturnHiLo gives the unused end of a HiLo range back to the database.
 type ReturnHiLo struct {
 	Tag       string
 	Last, End int64

@@ -14,7 +14,7 @@ type CompactionStage string
 
 // The stages, in order.
 const (
-	CompactionCopying  CompactionStage = "copying" // the original is unchanged during this stage and the next
+	CompactionCopying  CompactionStage = "copying" // the original is unchanged during this stage and the next one
 	CompactionChecking CompactionStage = "checking the copy"
 	CompactionSwapping CompactionStage = "putting the copy in place"
 )

@@ -72,10 +72,10 @@ func wantIntact(t *testing.T, name string, disk *memfs.FS, want *model) {
 	must(t, db.Close())
 	db, err = database.Open(smallOptions(cut))
 	if err != nil {
-		t.Fatalf("%s, opened, written and cut off: %v", name, err)
+		t.Fatalf("%s: Open after a write and a second power cut: %v", name, err)
 	}
 	if found := read(t, db); found.etag != want.etag+1 || found.documents["after/1"].etag != found.etag {
-		t.Fatalf("%s: what was written after it is lost", name)
+		t.Fatalf("%s: a write after the recovery was lost", name)
 	}
 	must(t, db.Close())
 }
@@ -93,7 +93,7 @@ func TestCompact_PreservesDataAndFreesSpace(t *testing.T) {
 		result, err := database.Compact(t.Context(), manyBatches(disk), func(p database.CompactionProgress) { steps = append(steps, p) })
 		must(t, err)
 		if result.BytesAfter >= result.BytesBefore {
-			t.Errorf("seed %d: %d bytes before, %d after", seed, result.BytesBefore, result.BytesAfter)
+			t.Errorf("seed %d: %d bytes before, %d after; want a smaller size", seed, result.BytesBefore, result.BytesAfter)
 		}
 		wantProgress(t, steps)
 		names, err := disk.List("db1")
@@ -109,16 +109,16 @@ func TestCompact_PreservesDataAndFreesSpace(t *testing.T) {
 func wantProgress(t *testing.T, steps []database.CompactionProgress) {
 	t.Helper()
 	if len(steps) < 5 {
-		t.Fatalf("only %d steps were reported", len(steps))
+		t.Fatalf("only %d steps were reported, want at least 5", len(steps))
 	}
 	order := []database.CompactionStage{database.CompactionCopying, database.CompactionChecking, database.CompactionSwapping}
 	for i := 1; i < len(steps); i++ {
 		if slices.Index(order, steps[i].Stage) < slices.Index(order, steps[i-1].Stage) || steps[i].Entries < steps[i-1].Entries {
-			t.Errorf("step %d is %+v after %+v", i, steps[i], steps[i-1])
+			t.Errorf("step %d is %+v after %+v, want monotonic progress", i, steps[i], steps[i-1])
 		}
 	}
 	if last := steps[len(steps)-1]; last.Entries != last.Total || last.Total == 0 || last.Stage != database.CompactionSwapping {
-		t.Errorf("the last step is %+v", last)
+		t.Errorf("last step = %+v, want the swapping stage with all entries copied", last)
 	}
 }
 
@@ -139,10 +139,10 @@ func TestCompact_CancelLeavesTheOriginal(t *testing.T) {
 			break
 		}
 		if !errors.Is(err, context.Canceled) {
-			t.Fatalf("stopped at step %d: %v", stopAt, err)
+			t.Fatalf("canceled at step %d: Compact = %v, want context.Canceled", stopAt, err)
 		}
 		if names, _ := disk.List("db1"); slices.Contains(names, "compact") || slices.Contains(names, "swap") {
-			t.Fatalf("stopped at step %d: left %q", stopAt, names)
+			t.Fatalf("canceled at step %d: files = %q, want no compaction files", stopAt, names)
 		}
 		wantIntact(t, fmt.Sprint("stopped at step ", stopAt), disk, want)
 	}
@@ -189,7 +189,9 @@ func TestCompact_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-// compactionState infers how far a compaction got from the files that it left.
+// compactionState infers from the remaining files how far a compaction got: "copying", "marked"
+// (the copy is complete and the swap marker exists), "moving" (the swap is in progress), or
+// "neither" (there are no compaction files).
 func compactionState(disk *memfs.FS) string {
 	has := func(name string) bool {
 		_, err := disk.Stat("db1/" + name)
@@ -218,13 +220,14 @@ func cutAgain(t *testing.T, name string, image *memfs.FS, random *rand.Rand) *me
 	must(t, db.Close())
 	dying := image.AfterCrash(memfs.AllWritten, 0, memfs.DieAtOp(random.IntN(ops)))
 	if _, err := database.Open(smallOptions(dying)); err == nil {
-		t.Fatalf("%s: opened without power", name)
+		t.Fatalf("%s: Open succeeded despite the injected power cut", name)
 	}
 	return dying.AfterCrash(memfs.CrashModes()[random.IntN(4)], random.Uint64())
 }
 
-// TestCompact_AnySingleOperationMayFail makes each file operation fail once, with an I/O error and
-// with a full disk. Afterwards either the original or the copy that replaced it must work.
+// TestCompact_SurvivesAnySingleFailedOperation makes each file operation fail once, with an I/O
+// error and with a full disk. Afterwards either the original or the copy that replaced it must
+// work.
 func TestCompact_AnySingleOperationMayFail(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	step, cuts := 1, uint64(4)
@@ -310,7 +313,7 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	}
 	for op := range recorded.OpCount() + 1 { // dropping the marker may be interrupted too
 		for crashSeed := range crashSeeds {
-			name := fmt.Sprintf("dropping cut off at operation %d, chance %d", op, crashSeed)
+			name := fmt.Sprintf("power cut at operation %d while dropping the marker, crash seed %d", op, crashSeed)
 			wantIntact(t, name, recorded.CrashAt(op, memfs.RandomSubset, crashSeed), want)
 		}
 	}
@@ -340,7 +343,7 @@ func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
 		}
 	}
 	if len(seen) != 4 {
-		t.Errorf("saw only the states %v", seen)
+		t.Errorf("saw only the states %v, want all 4", seen)
 	}
 }
 
@@ -349,13 +352,13 @@ func TestCompact_Refuses(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	_, err := database.Compact(t.Context(), manyBatches(disk), nil)
 	if _, ok := errors.AsType[*storage.MissingError](err); !ok {
-		t.Errorf("no database: %v", err)
+		t.Errorf("Compact(missing database) = %v, want a *storage.MissingError", err)
 	}
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
 	_, err = database.Compact(t.Context(), manyBatches(disk), nil)
 	if _, ok := errors.AsType[*vfs.LockedError](err); !ok {
-		t.Errorf("open database: %v", err)
+		t.Errorf("Compact(open database) = %v, want a *vfs.LockedError", err)
 	}
 	must(t, db.Env().Update(func(tx *storage.WriteTx) error {
 		_, err := tx.WriteTree("of a later version")
@@ -364,9 +367,9 @@ func TestCompact_Refuses(t *testing.T) {
 	must(t, db.Close())
 	_, err = database.Compact(t.Context(), manyBatches(disk), nil)
 	if unknown, ok := errors.AsType[*storage.UnknownStructureError](err); !ok || unknown.Name != "of a later version" {
-		t.Errorf("unknown structure: %v", err)
+		t.Errorf("Compact(unknown structure) = %v, want a *storage.UnknownStructureError", err)
 	}
 	if names, _ := disk.List("db1"); slices.Contains(names, "compact") {
-		t.Errorf("left %q", names)
+		t.Errorf("files = %q, want no compact directory", names)
 	}
 }

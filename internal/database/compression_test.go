@@ -103,7 +103,7 @@ func TestCompression_SurvivesPowerCut(t *testing.T) {
 	p.writeUntilTrained(t, 2)
 	must(t, p.Env().Sync())
 	must(t, p.Close())
-	wantTexts(t, "before any cut", reopened(t, disk).DB, p.texts)
+	wantTexts(t, "before any power cut", reopened(t, disk).DB, p.texts)
 
 	images := 120
 	if testing.Short() {

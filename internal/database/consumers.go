@@ -26,17 +26,19 @@ type Consumer struct {
 	overdue     bool   // see SetOverdue
 }
 
-// consumers tracks the running consumers. bundle.Store.Consumers lists all registered ones.
+// runningConsumers tracks the running consumers. bundle.Store.Consumers lists all registered ones.
 type consumers struct {
 	mu      sync.Mutex // guards running
 	running map[string]*Consumer
 }
 
-// OpenConsumer begins to run the consumer with that name, which says what it is for: replication/…,
-// subscriptions/…. One that is not registered is from now on: it begins at etag 0, with all there
-// is. It goes on where it was after a restart, and is there until Unfollow.
+// OpenConsumer starts the consumer with the given name. The name indicates its purpose, such as
+// "replication/…" or "subscriptions/…". A consumer that is not registered yet is registered at etag
+// 0, so it sees all existing data. It keeps its position across restarts, and stays registered
+// until RemoveConsumer.
 //
-// fault.Invalid, fault.Conflict, and those of Do.
+// The error has kind fault.Invalid for an invalid name, and fault.Conflict if the consumer is
+// already running. Other errors come from Do.
 func (db *DB) OpenConsumer(ctx context.Context, name string) (*Consumer, error) {
 	c := &Consumer{db: db, name: name}
 	if !db.consumers.add(c) {
@@ -95,9 +97,8 @@ func (c *Consumer) Position() int64 {
 }
 
 // Acknowledge records that the consumer no longer needs any change up to the given etag. The new
-// position is committed atomically with the commands in with, and is durable when Acknowledge
-// returns. Each call is a write, so a consumer of many small batches should not acknowledge every
-// one.
+// position is committed atomically with commands, and is durable when Acknowledge returns. Each
+// call is a write, so a consumer of many small batches should not acknowledge every batch.
 //
 // It returns a *bundle.MissingConsumerError after RemoveConsumer, or an error from Do.
 func (c *Consumer) Acknowledge(ctx context.Context, upto int64, with ...Command) error {

@@ -38,7 +38,7 @@ func wantConsumers(t *testing.T, db *databasetest.DB, want ...database.ConsumerS
 	}
 }
 
-// A consumer holds back the tombstones that it has not acknowledged until it is removed, whether it
+// The tombstones that a consumer has not acknowledged are retained until it is removed, whether it
 // is running or not.
 func TestFollow_HoldsBackTombstones(t *testing.T) {
 	db := openWithoutIndexes(t)
@@ -82,12 +82,12 @@ func TestFollow_HoldsBackTombstones(t *testing.T) {
 	must(t, db.RemoveConsumer(t.Context(), "etl/a"))
 	clean(1)
 	if err := c.Acknowledge(t.Context(), 8); fault.Of(err) != fault.NotFound {
-		t.Errorf("a removed consumer: got %v", err)
+		t.Errorf("Acknowledge of a removed consumer = %v, want kind NotFound", err)
 	}
 	db.MustView(func(*storage.ReadTx) error { return nil })
 }
 
-// Deleted ranges of time series are held back like tombstones.
+// Deleted ranges of time series are retained like tombstones.
 func TestFollow_HoldsBackDeletedRanges(t *testing.T) {
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
@@ -116,7 +116,7 @@ func TestFollow_Refuses(t *testing.T) {
 	c, err := db.OpenConsumer(t.Context(), "a")
 	must(t, err)
 	if _, err := db.OpenConsumer(t.Context(), "a"); fault.Of(err) != fault.Conflict {
-		t.Errorf("a second consumer with the same name: got %v", err)
+		t.Errorf("OpenConsumer(running name) = %v, want kind Conflict", err)
 	}
 	c.Close()
 	c.Close()
@@ -124,11 +124,11 @@ func TestFollow_Refuses(t *testing.T) {
 	must(t, err)
 	for _, name := range []string{"", strings.Repeat("x", bundle.ConsumerNameBytesMax+1)} {
 		if _, err := db.OpenConsumer(t.Context(), name); fault.Of(err) != fault.Invalid {
-			t.Errorf("a name of %d bytes: got %v", len(name), err)
+			t.Errorf("OpenConsumer(name of %d bytes) = %v, want kind Invalid", len(name), err)
 		}
 	}
 	if list, err := db.Consumers(); len(list) != 1 || err != nil {
-		t.Errorf("there are %v, %v", list, err)
+		t.Errorf("Consumers() = %v, %v, want one consumer", list, err)
 	}
 }
 
@@ -142,7 +142,7 @@ func TestAcknowledge_CommitsWithCommands(t *testing.T) {
 	refused := &database.ChangeCounters{ID: "nobody", Ops: nil}
 	err = c.Acknowledge(t.Context(), 1, &database.Delete{ID: "users/1"}, refused)
 	if _, ok := errors.AsType[*docstore.MissingDocumentError](err); !ok || c.Position() != 0 {
-		t.Errorf("got %v, and position %d", err, c.Position())
+		t.Errorf("Acknowledge = %v, position %d; want a *docstore.MissingDocumentError and 0", err, c.Position())
 	}
 	must(t, c.Acknowledge(t.Context(), 1, &database.Delete{ID: "users/1"}))
 	wantConsumers(t, db, database.ConsumerState{Name: "a", Position: 1, HeldBack: 1, Status: "Running"})
@@ -211,7 +211,7 @@ func TestCompact_KeepsPositions(t *testing.T) {
 	c, err = db.OpenConsumer(t.Context(), "a")
 	must(t, err)
 	if c.Position() != 1 {
-		t.Errorf("it is at %d, want 1", c.Position())
+		t.Errorf("Position() = %d, want 1", c.Position())
 	}
 }
 
@@ -221,7 +221,7 @@ func TestAwait_WakesWithTheCommit(t *testing.T) {
 	defer db.MustClose()
 	db.MustPut("users/1", `{}`)
 	if last, err := db.Await(t.Context(), 0); last != 1 || err != nil {
-		t.Errorf("got %d, %v, want 1 at once", last, err)
+		t.Errorf("Await = %d, %v, want 1 at once", last, err)
 	}
 	if db.IsAwaited() {
 		t.Error("a channel exists without a waiter")
@@ -239,7 +239,7 @@ func TestAwait_WakesWithTheCommit(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := db.Await(ctx, 2); !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v", err)
+		t.Errorf("Await = %v, want the error of the canceled context or closed database", err)
 	}
 }
 
@@ -253,7 +253,7 @@ func TestAwait_EndsWithTheDatabase(t *testing.T) {
 	}()
 	db.MustClose()
 	if err := <-ended; fault.Of(err) != fault.Unavailable {
-		t.Errorf("got %v", err)
+		t.Errorf("Await = %v, want the error of the canceled context or closed database", err)
 	}
 }
 

@@ -46,7 +46,7 @@ func counterFields(c *ChangeCounters) (recording.Kind, [][]byte) {
 	return recording.Counters, fields
 }
 
-// decodeCounters reverses counterFields.
+// decodeCounters reverses encodeCounters.
 func decodeCounters(fields [][]byte) (Command, error) {
 	const nameOff = 9
 	if len(fields) == 0 {

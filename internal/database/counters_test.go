@@ -93,7 +93,7 @@ func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
 		found := totals(t, db)
 		allowed := states[answered:min(answered+2, len(states))]
 		if !slices.ContainsFunc(allowed, func(s map[string]int64) bool { return maps.Equal(s, found) }) {
-			t.Fatalf("operation %d, %d commands answered: found %v, want %v", op, answered, found, allowed)
+			t.Fatalf("operation %d, %d commands acknowledged: found %v, want %v", op, answered, found, allowed)
 		}
 		must(t, db.View(func(tx *storage.ReadTx) error {
 			for problem := range db.Store().Check(tx) {
@@ -119,14 +119,14 @@ func TestReplay_ReproducesCounters(t *testing.T) {
 		counterCommand("users/1", counter.Get, "likes", 0),
 	}}))
 	if err := db.Do(t.Context(), counterCommand("users/2", counter.Increment, "likes", 1)); err == nil {
-		t.Error("a counter without a document was made")
+		t.Error("incrementing a counter of a missing document succeeded, want an error")
 	}
 	must(t, db.StopRecording())
 	other := open(t, memfs.New())
 	_, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, disk)))
 	must(t, err)
 	if got, want := totals(t, other), totals(t, db); !maps.Equal(got, want) || len(want) != 2 {
-		t.Errorf("got %v, want %v", got, want)
+		t.Errorf("replayed counters = %v, want %v", got, want)
 	}
 }
 

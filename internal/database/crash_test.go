@@ -174,8 +174,8 @@ func (h *history) allowed(op int) []*model {
 	return h.states[answered : begun+1]
 }
 
-// ackedAndStarted returns how many commands were acknowledged before operation op, and how many had
-// started.
+// countAckedAndStarted returns how many commands were acknowledged before disk operation op, and
+// how many had started.
 func ackedAndStarted(acked, began []int, op int) (answered, begun int) {
 	for i := range acked {
 		if acked[i] <= op {
@@ -198,8 +198,8 @@ func (c *crashCoverage) want(t *testing.T) {
 	t.Helper()
 	for name, n := range map[string]int{
 		"journal recycled": c.recycled, "journal rotated": c.rotated, "data file grown": c.grown, "header written": c.headers,
-		"commands merged": c.merged, "commit ahead of another": c.pipelined, "command in flight kept": c.inFlightKept, "command in flight lost": c.inFlightLost,
-		"records replayed": c.replayed, "second power cut": c.secondCuts, "cut before the first command": c.fresh,
+		"commands merged": c.merged, "pipelined commit": c.pipelined, "command in flight kept": c.inFlightKept, "command in flight lost": c.inFlightLost,
+		"records replayed": c.replayed, "second power cut": c.secondCuts, "power cut before the first command": c.fresh,
 	} {
 		t.Logf("%s: %d", name, n)
 		if n == 0 {
@@ -289,8 +289,8 @@ func (h *history) recover(t *testing.T, name string, image *memfs.FS, op int, se
 		s.check(t, db.Do(t.Context(), s.cmd))
 		found = s.after
 	}
-	// cut the power before Close; Close is still needed, or thousands of databases would stay in
-	// memory
+	// Cut the power before Close. Close is still needed, or thousands of databases would stay in
+	// memory.
 	if op%2 == 0 {
 		image = image.AfterCrash(memfs.SyncedOnly, 0)
 		seen.secondCuts++
@@ -381,7 +381,7 @@ func wantCounts(t *testing.T, name string, db *database.DB, tx storage.Tx, m *mo
 	for key, d := range m.documents {
 		want.LastDocumentEtag = max(want.LastDocumentEtag, d.etag)
 		if got, ok, err := db.Store().Get(tx, key); err != nil || !ok || got.Etag != d.etag {
-			t.Errorf("%s: get %s: %v, %v, %v", name, key, got.Etag, ok, err)
+			t.Errorf("%s: Get(%s) = etag %v, %v, %v, want the etag of the model", name, key, got.Etag, ok, err)
 		}
 	}
 	if m.etag > 0 {

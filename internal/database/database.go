@@ -65,7 +65,8 @@ type StorageOptions struct {
 	SlowIOAfter        time.Duration // a write or sync that takes longer is reported as slow
 	NoMapping          bool          // read pages into memory instead of mapping the data file
 	FlushAboveBytes    int64         // the size of changed pages that triggers a flush
-	// limits all page versions in memory; a compaction sizes its transactions from it
+	// MaxUnflushedBytes limits all page versions in memory. A compaction derives the size of its
+	// transactions from it.
 	MaxUnflushedBytes    int64
 	PoolBytesMax         int64 // limits the released page buffers kept for later transactions
 	TxPageBytesMax       int64 // limits the pages that one transaction holds if the file is not mapped
@@ -74,7 +75,8 @@ type StorageOptions struct {
 	HeldLogBytesMax      int64 // limits the journals retained for a continuous backup; default 10 GiB
 	IgnoreInvalidJournal bool  // open despite a corrupt journal, losing everything after the corruption
 
-	// Small values make a short run exercise journal rotation, flushes and syncs.
+	// Settings for tests. Small values make a short run exercise journal rotation, flushes and
+	// syncs.
 
 	JournalBytesMin, JournalBytesMax int64 // the sizes of the first and of the largest journal file
 	ManualFlush                      bool  // disables flushing and syncing in the background
@@ -137,7 +139,7 @@ type DB struct {
 	options  Options                  // as passed to Open
 	recorder atomic.Pointer[recorder] // nil unless a recording is active
 	closing  chan struct{}
-	close    func() // closes closing, once
+	close    func() // closes the channel closing; idempotent
 
 	lastRefusal       atomic.Pointer[refusal] // nil if storage accepted the last write
 	commitSignal      commitSignal
@@ -151,8 +153,8 @@ type DB struct {
 	holders  holders
 	batchLog batchLog
 	stalls   stallLog
-	batches  sync.Pool // of *batch
-	pendings sync.Pool // of *pending
+	batches  sync.Pool // holds *batch values
+	pendings sync.Pool // holds *pending values
 	cleaner  cleaner
 	indexes  *index.Set
 }

@@ -67,6 +67,6 @@ func TestDo_DeletesOnAFullDisk(t *testing.T) {
 		}
 	}
 	if again := fill(); again < stored/2 {
-		t.Errorf("%d documents fit after all of %d were deleted", again, stored)
+		t.Errorf("%d documents fit after all of %d were deleted, want at least half as many", again, stored)
 	}
 }

@@ -10,9 +10,10 @@ func (db *DB) DoOnce(ctx context.Context, cmd Command) error { return db.commitO
 // UploadBufferBytesMax limits the upload data that one request keeps in memory.
 const UploadBufferBytesMax = uploadBufferBytesMax
 
-// IsAwaited reports whether a goroutine waits for a commit. NextCommit returns the channel that the
-// next commit closes.
-func (db *DB) IsAwaited() bool             { return db.commitSignal.channel.Load() != nil }
+// IsAwaited reports whether a goroutine waits for a commit.
+func (db *DB) IsAwaited() bool { return db.commitSignal.channel.Load() != nil }
+
+// NextCommit returns the channel that the next commit closes.
 func (db *DB) NextCommit() <-chan struct{} { return db.commitSignal.next() }
 
 // Wake wakes the waiters, as a commit does.

@@ -44,14 +44,14 @@ func TestDo_JournalFailureStopsOnlyWrites(t *testing.T) {
 		t.Errorf("got %q, want the acknowledged state", got)
 	}
 	if s, err := db.Stats(); err != nil || s.Documents.LastEtag != 1 || s.WritesQueued != 0 {
-		t.Errorf("stats %+v, %v", s.Documents, err)
+		t.Errorf("Stats() = %+v, %v, want last etag 1 and no queued writes", s.Documents, err)
 	}
 	_ = db.Close() // reports the failure
 
 	again, err := database.Open(smallOptions(disk))
 	must(t, err)
 	if got := text(t, again, "a"); got != `{"v":1}` {
-		t.Errorf("after reopening: %q", got)
+		t.Errorf("document a after reopening = %q, want the acknowledged version", got)
 	}
 	must(t, again.Do(t.Context(), put("c", `{}`)))
 	must(t, again.Close())
@@ -60,7 +60,7 @@ func TestDo_JournalFailureStopsOnlyWrites(t *testing.T) {
 func wantFailed(t *testing.T, what string, err error) {
 	t.Helper()
 	if _, ok := errors.AsType[*storage.FailedError](err); !ok || !errors.Is(err, errDisk) {
-		t.Errorf("%s: %v, want a *storage.FailedError that holds the disk's error", what, err)
+		t.Errorf("%s: %v, want a *storage.FailedError that wraps the disk's error", what, err)
 	}
 }
 
@@ -82,13 +82,13 @@ func TestDo_RecoversFromFullDisk(t *testing.T) {
 			t.Fatalf("round %d: %v, want *storage.DiskFullError", round, err)
 		}
 		if db.Failed() != nil || text(t, db, fmt.Sprint("doc/", stored)) != "" || text(t, db, "doc/0") == "" {
-			t.Errorf("round %d: failed %v, or the refused document is there, or the first one is not", round, db.Failed())
+			t.Errorf("round %d: Failed() = %v; want nil, the rejected document absent, and the first document present", round, db.Failed())
 		}
 		// a write that is rejected for another reason reports that reason, even on a full disk
 		wrong := put("doc/0", `{}`)
 		wrong.In.Expected = docstore.Missing()
 		if _, ok := errors.AsType[*docstore.ConflictError](db.Do(t.Context(), wrong)); !ok {
-			t.Errorf("round %d: no conflict", round)
+			t.Errorf("round %d: a put with a wrong precondition did not return a *docstore.ConflictError", round)
 		}
 		disk.SetSizeBytesMax(0)
 		must(t, db.Do(t.Context(), put(fmt.Sprint("doc/", stored), `{}`)))
@@ -96,7 +96,7 @@ func TestDo_RecoversFromFullDisk(t *testing.T) {
 	}
 	s, err := db.Stats()
 	if err != nil || s.Documents.Documents != int64(stored) || s.Documents.LastEtag != int64(stored) {
-		t.Errorf("%d documents were acknowledged, there are %+v, %v", stored, s.Documents, err)
+		t.Errorf("%d documents were acknowledged, but Stats() = %+v, %v", stored, s.Documents, err)
 	}
 	must(t, db.Close())
 }

@@ -80,7 +80,7 @@ func (h *SnapshotHold) release() {
 	h.tx = nil
 }
 
-// Err is an error of kind fault.Unavailable when the reader was ended, else nil.
+// Err returns an error of kind fault.Unavailable if the reader was aborted, and nil otherwise.
 func (h *SnapshotHold) Err() error {
 	if held := h.abortedBytes.Load(); held > 0 {
 		return fault.Errorf(fault.Unavailable,
@@ -112,8 +112,8 @@ func (hs *holders) remove(h *SnapshotHold) {
 	hs.count.Store(int32(len(hs.list)))
 }
 
-// Holders returns the long-lived snapshots, oldest first: those of requests with slow clients, and
-// leased ones.
+// Holders returns the long-lived snapshots, oldest first: the snapshots of requests with slow
+// clients, and leased snapshots.
 func (db *DB) Holders() []SnapshotHolder {
 	var list []SnapshotHolder
 	db.holders.mu.Lock()

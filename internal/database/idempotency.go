@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Idempotency makes a Batch take effect at most once, however often and to whichever node it is
+// Idempotency makes a Batch take effect at most once, no matter how often and to which node it is
 // sent. See ADR 0060.
 type Idempotency struct {
 	ID    receipt.ID
@@ -28,8 +28,9 @@ type Idempotency struct {
 	Replayed bool // Out is the receipt of an earlier attempt; the commands have not run and have no results
 }
 
-// run runs batch unless it has a receipt. Besides the errors of batch: fault.Invalid,
-// *UnsafeRetryError.
+// run runs batch, unless a receipt shows that it has already run. In addition to the errors of the
+// batch, it returns an error of kind fault.Invalid if the same writer has a later receipt, and an
+// *UnsafeRetryError if the batch could take effect twice.
 func (i *Idempotency) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch) error {
 	last, ok, err := store.Receipts().Get(tx, i.ID.Writer)
 	if err != nil {
@@ -48,7 +49,8 @@ func (i *Idempotency) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch
 	if err := batch.runCommands(tx, store); err != nil {
 		return err
 	}
-	if err := i.checkRetry(tx, store, batch); err != nil { // only now are the writes of scripts known
+	// the writes of scripts are known only after the commands have run
+	if err := i.checkRetry(tx, store, batch); err != nil {
 		return err
 	}
 	response, err := i.Respond()
@@ -124,8 +126,9 @@ func isOwnDocument(w *patch.Write, id string) bool {
 	return w.IsDocument() && strings.EqualFold(w.ID, id)
 }
 
-// checkOvertaken detects a document that includes a change by one of the other nodes that arrived
-// through a third node. That change may be this very write, ahead of its receipt.
+// overtakenHazard returns a reason if the document's change vector includes a change by one of the
+// other nodes that arrived through a third node, and "" otherwise. That change may be this very
+// write, which has overtaken its receipt.
 func (r *retryCheck) checkOvertaken(vector string) string {
 	v, err := changevector.Parse(vector)
 	if err != nil || slices.ContainsFunc(v, r.lacks) {
@@ -134,6 +137,8 @@ func (r *retryCheck) checkOvertaken(vector string) string {
 	return ""
 }
 
+// isUnknownChange reports whether e is a write by one of the other nodes that this replica's known
+// vector does not include.
 func (r *retryCheck) lacks(e changevector.Entry) bool {
 	if !slices.Contains(r.otherNodes, e.Tag) {
 		return false

@@ -28,16 +28,16 @@ func (o *Options) indexes(db *DB) index.Options {
 	}
 }
 
-// Indexes returns the indexes of the database. The set is empty until index.Set.ApplyDefinitions supplies the
-// definitions.
+// Indexes returns the indexes of the database. The set is empty until index.Set.ApplyDefinitions
+// supplies the definitions.
 func (db *DB) Indexes() *index.Set { return db.indexes }
 
 // reduceOutputWriter stores the documents that map-reduce indexes produce from their reduce
 // results.
 type reduceOutputWriter struct{ db *DB }
 
-// The output documents are written in one batch. If one is rejected, its Err is set, and the batch
-// is retried without it.
+// WriteOutput writes the output documents in one batch. If a document is rejected, its Err is set,
+// and the batch is retried without it.
 func (w reduceOutputWriter) WriteOutput(ctx context.Context, outputs []index.OutputDocument) error {
 	remaining := make([]*index.OutputDocument, 0, len(outputs))
 	for i := range outputs {

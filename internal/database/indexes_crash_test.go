@@ -136,7 +136,7 @@ func wantGrouped(t testing.TB, name string, db *database.DB, r *index.Snapshot) 
 		row, ok, err := result(hit.ID)
 		must(t, err)
 		if !ok {
-			t.Errorf("%s: group %s is found and has no result", name, hit.ID)
+			t.Errorf("%s: group %s is in the index, but has no reduce result", name, hit.ID)
 			continue
 		}
 		key, _ := row.Root().Field("name")
@@ -203,8 +203,8 @@ func expectedTerms(t testing.TB, db *database.DB, field string, loadCities bool)
 	return want
 }
 
-// After a power cut at any operation, the indexes agree with the documents, whatever survived of
-// each.
+// After a power cut at any operation, the indexes agree with the documents, no matter how much of
+// each survived.
 func TestIndexes_SurvivePowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	images := 60
@@ -261,6 +261,6 @@ func TestIndexes_SurvivePowerCut(t *testing.T) {
 		}
 	}
 	if kept == 0 {
-		t.Error("no index was there after any power cut")
+		t.Error("no index survived any of the power cuts")
 	}
 }

@@ -94,7 +94,7 @@ func TestIndexes_OverPartsMatchDocuments(t *testing.T) {
 		disk := memfs.New(memfs.WithoutCrashes())
 		o := smallOptions(disk)
 		if seed%2 == 0 {
-			o.BatchBytesMax = 1 << 10 // series are mapped over many batches
+			o.BatchBytesMax = 1 << 10 // so that a series is mapped over many batches
 		}
 		reopen := func(db *database.DB) *database.DB {
 			if db != nil {
@@ -275,6 +275,6 @@ func TestIndexes_MapOnlyWhatHasChanged(t *testing.T) {
 	x, err := db.Indexes().Index("HR")
 	must(t, err)
 	if s, err := x.Stats(); err != nil || s.Entries != 5001 || s.State != index.StateNormal {
-		t.Errorf("rows: %+v, %v", s, err)
+		t.Errorf("Stats() = %+v, %v, want 5001 entries and state Normal", s, err)
 	}
 }

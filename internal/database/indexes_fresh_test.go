@@ -15,8 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// An index that is not stale reflects every write that was acknowledged earlier. After a wait, that
-// always holds.
+// An index that is not stale reflects every write that was acknowledged earlier. After Wait, the
+// index always reflects these writes.
 func TestIndexes_NonStaleIndexHasAcknowledgedWrites(t *testing.T) {
 	rounds := 300
 	if !testing.Short() {
@@ -68,7 +68,7 @@ func TestIndexes_NonStaleIndexHasAcknowledgedWrites(t *testing.T) {
 	running.Wait()
 	must(t, x.Wait(t.Context()))
 	if !wantSameIfFresh(t, db, x) {
-		t.Error("stale although all writers have stopped")
+		t.Error("the index is stale although all writers have stopped")
 	}
 	t.Logf("up to date in %d of %d checks", fresh, rounds)
 }
@@ -135,7 +135,8 @@ func valuesIn(t testing.TB, x *index.Index, writers int64) []int64 {
 	return values
 }
 
-// wantSameIfFresh compares the index with the documents, unless the index is stale.
+// checkIfUpToDate reports whether the index is up to date, and if so compares it with the
+// documents.
 func wantSameIfFresh(t testing.TB, db *database.DB, x *index.Index) (fresh bool) {
 	t.Helper()
 	r, err := x.OpenSnapshot()
@@ -158,7 +159,7 @@ func wantSameIfFresh(t testing.TB, db *database.DB, x *index.Index) (fresh bool)
 			want[string(v.Raw())]++
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
-			t.Fatalf("the index says that it is fresh (-documents +index):\n%s", diff)
+			t.Fatalf("the index is not stale, but differs from the documents (-documents +index):\n%s", diff)
 		}
 		return nil
 	}))

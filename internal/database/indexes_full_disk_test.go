@@ -54,9 +54,9 @@ func TestIndexes_ResumeAfterFullDisk(t *testing.T) {
 			time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 			disk.Fail(nil)
 			time.Sleep(time.Minute) //nolint:forbidigo // virtual time
-			wantFound("made later")
+			wantFound("after the delayed creation")
 			full()
-			for i := range 40 { // more than its journal holds
+			for i := range 40 { // more documents than the index's journal holds
 				id := fmt.Sprintf("users/1%03d", i)
 				want = append(want, id)
 				store(id)
@@ -67,7 +67,7 @@ func TestIndexes_ResumeAfterFullDisk(t *testing.T) {
 				t.Error("the index never hit the full disk")
 			}
 			disk.Fail(nil)
-			wantFound("written later")
+			wantFound("after the delayed writes")
 		})
 	}
 }

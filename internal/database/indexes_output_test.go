@@ -49,7 +49,7 @@ func TestIndexes_OutputReduceToCollection(t *testing.T) {
 			_, err := watch.Take(nil)
 			must(t, err)
 		case <-ctx.Done():
-			t.Fatalf("got %s, want %s", months(), want)
+			t.Fatalf("output documents = %s, want %s", months(), want)
 		}
 	}
 }

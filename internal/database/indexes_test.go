@@ -73,13 +73,13 @@ func find(t testing.TB, db *database.DB, x *index.Index, field, value string) (i
 	return ids, stale
 }
 
-// findFresh is like find, but first waits until the index is up to date.
+// waitAndQueryIndex is like queryIndex, but first waits until the index is up to date.
 func findFresh(t testing.TB, db *database.DB, x *index.Index, field, value string) []string {
 	t.Helper()
 	must(t, x.Wait(t.Context()))
 	ids, stale := find(t, db, x, field, value)
 	if stale {
-		t.Fatal("stale after a wait")
+		t.Fatal("the index is stale after Wait")
 	}
 	return ids
 }
@@ -99,7 +99,7 @@ func TestIndexes_ReflectWrites(t *testing.T) {
 	f := func(field, value string, want ...string) {
 		t.Helper()
 		if diff := cmp.Diff(want, findFresh(t, db, byName, field, value)); diff != "" {
-			t.Errorf("%s = %s: %s", field, value, diff)
+			t.Errorf("query %s = %s (-want +got): %s", field, value, diff)
 		}
 	}
 	f("name", `"ada"`, "users/1")
@@ -118,7 +118,7 @@ func TestIndexes_ReflectWrites(t *testing.T) {
 	must(t, db.Indexes().ApplyDefinitions(nil, autoIndexesJSON(t, created)))
 	byName, missing := db.Indexes().Find(index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "name"}}})
 	if missing != nil {
-		t.Fatalf("want the index of before, not %s", missing.Name)
+		t.Fatalf("Find proposed the new index %s, want the existing index", missing.Name)
 	}
 	f("name", `"ada"`, "users/3")
 }
@@ -132,7 +132,7 @@ func TestIndexes_WaitEndsWithContextAndRemoval(t *testing.T) {
 	x.Pause()
 	must(t, db.Do(t.Context(), put("users/1", `{"@metadata":{"@collection":"Users"}}`)))
 	if err := x.Wait(ctx); !errors.Is(err, context.Canceled) {
-		t.Errorf("wait for a paused index: %v", err)
+		t.Errorf("Wait on a paused index = %v, want context.Canceled", err)
 	}
 	if _, stale := find(t, db, x, "name", `"ada"`); !stale {
 		t.Error("a paused index is not stale after a write")
@@ -202,13 +202,13 @@ func TestIndexes_DamagedOneFailsAlone(t *testing.T) {
 	x, err := db.Indexes().Index(users.Name)
 	must(t, err)
 	if _, err := x.OpenSnapshot(); !isFaulty(err) {
-		t.Errorf("read of a damaged index: %v", err)
+		t.Errorf("OpenSnapshot of a corrupt index = %v, want a *index.FaultyError", err)
 	}
 	if err := x.Wait(t.Context()); !isFaulty(err) {
-		t.Errorf("wait for a damaged index: %v", err)
+		t.Errorf("Wait on a corrupt index = %v, want a *index.FaultyError", err)
 	}
 	if s, err := x.Stats(); err != nil || s.State != index.StateError || !s.Stale {
-		t.Errorf("statistics of a damaged index: %+v, %v", s, err)
+		t.Errorf("Stats of a corrupt index = %+v, %v, want state Error and stale", s, err)
 	}
 	other, err := db.Indexes().Index(others.Name)
 	must(t, err)
@@ -217,7 +217,7 @@ func TestIndexes_DamagedOneFailsAlone(t *testing.T) {
 	x, err = db.Indexes().Index(users.Name)
 	must(t, err)
 	if got := findFresh(t, db, x, "name", `"ada"`); len(got) != 1 {
-		t.Errorf("after a reset: %v", got)
+		t.Errorf("results after a reset = %v, want one", got)
 	}
 }
 
@@ -242,7 +242,7 @@ func TestIndexes_OverCounters(t *testing.T) {
 	f := func(value string, want int) {
 		t.Helper()
 		if got := findFresh(t, db, x, "Value", value); len(got) != want {
-			t.Errorf("%s: %v", value, got)
+			t.Errorf("unexpected number of results for Value = %s: %v", value, got)
 		}
 	}
 	f("2", 1)

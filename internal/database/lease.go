@@ -41,7 +41,7 @@ type lease struct {
 
 	description string // shown in Holders
 	started     time.Time
-	tx          *storage.ReadTx // pins the state; readers use their own transactions from Again
+	tx          *storage.ReadTx // pins the state; each reader uses its own clone of this transaction
 }
 
 // BeginLease leases the newest committed state for the given duration, capped at LeaseMax.

@@ -66,8 +66,8 @@ func BenchmarkDo_Leases(b *testing.B) {
 	}
 }
 
-// holdLeases begins a lease at once and then at the interval every. It returns the peak memory of
-// page versions.
+// holdLeases begins a lease at once, and then one per interval, until stop is closed. It returns
+// the peak memory of page versions.
 func holdLeases(b *testing.B, db *database.DB, every time.Duration, stop chan struct{}) (peak int64) {
 	b.Helper()
 	clock := time.NewTicker(100 * time.Millisecond)

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// leased returns a document's JSON from a leased snapshot, or "over" if the lease has ended.
+// readLeased returns a document's JSON from a leased snapshot, or "ended" if the lease has ended.
 func leased(t testing.TB, db *database.DB, token, id string) (out string) {
 	t.Helper()
 	err := db.ViewLease(token, func(tx *storage.ReadTx) error {
@@ -26,7 +26,7 @@ func leased(t testing.TB, db *database.DB, token, id string) (out string) {
 		return err
 	})
 	if _, over := errors.AsType[*database.LeaseOverError](err); over {
-		return "over"
+		return "ended"
 	}
 	must(t, err)
 	return out
@@ -60,18 +60,18 @@ func TestLease_ExpiresByDatabaseClock(t *testing.T) {
 	now = now.Add(database.LeaseMax - 1)
 	must(t, db.Do(t.Context(), put("a", `{"v":3}`)))
 	if got := leased(t, db, l.Token, "a"); got != `{"v":1}` {
-		t.Errorf("read %s", got)
+		t.Errorf("unexpected result of a leased read: %s", got)
 	}
 	now = now.Add(1)
-	if got := leased(t, db, l.Token, "a"); got != "over" {
-		t.Errorf("read %s after it expired", got)
+	if got := leased(t, db, l.Token, "a"); got != "ended" {
+		t.Errorf("read %s after the lease expired, want a *LeaseEndedError", got)
 	}
 	if n := db.StorageStats().Readers; n != 1 {
 		t.Errorf("%d readers before a write, want the expired one", n)
 	}
 	must(t, db.Do(t.Context(), put("a", `{"v":4}`)))
 	if n := db.StorageStats().Readers; n != 0 {
-		t.Errorf("%d readers are left", n)
+		t.Errorf("%d readers are still open, want 0", n)
 	}
 }
 
@@ -86,11 +86,11 @@ func TestLease_CountIsBounded(t *testing.T) {
 		}
 		must(t, err)
 		if tokens[l.Token] || len(l.Token) < 26 {
-			t.Fatalf("token %q", l.Token)
+			t.Fatalf("token %q is a duplicate, or shorter than 26 characters", l.Token)
 		}
 		tokens[l.Token] = true
 		if len(tokens) > 256 {
-			t.Fatal("there is no bound")
+			t.Fatal("more than 256 leases were granted")
 		}
 	}
 	now = now.Add(time.Second)
@@ -111,8 +111,8 @@ func TestLease_MakesRoomForWrites(t *testing.T) {
 	for i := range 6000 {
 		must(t, db.Do(t.Context(), put(fmt.Sprint("b/", i), `{"v":"`+filler+`"}`)))
 	}
-	if got := leased(t, db, l.Token, "a"); got != "over" {
-		t.Errorf("read %s, and no write was refused", got)
+	if got := leased(t, db, l.Token, "a"); got != "ended" {
+		t.Errorf("read %s, want the lease ended by memory pressure", got)
 	}
 }
 
@@ -123,19 +123,19 @@ func TestClose_EndsLeases(t *testing.T) {
 	l, err := db.BeginLease(time.Second)
 	must(t, err)
 	must(t, db.Close())
-	if got := leased(t, db, l.Token, "a"); got != "over" {
-		t.Errorf("read %s", got)
+	if got := leased(t, db, l.Token, "a"); got != "ended" {
+		t.Errorf("unexpected result of a leased read: %s", got)
 	}
 	if _, err := db.BeginLease(time.Second); err == nil {
 		t.Error("a closed database granted a lease")
 	}
-	if got := leased(t, open(t, disk), l.Token, "a"); got != "over" {
-		t.Errorf("read %s in the next one", got)
+	if got := leased(t, open(t, disk), l.Token, "a"); got != "ended" {
+		t.Errorf("read %s in the reopened database, want a *LeaseEndedError", got)
 	}
 }
 
-// Many readers share a snapshot while it is overwritten and its lease ends. Each sees either that
-// snapshot or a *LeaseOverError.
+// Many readers share a snapshot while it is overwritten and its lease ends. Each reader sees either
+// that snapshot or a *LeaseEndedError.
 func TestLease_ManyReaders(t *testing.T) {
 	db := open(t, memfs.New(memfs.WithoutCrashes()))
 	must(t, db.Do(t.Context(), put("a", `{"v":0}`)))
@@ -154,7 +154,7 @@ func TestLease_ManyReaders(t *testing.T) {
 				for range 3 {
 					readers.Go(func() {
 						for range 5 {
-							if got := leased(t, db, l.Token, "a"); got != want && got != "over" {
+							if got := leased(t, db, l.Token, "a"); got != want && got != "ended" {
 								t.Errorf("read %s, want %s", got, want)
 							}
 						}
@@ -175,6 +175,6 @@ func TestLease_ManyReaders(t *testing.T) {
 	}
 	work.Wait()
 	if n := db.StorageStats().Readers; n != 0 {
-		t.Errorf("%d readers are left", n)
+		t.Errorf("%d readers are still open, want 0", n)
 	}
 }

@@ -8,26 +8,28 @@ import (
 
 // Limits on the scripts of one command. Options.ScriptLimits limits each single script.
 const (
-	// total time for planning before the writer's turn; no legitimate batch takes this long
+	// scriptsTimeMax limits the total time for planning before the writer's turn. No legitimate
+	// batch takes this long.
 	scriptsTimeMax = 30 * time.Second
-	// total time in the writer, which blocks all other writes; enough for a thousand typical
-	// patches
+	// writerScriptsTimeMax limits the total time in the writer, which blocks all other writes. It
+	// is enough for a thousand typical patches.
 	writerScriptsTimeMax = 50 * time.Millisecond
 	planAttemptsMax      = 4 // attempts to plan one command before a slow script is rejected
 )
 
-// Bounds of the write queue. They keep memory and latency of one batch in hand; passing the count
-// is an error of kind fault.Unavailable.
+// Limits of the write queue, which bound the memory and the latency of a batch. A write that would
+// exceed queueCountMax fails with an error of kind fault.Unavailable.
 const (
 	queueCountMax = 65536    // queued commands; more means that the disk is far behind the callers
 	batchCountMax = 8192     // commands in one transaction; a larger batch only adds latency
 	batchBytesMax = 16 << 20 // the default for Options.BatchBytesMax, which keeps journal records small
 	takeCountMax  = 16       // commands taken from the queue at once, so that a batch can end between takes
-	// commands that justify a journal write of their own, if no more than that remain queued
+	// largeBatchCount is the number of commands that justify a journal write of their own, unless
+	// more commands than that remain queued.
 	worthWritingCount = 32
 	worthWritingBytes = 1 << 20 // bytes of documents that justify a journal write of their own
-	// a batch this large takes no more commands: merging would save nothing, add latency, and
-	// outgrow the pooled buffers
+	// A batch of mergeBytesMax takes no more commands, because merging would save nothing, add
+	// latency, and outgrow the pooled buffers.
 	mergeBytesMax    = 4 << 20
 	rollbackCountMax = 8 // rollbacks in one batch before its commands run one by one
 
@@ -82,8 +84,8 @@ const (
 	// uploadBufferBytesMax limits the upload data that one request keeps in memory until its
 	// command runs. The rest is written in advance.
 	uploadBufferBytesMax = 8 << 20
-	// stagedBytesMin is the size from which a content is staged. A smaller one delays later writes
-	// no longer than a full replication batch does.
+	// stagedBytesMin is the size from which a content is staged (see Uploads.Stage). A smaller
+	// content delays later writes no longer than a full replication batch does.
 	stagedBytesMin = 2 << 20
 	// cleanChunksMax limits the chunks that one transaction removes, because other commands wait
 	// for it.

@@ -21,8 +21,8 @@ type entry struct {
 	etag                         int64
 }
 
-// model is the simplest form of what a database should hold. A state is never modified after it has
-// been returned.
+// model holds the expected contents of a database in plain maps. A model is never modified after it
+// has been returned.
 type model struct {
 	documents, tombstones map[string]entry // by lower-case ID
 	etag                  int64
@@ -162,7 +162,7 @@ func (m *model) drawExpected(id string, random *rand.Rand) docstore.Expected {
 
 func (m *model) nextPut(after *model, random *rand.Rand) step {
 	id, collection := drawID(random)
-	if random.IntN(10) == 0 { // completed by the server
+	if random.IntN(10) == 0 { // the server completes an ID that ends with a slash
 		id, collection = "users/", "Users"
 	}
 	text := drawText(collection, random)

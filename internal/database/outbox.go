@@ -16,7 +16,8 @@ import (
 // that are still queued, and then its own. So when Do returns, its changes have been published, and
 // no batch has to wait for a goroutine that has not been scheduled.
 type outbox struct {
-	// serializes publishing, to preserve the order; acquired before mu, and never by the committer
+	// publishing serializes publishing, to preserve the order. It is acquired before mu, and never
+	// by the committer.
 	publishing sync.Mutex
 
 	mu        sync.Mutex           // guards the fields below; held only briefly

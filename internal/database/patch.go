@@ -27,8 +27,8 @@ type Patch struct {
 
 // planner is a command that has work to do before the writer's turn.
 type planner interface {
-	// makePlan does that work on the newest snapshots. ahead is the command's time budget for it,
-	// and urgent is the budget that the command will have in the writer.
+	// makePlan does that work on the newest snapshots. advanceBudget is the command's time budget
+	// for that work, and writerBudget is the budget that the command will have in the writer.
 	makePlan(ctx context.Context, db *DB, ahead, urgent *patch.PlanState) error
 }
 
@@ -41,9 +41,9 @@ func asPlanner(cmd Command) (planner, bool) {
 	return p, ok
 }
 
-// doPlanned is Do for a command with scripts. The data that they read may change before the
-// writer's turn. The writer then runs them again itself. If that takes too long, the command
-// returns here and is planned again.
+// doPlanned is Do for a command with scripts. The data that the scripts read may change before the
+// writer's turn, in which case the writer runs them again itself. If that takes too long, the
+// command fails in the writer, and doPlanned plans it again.
 func (db *DB) doPlanned(ctx context.Context, cmd Command, p planner) error {
 	for attempt := 1; ; attempt++ {
 		ahead := patch.PlanState{TimeLeft: scriptsTimeMax}

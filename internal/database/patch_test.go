@@ -52,8 +52,8 @@ func patchOf(id, source string, args ...string) *database.Patch {
 	return c
 }
 
-// Concurrent patches read what others are changing: singly, twice in one batch, and together with a
-// second document that must stay in step.
+// Concurrent patches increment a document that the others are changing too: singly, twice in one
+// batch, and together with a second document. No increment may be lost.
 func TestPatch_LosesNoUpdate(t *testing.T) {
 	db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
 	for _, id := range []string{"a", "b"} {
@@ -100,11 +100,11 @@ func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
 	// Before the writer's turn, a script is subject only to its own limit.
 	var limit *script.LimitError
 	if err := db.Do(t.Context(), patchOf("a", slowScript)); !errors.As(err, &limit) || limit.Limit != script.Time {
-		t.Errorf("alone: %v, want a LimitError of time", err)
+		t.Errorf("alone: %v, want a *script.LimitError for the time limit", err)
 	}
 	batch := &database.Batch{Commands: []database.Command{put("new", `{"v":0}`), patchOf("new", slowScript)}}
 	if err := db.Do(t.Context(), batch); !errors.As(err, &limit) || limit.Limit != script.Time {
-		t.Errorf("after a put: %v, want a LimitError of time", err)
+		t.Errorf("after a put: %v, want a *script.LimitError for the time limit", err)
 	}
 	// Here only the writer finds out that the document will not exist.
 	var slow *database.SlowPatchError
@@ -118,7 +118,7 @@ func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
 		t.Errorf("a refused batch left %s", got)
 	}
 	if err := db.Do(t.Context(), patchOf("a", `this.v++`)); err != nil || text(t, db, "a") != `{"v":1}` {
-		t.Errorf("afterwards: %v, %s", err, text(t, db, "a"))
+		t.Errorf("fast patch after the slow ones: error %v, document %s; want nil and v = 1", err, text(t, db, "a"))
 	}
 }
 
@@ -131,7 +131,7 @@ func TestPatch_FailsOnlyOnTheStateInTheWriter(t *testing.T) {
 	deleted.In.IfMissing.Script = `this.v = 2`
 	must(t, db.Do(t.Context(), &database.Batch{Commands: []database.Command{&database.DeletePrefix{Prefix: "a"}, deleted}}))
 	if got := text(t, db, "a"); got != `{"v":2}` {
-		t.Errorf("after its deletion: %s", got)
+		t.Errorf("document = %s, want v = 2 from the IfMissing script", got)
 	}
 
 	late := put("b", `{}`)
@@ -139,12 +139,12 @@ func TestPatch_FailsOnlyOnTheStateInTheWriter(t *testing.T) {
 	all := &database.Batch{Failed: -1, Commands: []database.Command{put("c", `{}`), late, patchOf("a", `throw new Error('never')`)}}
 	var conflict *docstore.ConflictError
 	if err := db.Do(t.Context(), all); !errors.As(err, &conflict) || all.Failed != 1 {
-		t.Errorf("after a refused put: %v, of command %d", err, all.Failed)
+		t.Errorf("batch error %v from command %d, want a conflict from command 1", err, all.Failed)
 	}
 	all = &database.Batch{Failed: -1, Commands: []database.Command{put("c", `{}`), patchOf("a", `throw new Error('always')`)}}
 	var thrown *script.ScriptError
 	if err := db.Do(t.Context(), all); !errors.As(err, &thrown) || all.Failed != 1 {
-		t.Errorf("a script that throws: %v, of command %d", err, all.Failed)
+		t.Errorf("batch error %v from command %d, want a script error from command 1", err, all.Failed)
 	}
 	if got := text(t, db, "c"); got != "" {
 		t.Errorf("refused batches left %s", got)
@@ -172,7 +172,7 @@ func TestPatch_IsRecordedAsItsWrites(t *testing.T) {
 	}
 	other := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
 	if done, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, disk))); err != nil || done.Skipped > 0 {
-		t.Fatalf("%+v, %v", done, err)
+		t.Fatalf("Replay = %+v, %v, want nothing skipped", done, err)
 	}
 	for _, id := range []string{"a", "b", "x/0000000000000000002-A"} {
 		if got, want := text(t, other, id), text(t, db, id); got != want || got == "" {

@@ -39,12 +39,12 @@ func TestCleanTombstones_WaitsForIndexes(t *testing.T) {
 	must(t, err)
 	defer snapshot.Close()
 	if found, err := snapshot.Reader.Search(context.Background(), inverted.Request{Query: inverted.All{}}); err != nil || found.Total != 0 {
-		t.Errorf("the index has %d rows, %v", found.Total, err)
+		t.Errorf("the index has %d entries (error: %v), want 0", found.Total, err)
 	}
 }
 
-// An index holds back only the tombstones of its own collections. Others are purged while it is
-// paused or disabled, even after a restart.
+// An index retains only the tombstones of its own collections. Other tombstones are purged while
+// the index is paused or disabled, even after a restart.
 func TestCleanTombstones_IgnoresIndexesOfOtherCollections(t *testing.T) {
 	db := databasetest.Open(t, time.Unix(1_700_000_000, 0))
 	defer func() { db.MustClose() }()

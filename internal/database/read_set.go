@@ -63,7 +63,7 @@ func (e *MovedError) Error() string {
 	return "changed since it was read: " + strings.Join(what, ", ") + ". Nothing was written; reload and retry"
 }
 
-// check returns a *MovedError if anything in the read set has changed.
+// check returns a *ReadSetChangedError if anything in the read set has changed.
 func (r *ReadSet) check(tx storage.Tx, store *docstore.Store) error {
 	if mutation.Is(mutation.SkipReadSet) {
 		return nil
@@ -82,7 +82,8 @@ func (r *ReadSet) check(tx storage.Tx, store *docstore.Store) error {
 	if err != nil {
 		return err
 	}
-	rolledBack := r.Since > last // the database was replaced by an older copy, which never had the state that was read
+	// the database was replaced by an older copy, which never had the state that was read
+	rolledBack := r.Since > last
 	for _, prefix := range r.Prefixes {
 		changed, err := store.ChangeFeed().PrefixChanged(tx, prefix, r.Since, prefixChangesMax)
 		if err != nil {

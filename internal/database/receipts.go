@@ -27,6 +27,7 @@ func (db *DB) CleanReceipts(ctx context.Context) (removed int, err error) {
 	}
 }
 
+// expireReceipts is the command that removes up to purgeBatchMax expired receipts.
 type expireReceipts struct {
 	now   time.Time
 	count int

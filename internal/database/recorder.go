@@ -28,7 +28,7 @@ const recordingsDirName = "recordings"
 //
 // It returns a *RecordingNameError for an invalid name. It returns a *RecordingStateError if a
 // recording is already active, if the file exists, or if the database is encrypted, because
-// recordings are not.
+// recordings are plaintext.
 func (db *DB) StartRecording(name string) error {
 	if !isRecordingName(name) {
 		return &RecordingNameError{Name: name}
@@ -107,10 +107,13 @@ type recorder struct {
 	name string
 	file vfs.File
 
-	mu         sync.Mutex // guards the fields below; held while the file is written, which blocks only other batches
-	idle       sync.Cond  // signaled when a batch leaves; uses mu
-	entered    uint64     // the number of batches that have entered
-	left       uint64     // the number of batches whose entries are in buf or in the file
+	// guards the fields below; held while the file is written, which blocks only other batches
+	mu      sync.Mutex
+	idle    sync.Cond // signaled when a batch leaves; uses mu
+	entered uint64    // the number of batches that have entered
+	left    uint64    // the number of batches whose entries are in buf or in the file
+	// outOfOrder holds the entries of batches that wait for an earlier batch to leave, by sequence
+	// number.
 	outOfOrder map[uint64][]byte
 	buf        []byte // to be written at off
 	off        int64

@@ -79,7 +79,7 @@ func TestReplay_GivesEqualDocuments(t *testing.T) {
 		done, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, h.disk)))
 		must(t, err)
 		if done.Commands == 0 || done.Transactions == 0 || done.Transactions >= done.Commands || done.Skipped == 0 || done.CutShort {
-			t.Errorf("seed %d: %+v: too little to prove anything", seed, done)
+			t.Errorf("seed %d: Replay = %+v, want a complete recording with merged and skipped commands", seed, done)
 		}
 		got := read(t, other)
 		if !got.withoutVectors().equal(want.withoutVectors()) {
@@ -108,7 +108,7 @@ func TestReplay_ReusesGeneratedIDs(t *testing.T) {
 		t.Fatal(err)
 	}
 	if text(t, other, guid.Out.ID) != `{"v":1}` || text(t, other, numbered.Out.ID) != `{"v":2}` {
-		t.Errorf("documents %q and %q are not there", guid.Out.ID, numbered.Out.ID)
+		t.Errorf("the replayed database lacks document %q or %q", guid.Out.ID, numbered.Out.ID)
 	}
 }
 
@@ -122,7 +122,7 @@ func TestRecording_ListsCommandsAndOutcomes(t *testing.T) {
 	wrong, other := put("a", `{}`), docstore.At(vector(99))
 	wrong.In.Expected = other
 	if err := db.Do(t.Context(), wrong); err == nil {
-		t.Fatal("no conflict")
+		t.Fatal("a put with a wrong precondition succeeded")
 	}
 	must(t, db.Do(t.Context(), &database.Delete{ID: "A"}))
 	must(t, db.Do(t.Context(), &counted{Command: put("c", `{}`)})) // a command type that cannot be recorded
@@ -131,14 +131,14 @@ func TestRecording_ListsCommandsAndOutcomes(t *testing.T) {
 	r, err := recording.NewReader(bytes.NewReader(readRecording(t, disk)))
 	must(t, err)
 	if h := r.Header(); h.DatabaseID != databaseID || h.Started.IsZero() {
-		t.Errorf("header %+v", h)
+		t.Errorf("Header() = %+v, want the database ID and a start time", h)
 	}
 	var got []string
 	var last uint64
 	for e, err := r.Next(); err == nil; e, err = r.Next() {
 		got = append(got, fmt.Sprintf("%d %v %v %q", e.Kind, e.Committed, e.Fault, e.Fields))
 		if e.Tx < last || e.Tx == 0 || e.At.IsZero() {
-			t.Errorf("transaction %d after %d, at %v", e.Tx, last, e.At)
+			t.Errorf("transaction %d follows %d, at %v; want ascending nonzero IDs and a nonzero time", e.Tx, last, e.At)
 		}
 		last = e.Tx
 	}
@@ -165,7 +165,7 @@ func TestStartRecording_RefusesPathTricks(t *testing.T) {
 		}
 	}
 	if names, err := disk.List("db1/recordings"); err == nil && len(names) > 0 {
-		t.Errorf("files were made: %v", names)
+		t.Errorf("invalid names created the files %v", names)
 	}
 }
 
@@ -188,7 +188,7 @@ func TestRecording_OneAtATime(t *testing.T) {
 	must(t, db.Close()) // Close ends the recording
 	b, err := vfs.ReadFile(disk, "db1/recordings/second.rec")
 	if err != nil || len(b) <= recording.HeaderBytes {
-		t.Errorf("%d bytes of a recording that Close ended, %v", len(b), err)
+		t.Errorf("the recording that Close ended has %d bytes (error: %v), want more than a header", len(b), err)
 	}
 }
 
@@ -216,7 +216,7 @@ func TestRecording_StopsOnAFullDisk(t *testing.T) {
 	}
 	err = db.StopRecording()
 	if _, ok := errors.AsType[*database.RecordingStoppedError](err); !ok || !errors.Is(err, vfs.ErrNoSpace) {
-		t.Errorf("stop gave %v, want *RecordingStoppedError", err)
+		t.Errorf("StopRecording = %v, want *RecordingStoppedError", err)
 	}
 	if n := strings.Count(log.String(), "recording of commands stopped"); n != 1 {
 		t.Errorf("logged %d times, want once:\n%s", n, log.String())
@@ -224,7 +224,7 @@ func TestRecording_StopsOnAFullDisk(t *testing.T) {
 	other := open(t, memfs.New())
 	done, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, inner)))
 	if err != nil || !done.CutShort || done.Commands == 0 || done.Commands >= commands {
-		t.Errorf("replay of what was written: %+v, %v", done, err)
+		t.Errorf("Replay = %+v, %v, want a truncated recording with some of the commands", done, err)
 	}
 }
 
@@ -263,7 +263,7 @@ func TestRecording_IncludesAllAcknowledgedCommands(t *testing.T) {
 	n, last := 0, uint64(0)
 	for e, err := r.Next(); err == nil; e, err = r.Next() {
 		if e.Tx < last {
-			t.Errorf("transaction %d after %d", e.Tx, last)
+			t.Errorf("transaction %d follows %d, want ascending IDs", e.Tx, last)
 		}
 		if last = e.Tx; strings.HasPrefix(string(e.Fields[0]), "w/") {
 			n++
@@ -294,10 +294,10 @@ func TestStopRecording_WaitsForRunningBatch(t *testing.T) {
 	r, err := recording.NewReader(bytes.NewReader(readRecording(t, disk)))
 	must(t, err)
 	if _, err := r.Next(); err != nil {
-		t.Errorf("the command that ran when the recording ended is not in it: %v", err)
+		t.Errorf("the recording lacks the command that was running at StopRecording: %v", err)
 	}
 	if _, err := r.Next(); !errors.Is(err, io.EOF) {
-		t.Errorf("more than that command is in it: %v", err)
+		t.Errorf("second Next = %v, want io.EOF", err)
 	}
 }
 
@@ -320,7 +320,7 @@ func TestReplay_RejectsInvalidRecordings(t *testing.T) {
 			t.Errorf("%s: %v, want *recording.DecodeError", name, err)
 		}
 		if name == "a flipped bit" && done.Commands > 1 {
-			t.Errorf("%s: %+v were run", name, done)
+			t.Errorf("%s: Replay = %+v, want at most one command", name, done)
 		}
 	}
 }
@@ -332,6 +332,6 @@ func TestStartRecording_RefusesEncryptedDatabases(t *testing.T) {
 	must(t, err)
 	defer db.Close()
 	if _, ok := errors.AsType[*database.RecordingStateError](db.StartRecording("first.rec")); !ok {
-		t.Error("documents of an encrypted database are recorded in clear")
+		t.Error("StartRecording on an encrypted database did not return a *RecordingStateError")
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// refusalValidFor is how long a refused write is taken to predict later ones. It is limited,
-// because a smaller write may still fit.
+// refusalValidFor is how long after a refused write CanWrite assumes that later writes are refused
+// too. The time is limited, because a smaller write may still fit.
 const refusalValidFor = 10 * time.Second
 
 // refusal records that storage refused the last write.

@@ -15,7 +15,8 @@ type Replicas interface {
 	RequiresMajority() bool
 	// AwaitMajority returns nil when a majority of the replicas has the writes durably.
 	AwaitMajority(ctx context.Context, w Writes) error
-	// Throttle delays the next batch of a load while the majority lags. It fails only if ctx ends.
+	// Throttle delays the next batch of a bulk load (see RunLoad) while the majority lags. It fails
+	// only if ctx ends.
 	Throttle(ctx context.Context) error
 	// Stage copies an uploaded content to the other replicas before a command attaches it. It is
 	// best effort, and fails only if ctx ends.
@@ -42,18 +43,19 @@ type Writes struct {
 	Replayed changevector.Vector
 }
 
-// WithWriteConcern calls work and then, if the write concern is Majority, waits until a majority
-// has every command that work has committed through Do with the context that it was given. It does
-// not wait if work fails or has committed nothing.
+// WithWriteConcern calls work. If the write concern is Majority, it then waits until a majority has
+// every command that work has committed. Only calls of Do with the context that work receives are
+// tracked. It does not wait if work fails or has committed nothing.
 func (db *DB) WithWriteConcern(ctx context.Context, work func(context.Context) error) error {
 	return db.runTracked(ctx, &writeTracker{replicaID: db.id}, work)
 }
 
-// RunLoad is WithWriteConcern for work that writes batch after batch, such as an import. Whatever
-// the write concern, each of its commands first waits while the majority lags.
+// RunLoad is WithWriteConcern for a bulk load: work that writes batch after batch, such as an
+// import. Regardless of the write concern, each of its commands first waits while the majority
+// lags.
 //
-// A load that finds nothing to do counts as a command that changed nothing: it may be the repeat of
-// a delete by query whose first attempt still lacks a majority.
+// A load that finds nothing to do counts as a command that changed nothing, because it may be the
+// retry of a delete by query whose first attempt still lacks a majority.
 func (db *DB) RunLoad(ctx context.Context, work func(context.Context) error) error {
 	t := &writeTracker{replicaID: db.id, isLoad: true}
 	return db.runTracked(ctx, t, func(ctx context.Context) error {

@@ -22,8 +22,8 @@ type ReplicationBatch struct {
 	Contents bundle.ContentLookup // the attachment contents that were uploaded in advance
 	Lost     map[blob.Hash]bool   // contents that the sender no longer has; the items are stored without them
 
-	// Known is the part of the sender's known vector that this replica also has after the batch.
-	// Settled is the sender's settled vector.
+	// Known is the part of the sender's known vector that this replica also has after the batch;
+	// see AdvanceKnown. Settled is the sender's settled vector; see AdvanceSettled.
 	Known, Settled changevector.Vector
 
 	// External replaces Items for a batch from a database outside the group. Such batches need not
@@ -98,7 +98,7 @@ func (b *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settl
 	if err != nil {
 		return err
 	}
-	b.Repeated, b.RepeatedBytes = 0, 0 // the command may run again
+	b.Repeated, b.RepeatedBytes = 0, 0 // reset the results, because the command may run again
 	for i := range b.Items {
 		if err := store.Apply(tx, &b.Items[i], settled); err != nil {
 			return fmt.Errorf("change %q of another replica: %w", b.Items[i].ID, err)

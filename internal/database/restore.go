@@ -31,7 +31,7 @@ type Restore struct {
 // Found describes what was stored under the ID of an imported document.
 type Found uint8
 
-// The values of Found.
+// The values of ExistingDocument.
 const (
 	FoundNothing   Found = iota
 	FoundSame            // the same document; nothing was written
@@ -102,7 +102,7 @@ func (c *Restore) find(tx storage.Tx, store *bundle.Store) (docstore.Document, e
 }
 
 // isOlderHiLo reports whether the imported document is a HiLo document whose Max does not exceed
-// the stored one's. It must be skipped, so that no ID is issued twice.
+// the Max of the stored document. Such a document must be skipped, so that no ID is issued twice.
 func (c *Restore) isOlderHiLo(tx *storage.WriteTx, store *bundle.Store) (bool, error) {
 	if collection, _ := c.In.Put.Data.Root().Path("@metadata.@collection"); collection.Str() != docstore.HiLoCollection {
 		return false, nil
@@ -150,7 +150,8 @@ func (c *RestoreVersion) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *RestoreVersion) SizeBytes() int { return len(c.In.Data) }
 
-// RestoreCounters sets counters to their imported values. The document keeps its time.
+// RestoreCounters sets counters to their imported values. The document keeps its last-modified
+// time.
 type RestoreCounters struct {
 	ID         string
 	Ops        []counter.Op
@@ -179,7 +180,7 @@ func splitInConflict(err error) (bool, error) {
 func (c *RestoreCounters) SizeBytes() int { return (&ChangeCounters{ID: c.ID, Ops: c.Ops}).SizeBytes() }
 
 // RestoreSeries writes imported time series entries in their stored form. The document keeps its
-// time.
+// last-modified time.
 type RestoreSeries struct {
 	ID, Name   string
 	Entries    []timeseries.Entry
@@ -198,7 +199,7 @@ func (c *RestoreSeries) SizeBytes() int {
 }
 
 // RestoreDeletedRange deletes a time series range that was deleted in the source of the import. The
-// document keeps its time.
+// document keeps its last-modified time.
 type RestoreDeletedRange struct {
 	ID, Name   string
 	Range      bundle.SeriesRange

@@ -15,7 +15,8 @@ type Revert struct {
 	Changed          bool   // false if the document already matched the revision
 }
 
-// Run implements Command. fault.Invalid.
+// Run reverts the document. It returns an error of kind fault.Invalid if the document has no such
+// revision.
 func (c *Revert) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	revision, ok, err := store.RevisionAt(tx, c.ChangeVector)
 	if err != nil {

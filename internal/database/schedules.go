@@ -45,7 +45,7 @@ func (s *ApplySchedule) Run(tx *storage.WriteTx, store *bundle.Store) error {
 			return err
 		}
 		if touched {
-			// the next write reuses the buffer
+			// clone the data, because the next write reuses the buffer
 			put := docstore.Put{ID: d.ID, Data: bytes.Clone(d.Data), Separator: docstore.NoSeparator}
 			s.writes = append(s.writes, &Put{In: put, Out: PutResult{ID: d.ID}})
 		}

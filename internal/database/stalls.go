@@ -29,15 +29,16 @@ const (
 	CauseIndex      Cause = "Index"      // an index was writing
 	CauseDisk       Cause = "Disk"       // nothing else in this database was using the disk
 	CauseFileGrowth Cause = "FileGrowth"
-	// the batch had to flush first, because memory or journals were at their limit
+	// CauseBackpressure means that the batch had to flush first, because memory or journals were at
+	// their limit.
 	CauseBackpressure Cause = "Backpressure"
 	CauseLarge        Cause = "LargeTransaction"
 	CauseCollector    Cause = "GarbageCollection"
 	CauseProcessor    Cause = "CPU" // commands were running, or waiting for a CPU
 )
 
-// stallLog keeps the longest stalls of each recent minute, so that shorter ones move up when longer
-// ones expire.
+// stallLog keeps the longest stalls of each recent minute, so that shorter stalls can be listed
+// once longer ones have expired.
 type stallLog struct {
 	mu      sync.Mutex // guards longest
 	longest []Stall    // sorted by duration, longest first

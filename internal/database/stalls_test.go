@@ -37,7 +37,7 @@ func TestStalls_ReportTheirCause(t *testing.T) {
 			must(t, db.Do(t.Context(), cmd))
 			must(t, <-done)
 			if got := db.Stalls(); len(got) == 0 || got[0].Cause != want || got[0].Duration != took || got[0].Commands != 1 {
-				t.Fatalf("got %+v, want first %s of %v", got, want, took)
+				t.Fatalf("Stalls() = %+v, want the first with cause %s and duration %v", got, want, took)
 			}
 		}
 		nothing := func() error { return nil }
@@ -45,7 +45,7 @@ func TestStalls_ReportTheirCause(t *testing.T) {
 
 		slow(9 * time.Millisecond)
 		if must(t, db.Do(t.Context(), put("a", `{}`))); len(db.Stalls()) > 0 {
-			t.Errorf("9 ms are a stall: %+v", db.Stalls())
+			t.Errorf("Stalls() = %+v after a batch of 9 ms, want none", db.Stalls())
 		}
 		f(database.CauseDisk, slow(20*time.Millisecond), put("b", `{}`), nothing)
 		f(database.CauseFlush, slow(30*time.Millisecond), put("c", `{}`), db.Env().Flush)
@@ -59,16 +59,16 @@ func TestStalls_ReportTheirCause(t *testing.T) {
 			must(t, db.Do(t.Context(), put("f", `{}`)))
 		}
 		if got := db.Stalls(); len(got) != 10 || got[3].Cause != database.CauseDisk || got[3].Duration != 20*time.Millisecond {
-			t.Errorf("the ten longest: %+v", got)
+			t.Errorf("Stalls() = %+v, want the ten longest, with the disk stall of 20 ms in fourth place", got)
 		}
 		<-time.After(5 * time.Minute)
 		slow(12 * time.Millisecond)
 		must(t, db.Do(t.Context(), put("g", `{}`)))
 		if <-time.After(6 * time.Minute); len(db.Stalls()) != 1 || db.Stalls()[0].Duration != 12*time.Millisecond {
-			t.Errorf("when the longer ones have expired: %+v", db.Stalls())
+			t.Errorf("Stalls() = %+v after the longer stalls expired, want only the stall of 12 ms", db.Stalls())
 		}
 		if <-time.After(5 * time.Minute); len(db.Stalls()) > 0 {
-			t.Errorf("eleven minutes after the last one: %+v", db.Stalls())
+			t.Errorf("Stalls() = %+v eleven minutes after the last stall, want none", db.Stalls())
 		}
 	})
 }

@@ -101,8 +101,8 @@ func (u *Uploads) Flush(ctx context.Context, contents []*bundle.Content) error {
 // partPool holds the buffers that uploads are read into.
 var partPool = sync.Pool{New: func() any { return new([uploadPartBytes]byte) }}
 
-// Read reads a content to its end, and stages it. It returns the errors of from unchanged, and the
-// errors of Do.
+// Read reads a content from the reader to its end, and stages it (see Stage). It returns the
+// reader's errors unchanged, and the errors of Do.
 func (u *Uploads) Read(ctx context.Context, from io.Reader) (bundle.Content, error) {
 	part, _ := partPool.Get().(*[uploadPartBytes]byte)
 	defer partPool.Put(part)
@@ -133,7 +133,7 @@ func fill(p []byte, from io.Reader) (n int, eof bool, err error) {
 	for n < len(p) {
 		read, err := from.Read(p[n:])
 		n += read
-		if err == io.EOF { // a wrapped EOF is a failure of something else
+		if err == io.EOF { // a wrapped io.EOF reports a failure, not the end of the stream
 			return n, true, nil
 		}
 		if err != nil {

@@ -23,14 +23,14 @@ type Command interface {
 	SizeBytes() int
 }
 
-// Do runs cmd and returns once it is durable, or why it was refused.
+// Do runs cmd, and returns once the command is durable or has been rejected.
 //
-// Commands of concurrent callers share one transaction and one journal write. When ctx ends before
-// the command is taken into a batch, it is withdrawn and ctx's error is returned; later the outcome
-// is waited for. Errors are the command's own, fault.Unavailable, *ClosedError, and those of
-// storage's commit.
+// Commands of concurrent callers share one transaction and one journal write. If ctx ends before
+// the command is taken into a batch, the command is withdrawn and Do returns the error of ctx.
+// After that point, Do waits for the outcome. The error is the command's own error, an error of
+// kind fault.Unavailable, a *ClosedError, or an error of the storage commit.
 //
-// If ctx comes from WithWriteConcern or RunLoad, the command is recorded there.
+// If ctx comes from WithWriteConcern or RunLoad, the command is tracked for the write concern.
 func (db *DB) Do(ctx context.Context, cmd Command) error {
 	if err := db.throttle(ctx); err != nil {
 		return err

@@ -45,7 +45,7 @@ type writeQueue struct {
 	growing      bool // the committer is waiting on wakeup
 	writing      int  // the number of batches that have run and are not written yet
 	closed       bool
-	idle         sync.Cond // signaled when writing decreases; uses mu
+	idle         sync.Cond // signaled when unwrittenBatches decreases; uses mu
 }
 
 func newWriteQueue(name string, bytesMax int) *writeQueue {
@@ -110,8 +110,8 @@ func (q *writeQueue) withdraw(p *pending) bool {
 }
 
 // takeMore moves a few queued commands into b, within the batch's limits. An empty batch always
-// gets at least one. takeMore returns false if it moved none. In that case, if await is true, the
-// next command that arrives signals wakeup.
+// gets at least one. takeMore returns false if it moved none. In that case, if wakeOnArrival is
+// true, the next command that arrives signals wakeup.
 func (q *writeQueue) takeMore(b *batch, await bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -76,7 +76,7 @@ func TestDo_StoresAndSurvivesRestart(t *testing.T) {
 	}
 	again := open(t, disk)
 	if got := text(t, again, "a"); got != `{"v":1}` {
-		t.Errorf("after restart: %q", got)
+		t.Errorf("document a after a restart = %q, want it unchanged", got)
 	}
 }
 
@@ -128,7 +128,7 @@ func runQueued(t *testing.T, db *database.DB, cmds []database.Command) []error {
 	return runQueuedWith(t, db, db.Do, cmds)
 }
 
-// runQueuedWith is like runQueued, but runs the commands with do.
+// runQueuedWith is like runQueued, but passes each command to run instead of DB.Do.
 func runQueuedWith(t *testing.T, db *database.DB, do func(context.Context, database.Command) error, cmds []database.Command) []error {
 	t.Helper()
 	b := newBlocker()
@@ -162,7 +162,7 @@ func waitQueued(t *testing.T, db *database.DB, n int) {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("%d commands wait, want %d", s.WritesQueued, n)
+			t.Fatalf("%d commands are queued, want %d", s.WritesQueued, n)
 		}
 	}
 }
@@ -188,7 +188,7 @@ func TestDo_MergesWaitingCommandsIntoOneTransaction(t *testing.T) {
 	}
 	// The blocker's transaction, which changes nothing, may or may not count as one.
 	if n := after.Storage.Tx - before.Storage.Tx; n < 1 || n > 2 {
-		t.Errorf("64 puts took %d transactions, want one (and the one that held them up)", n)
+		t.Errorf("64 puts took %d transactions, want 1, plus at most 1 for the blocker", n)
 	}
 	if after.Documents.Documents != 64 {
 		t.Errorf("%d documents, want 64", after.Documents.Documents)
@@ -196,7 +196,7 @@ func TestDo_MergesWaitingCommandsIntoOneTransaction(t *testing.T) {
 }
 
 func TestDo_FailingCommandDoesNotAffectOthers(t *testing.T) {
-	errFailed := errors.New("guilty")
+	errFailed := errors.New("injected command failure")
 	f := func(name string, fail func() error, check func(error) bool) {
 		t.Run(name, func(t *testing.T) {
 			db := open(t, memfs.New())
@@ -210,7 +210,7 @@ func TestDo_FailingCommandDoesNotAffectOthers(t *testing.T) {
 			}
 			for i, err := range runQueued(t, db, cmds) {
 				if bad[i] != check(err) || (!bad[i] && err != nil) {
-					t.Errorf("command %d: %v", i, err)
+					t.Errorf("command %d: error %v, want an error only from the failing commands", i, err)
 				}
 			}
 			for i := range 20 {
@@ -235,7 +235,7 @@ func TestDo_FailingCommandDoesNotAffectOthers(t *testing.T) {
 // its own outcome.
 func TestDo_ManyFailingCommands(t *testing.T) {
 	db := open(t, memfs.New())
-	errFailed := errors.New("guilty")
+	errFailed := errors.New("injected command failure")
 	var cmds []database.Command
 	for i := range 40 {
 		if i%2 == 0 {
@@ -246,7 +246,7 @@ func TestDo_ManyFailingCommands(t *testing.T) {
 	}
 	for i, err := range runQueued(t, db, cmds) {
 		if (i%2 == 0) != errors.Is(err, errFailed) {
-			t.Errorf("command %d: %v", i, err)
+			t.Errorf("command %d: error %v, want an error only from the failing commands", i, err)
 		}
 	}
 	if got := text(t, db, "bad"); got != "" {
@@ -266,7 +266,7 @@ func TestDo_RefusedCommandDoesNotDropItsBatch(t *testing.T) {
 	errs := runQueued(t, db, []database.Command{first, refused})
 	var conflict *docstore.ConflictError
 	if errs[0] != nil || !errors.As(errs[1], &conflict) {
-		t.Fatalf("errors %v", errs)
+		t.Fatalf("errors = %v, want nil and a conflict", errs)
 	}
 	if first.runs != 1 {
 		t.Errorf("the good command ran %d times, want once: a refusal before any change leaves the batch alone", first.runs)
@@ -296,7 +296,7 @@ func TestDo_WithdrawsAWaitingCommandWhenItsContextEnds(t *testing.T) {
 	waitQueued(t, db, 1)
 	cancel()
 	if err := <-waiting; !errors.Is(err, context.Canceled) {
-		t.Errorf("withdrawn command: %v", err)
+		t.Errorf("Do of a withdrawn command = %v, want context.Canceled", err)
 	}
 	close(b.release)
 	if err := <-held; err != nil {
@@ -344,7 +344,7 @@ func TestDo_ConcurrentWritersLoseNothing(t *testing.T) {
 					return
 				}
 				if text(t, db, id) == "" {
-					t.Errorf("%s is not there after its write was confirmed", id)
+					t.Errorf("%s is missing after its write was acknowledged", id)
 				}
 			}
 		})
@@ -352,7 +352,7 @@ func TestDo_ConcurrentWritersLoseNothing(t *testing.T) {
 	wg.Wait()
 	s, err := db.Stats()
 	if err != nil || s.Documents.Documents != writers*each || s.Documents.LastEtag != writers*each {
-		t.Errorf("%+v, %v", s.Documents, err)
+		t.Errorf("Stats() = %+v, %v, want 800 documents and last etag 800", s.Documents, err)
 	}
 }
 
@@ -376,7 +376,7 @@ func TestDo_RespectsBatchBytesMax(t *testing.T) {
 	}
 	for _, b := range db.Batches().Recent {
 		if b.Bytes > o.BatchBytesMax {
-			t.Errorf("a batch has %d bytes of documents, bound is %d", b.Bytes, o.BatchBytesMax)
+			t.Errorf("a batch has %d bytes of documents, want at most %d", b.Bytes, o.BatchBytesMax)
 		}
 	}
 }

@@ -83,8 +83,8 @@ func (b *planner) isStoreCondition(c rql.Condition) bool {
 	return ok && b.isID(id)
 }
 
-// byIDs returns an access path for the strings among values. No other kind of value can equal an
-// ID, and the = operator does not look inside arrays.
+// accessByIDs returns an access path for the strings among values. No other kind of value can equal
+// an ID, and the = operator does not look inside arrays.
 func (b *planner) byIDs(values []jsondoc.Value) accessPath {
 	ids := distinctIDs(stringsOf(values))
 	if len(ids) == 0 {

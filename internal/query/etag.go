@@ -26,9 +26,9 @@ func (p *Plan) readsRelated() bool {
 	return p.includes != nil || len(p.loads) > 0 || p.selection != nil && p.selection.readsRelated
 }
 
-// sourceState reads the document count and the last etag of the source. Related documents may be in
-// any collection, so a plan that reads them uses the etag of the whole store, which deletes also
-// advance.
+// readSourceState reads the document count and the last etag of the source. Related documents may
+// be in any collection, so a plan that reads them uses the etag of the whole store, which deletes
+// also advance.
 func (p *Plan) sourceState(tx storage.Tx, db *Database) (state sourceState, err error) {
 	store := db.Store.Documents()
 	_, state.replica = db.Store.LastWriter()

@@ -12,7 +12,8 @@ type scoreClause struct {
 	score func(row uint64) (float64, error)
 }
 
-// scoreClauses splits q into the clauses whose scores are summed: the operands of and and or.
+// scoreClauses splits q into the clauses whose scores are summed: the operands of the "and" and
+// "or" operators.
 func (r *Result) scoreClauses(found *inverted.Result, q inverted.Query) (all []scoreClause, err error) {
 	var terms []inverted.Query
 	switch q := q.(type) {

@@ -43,7 +43,7 @@ type facetAggregation struct {
 	wantSum, wantMin, wantMax, wantAverage bool   // the aggregates to report
 }
 
-// facets translates facet(…) into one facet, or into all the facets of a setup document.
+// translateFacet translates facet(…) into one facet, or into all the facets of a setup document.
 func (t *translator) facets(f *rql.Facet, alias string) []summary {
 	if f.Setup != nil {
 		return t.facetsFromSetup(f)
@@ -122,7 +122,7 @@ func (f *facet) finish(alias string) {
 	}
 }
 
-// fieldOfRange returns the field that a range condition applies to.
+// rangeField returns the field that a range condition applies to.
 func fieldOfRange(c rql.Condition) string {
 	switch c := c.(type) {
 	case *rql.And:

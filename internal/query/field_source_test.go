@@ -55,7 +55,7 @@ func TestSelect_HonorsFieldSource(t *testing.T) {
 			return nil
 		})
 		if want == "" && fault.Of(err) != fault.Invalid || want != "" && err != nil {
-			t.Errorf("%s, %s: %v", behavior, fields, err)
+			t.Errorf("%s, %s: got error %v, want fault.Invalid for a missing field and no error otherwise", behavior, fields, err)
 		}
 	}
 	f("", "Freight, Computed, Company", `{"Freight":1,"Computed":2,"Company":"companies/2"}`)

@@ -83,8 +83,8 @@ var scriptOperators = [...]string{
 	rql.Equal: "===", rql.NotEqual: "!==", rql.Less: "<", rql.LessOrEqual: "<=", rql.Greater: ">", rql.GreaterOrEqual: ">=",
 }
 
-// condition compiles the condition of the filter. Its declared functions run on the current row of
-// r's projector.
+// compileCondition compiles the condition of the filter. Its declared functions run on the current
+// row of r's projector.
 func (f *filter) condition(r *Result) (*condition.Condition, error) {
 	scope := f.scope
 	scope.Call = func(t *rql.Test) (condition.CallFunc, error) {
@@ -100,8 +100,8 @@ func (f *filter) condition(r *Result) (*condition.Condition, error) {
 
 // filteredMatches records which matches are in the result when that can only be decided by reading
 // them: for filter and select distinct. All matches are scanned once to compute the total. The
-// outcome is recorded so that reading the page, which is only part of them, need not evaluate them
-// again.
+// outcome is recorded so that the matches need not be evaluated again when the requested page is
+// read.
 type filteredMatches struct {
 	kept    []uint64 // bitmap with one bit per match
 	scanned int      // number of matches scanned

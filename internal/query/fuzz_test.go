@@ -57,14 +57,14 @@ func FuzzRows(f *testing.F) {
 					return err
 				}
 				if doc, err := jsondoc.Parse(item); err != nil || doc.Root().Kind() != jsondoc.Object {
-					t.Fatalf("a row is %s: %v", item, err)
+					t.Fatalf("got the row %s (%v), want a JSON object", item, err)
 				}
 			}
 			_, err = r.Includes()
 			return err
 		})
 		if kind := fault.Of(err); err != nil && kind != fault.Invalid && kind != fault.TooLarge && kind != fault.Timeout {
-			t.Fatalf("%s: %v", kind, err)
+			t.Fatalf("got an error of kind %s: %v; want an error that blames the query", kind, err)
 		}
 	})
 }

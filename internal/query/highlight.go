@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// searchExtras holds the items of the include clause that ask about the search itself rather than
-// for related documents: highlights, explanations and timings.
+// searchExtras holds the items of the include clause that request information about the search
+// itself rather than related documents: highlights, explanations and timings.
 type searchExtras struct {
 	highlights     []highlight
 	explanations   bool
@@ -123,7 +123,7 @@ func rowKey(row *Row, groupKey string) string {
 	return string(v.Raw())
 }
 
-// fragments returns the fragments of the row's field that contain search terms, with the terms
+// findFragments returns the fragments of the row's field that contain search terms, with the terms
 // wrapped in tags.
 func (r *Result) fragments(h *highlight, row *Row) (all []string, err error) {
 	visit := func(v jsondoc.Value) bool {
@@ -148,7 +148,8 @@ func (r *Result) fragments(h *highlight, row *Row) (all []string, err error) {
 	return all, err
 }
 
-// appendFragments cuts text into fragments around the marks and appends them to all.
+// appendFragments splits text into fragments around the marks, which are the ranges of the search
+// terms, and appends them to dst.
 func (h *highlight) appendFragments(all []string, text string, marks []inverted.TextRange) []string {
 	colors := map[string]int{}
 	for len(marks) > 0 && len(all) < h.fragmentCount {
@@ -181,8 +182,9 @@ func trimPartialWord(s, rest string) string {
 	return s
 }
 
-// window returns the bounds of a fragment of the requested length that contains m. The mark starts
-// about a quarter into the fragment, and the fragment does not start in the middle of a word.
+// fragmentBounds returns the bounds of a fragment of the requested length that contains m. The mark
+// starts about a quarter into the fragment, and the fragment does not start in the middle of a
+// word.
 func (h *highlight) window(text string, m inverted.TextRange) (start, end int) {
 	start = m.Start
 	for range h.fragmentLength / 4 {

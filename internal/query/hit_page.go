@@ -9,8 +9,8 @@ import (
 
 // yieldIndexPage yields the rows of the requested page without reading any other documents. The
 // page start counts matches, not rows: a duplicate index entry of an earlier document is also a
-// match. Result.Skipped counts those matches, so that a client can add them to the start of its
-// next page.
+// match. Result.Skipped counts the matches that produce no row, so that a client can add them to
+// the start of its next page.
 func (r *Result) yieldIndexPage(yield func(Row, error) bool) {
 	found, err := r.search()
 	if err != nil {

@@ -68,8 +68,8 @@ func (b *planner) planIncludes(items []rql.Include) *includePlan {
 	return in
 }
 
-// requireDocument records, if ofRow is set, that an item includes data of the row's own document
-// and so cannot apply to reduce results.
+// requireDocument records, if usesRowDocument is set, that an item includes data of the row's own
+// document and so cannot apply to reduce results.
 func (in *includePlan) requireDocument(ofRow bool, at rql.Pos, what string) {
 	if ofRow && in.groupErr == nil {
 		in.groupErr = &InvalidError{
@@ -123,7 +123,7 @@ func (s *includeSet) addKey(key string) {
 	}
 }
 
-// collectIncludes adds everything that a row of the page refers to to r.included.
+// collectIncludes adds to r.included everything that a row of the page refers to.
 func (r *Result) collectIncludes(row *Row) error {
 	in := r.plan.includes
 	if in == nil {
@@ -157,7 +157,7 @@ func (r *Result) collectIncludes(row *Row) error {
 	return p.collectRevisions(in.revisions)
 }
 
-// eachID calls fn with each ID that f produces. It reports whether the path has any values.
+// forEachID calls fn with each ID that f produces. It reports whether the path has any values.
 func (p *projector) eachID(f *reference, fn func(id string)) bool {
 	found := false
 	p.each(&f.field, func(v jsondoc.Value) bool {
@@ -168,7 +168,7 @@ func (p *projector) eachID(f *reference, fn func(id string)) bool {
 	return found
 }
 
-// eachString calls fn with each string at f. It reports whether the path has any values.
+// forEachString calls fn with each string at f. It reports whether the path has any values.
 func (p *projector) eachString(f *field, fn func(string)) bool {
 	found := false
 	p.each(f, func(v jsondoc.Value) bool {
@@ -180,8 +180,8 @@ func (p *projector) eachString(f *field, fn func(string)) bool {
 	return found
 }
 
-// eachReference calls fn with each document ID that f denotes. f is an alias, a path to IDs, or nil
-// for the row itself.
+// forEachReference calls fn with each document ID that f denotes. f is an alias, a path to IDs, or
+// nil for the row itself.
 func (p *projector) eachReference(f *field, fn func(id string)) {
 	switch {
 	case f == nil:

@@ -124,7 +124,7 @@ func (b *planner) includeSeries(x *rql.IncludeTimeSeries) seriesInclude {
 	return in
 }
 
-// unit parses the name of a time unit as clients write it, such as 'Month'.
+// timeUnit parses the name of a time unit as clients write it, such as 'Month'.
 func (b *planner) unit(v rql.Value) rql.TimeUnit {
 	text := strings.ToLower(b.stringOperand(v).text)
 	for u := rql.Millisecond; u <= rql.Year; u++ {

@@ -150,7 +150,7 @@ func TestRun_EtagOfTimeDependentQuery(t *testing.T) {
 		before := etagOf(t, d, text)
 		d.clockOffset = time.Hour
 		if after := etagOf(t, d, text); (before != after) != changes {
-			t.Errorf("%s: etags %d and %d an hour later", text, before, after)
+			t.Errorf("%s: the etag is %d, and %d an hour later; want a change only if the script reads the clock", text, before, after)
 		}
 	}
 	f("from Orders as o select { age: new Date() - new Date(o.OrderedAt) }", true)

@@ -59,8 +59,8 @@ func (l *loadedDocs) first() *docstore.Document {
 	return &l.docs[0]
 }
 
-// append appends the output of each for the documents: an array for an alias with [], otherwise the
-// value for the single document.
+// append appends the output of appendDoc for the documents: an array for an alias with [],
+// otherwise the value for the single document.
 func (l *loadedDocs) append(dst []byte, each func([]byte, *docstore.Document) ([]byte, bool)) ([]byte, bool) {
 	if !l.array {
 		if len(l.docs) == 0 {
@@ -112,7 +112,7 @@ func (p *projector) load() error {
 	return nil
 }
 
-// each calls fn with each ID until fn returns false.
+// forEachID calls fn with each ID until fn returns false.
 func (l *loadItem) each(p *projector, fn func(id jsondoc.Value) bool) {
 	if l.ids != nil {
 		eachBelow(*l.ids, nil, fn)

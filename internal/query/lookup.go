@@ -52,7 +52,8 @@ func (b *planner) planLookup(q *rql.Query) *lookup {
 	return l
 }
 
-// translator translates RQL conditions and orderings into those of package inverted.
+// translator translates RQL conditions and orderings into the queries and orderings of package
+// inverted.
 type translator struct {
 	*planner
 	requirements *index.Requirements
@@ -66,7 +67,7 @@ type translator struct {
 	sorters map[int]sorter
 }
 
-// operand returns the index field name for the left side of an operator.
+// operandField returns the index field name for the left side of an operator.
 func (t *translator) operand(v rql.Value) string {
 	switch v := v.(type) {
 	case *rql.Path:
@@ -114,7 +115,7 @@ func (t *translator) checkID(c *rql.Call) {
 	}
 }
 
-// field returns the index field name for p, and records that the query uses the field.
+// indexField returns the index field name for p, and records that the query uses the field.
 func (t *translator) field(p *rql.Path, kind index.FieldKind) string {
 	path := t.includePath(p)
 	switch {

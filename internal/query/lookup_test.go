@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query"
 )
 
-// planChecker returns a function that plans a query and checks the String of the plan.
+// newPlanChecker returns a function that plans a query and checks the String of the plan.
 func planChecker(t *testing.T) func(text, params, want string) {
 	t.Helper()
 	return func(text, params, want string) {

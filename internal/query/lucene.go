@@ -39,7 +39,7 @@ func (p *luceneParser) reject(what string) {
 	p.text = ""
 }
 
-// clauses parses up to a closing parenthesis or the end of the text. Clauses without AND, + or -
+// parseClauses parses up to a closing parenthesis or the end of the text. Clauses without AND, + or -
 // are optional (Lucene's SHOULD). AND makes both of its operands required (MUST).
 func (p *luceneParser) clauses() inverted.Query {
 	if p.depth++; p.depth > rql.DepthMax {
@@ -78,8 +78,8 @@ func (p *luceneParser) clauses() inverted.Query {
 	return inverted.And{Terms: must}
 }
 
-// anyPositive reports whether terms has a clause that is not a negation. If it has none, at least
-// one optional clause must match.
+// hasPositiveClause reports whether terms has a clause that is not a negation. If it has none, at
+// least one optional clause must match.
 func anyPositive(terms []inverted.Query) bool {
 	for _, q := range terms {
 		if _, ok := q.(inverted.Not); !ok {
@@ -97,7 +97,7 @@ func (p *luceneParser) accept(s string) bool {
 	return ok
 }
 
-// clause parses one clause and its boost.
+// parseClause parses one clause and its boost.
 func (p *luceneParser) clause() (q inverted.Query) {
 	p.skipSpace()
 	switch {
@@ -121,7 +121,7 @@ func (p *luceneParser) clause() (q inverted.Query) {
 	return q
 }
 
-// quoted parses up to and including the closing quote.
+// parseQuoted parses up to and including the closing quote.
 func (p *luceneParser) quoted() string {
 	var words strings.Builder
 	for i := 0; i < len(p.text); i++ {
@@ -140,8 +140,8 @@ func (p *luceneParser) quoted() string {
 	return ""
 }
 
-// numberSuffix parses sign followed by a number. It returns fallback if the text does not start
-// with sign.
+// parseNumberSuffix parses sign followed by a number. It returns fallback if the text does not
+// start with sign.
 func (p *luceneParser) numberSuffix(sign byte, fallback float64) float64 {
 	if p.text == "" || p.text[0] != sign {
 		return fallback
@@ -158,7 +158,7 @@ func (p *luceneParser) numberSuffix(sign byte, fallback float64) float64 {
 	return n
 }
 
-// rangeClause parses "a TO b" and the closing bracket. An asterisk is an open end.
+// parseRange parses "a TO b" and the closing bracket. An asterisk is an open end.
 func (p *luceneParser) rangeClause(closing string, open bool) inverted.Query {
 	inside, rest, ok := strings.Cut(p.text, closing)
 	low, high, both := strings.Cut(inside, " TO ")
@@ -180,7 +180,7 @@ func (p *luceneParser) rangeClause(closing string, open bool) inverted.Query {
 	return r
 }
 
-// termClause parses a term, which may contain wildcards or be followed by ~.
+// parseTerm parses a term, which may contain wildcards or be followed by ~.
 func (p *luceneParser) termClause() inverted.Query {
 	var w, pattern strings.Builder
 	wild := false

@@ -143,7 +143,7 @@ func (m *Matcher) Key(doc *docstore.Document) string {
 }
 
 // isDocumentError reports whether err is specific to one document: it would recur for that document
-// but not for others. Errors of the server and of the query are not.
+// but not for others. Errors of the server and errors in the query are not specific to a document.
 func isDocumentError(err error) bool {
 	return isA[*script.ScriptError](err) || isA[*script.LimitError](err) || isA[*script.ResultError](err) ||
 		isA[*script.EngineError](err) ||

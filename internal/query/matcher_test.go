@@ -32,7 +32,7 @@ func newSubscriptionDatabase(t testing.TB) *database {
 	return d
 }
 
-// batch is the output of a subscription for the documents in subscribedIDs.
+// batchOutput is the output of a subscription for the documents in subscribedIDs.
 type batch struct {
 	ids, items, exceptions []string
 	includes               query.BatchIncludes
@@ -42,7 +42,7 @@ func (b *batch) add(t testing.TB, id string, item []byte, m query.Match) {
 	t.Helper()
 	text, ok := strings.CutPrefix(string(item), "before")
 	if !ok || m.OK != (text != "") {
-		t.Fatalf("%s: %+v with %s", id, m, item)
+		t.Fatalf("%s: got match %+v with output %s, want the prefix kept and an item exactly if Match.OK", id, m, item)
 	}
 	if !m.OK {
 		return
@@ -164,7 +164,7 @@ func TestMatcher_NeedsNoEngineForRQL(t *testing.T) {
 	d.scripts = nil
 	b := d.match(t, d.matcher(t, "from Users as u where u.Age > 20 and Done != true select { Who: u.Name } include Boss"))
 	if len(b.items) != 1 || withoutMetadata(t, b.items[0]) != `{"Who":"Bob"}` {
-		t.Errorf("items %q", b.items)
+		t.Errorf("got the items %q, want one for Bob", b.items)
 	}
 }
 
@@ -172,10 +172,10 @@ func TestMatcher_AllDocsExcludesHiLo(t *testing.T) {
 	d := newSubscriptionDatabase(t)
 	m := d.matcher(t, "from @all_docs")
 	if diff := gocmp.Diff(d.match(t, m).ids, subscribedIDs[:len(subscribedIDs)-1]); diff != "" || m.Collection() != "" {
-		t.Errorf("collection %q\n%s", m.Collection(), diff)
+		t.Errorf("Collection() = %q, want it empty; IDs (-got +want):\n%s", m.Collection(), diff)
 	}
 	if got := d.match(t, d.matcher(t, "from @hilo")).ids; len(got) != 1 {
-		t.Errorf("by name: %q", got)
+		t.Errorf("from @hilo matched %q, want one document", got)
 	}
 }
 
@@ -186,7 +186,7 @@ func TestMatcher_Projections(t *testing.T) {
 		var got []string
 		for _, item := range d.match(t, d.matcher(t, text)).items {
 			if !strings.Contains(item, `"@projection":true`) || !strings.Contains(item, `"@collection":"`) {
-				t.Errorf("%s: metadata of %s", text, item)
+				t.Errorf("%s: the metadata of %s lacks @projection or @collection", text, item)
 			}
 			got = append(got, withoutMetadata(t, item))
 		}
@@ -212,7 +212,7 @@ func TestMatcher_ScriptErrorAffectsOneDocument(t *testing.T) {
 			b := d.match(t, d.matcher(t, text))
 			if len(b.ids) != 3 || b.exceptions[0] != "" || !strings.Contains(b.exceptions[1], want) ||
 				b.exceptions[2] != "" || withoutMetadata(t, b.items[1]) != "{}" {
-				t.Errorf("%s: items %q, exceptions %q", text, b.items, b.exceptions)
+				t.Errorf("%s: got items %q and exceptions %q, want three items, of which only the second has the exception", text, b.items, b.exceptions)
 			}
 		}
 	}
@@ -229,7 +229,7 @@ func TestMatcher_CanceledContextIsNotADocumentError(t *testing.T) {
 		doc, _, err := d.store.Get(tx, "users/1")
 		item, m, failed := d.matcher(t, "from Users where Age + 1").Begin(ctx, tx, d.queryDatabase()).Append(nil, &doc)
 		if !errors.Is(failed, context.Canceled) || m.OK || item != nil {
-			t.Errorf("got %s, %+v, %v", item, m, failed)
+			t.Errorf("Append() = %s, %+v, %v, want no item and context.Canceled", item, m, failed)
 		}
 		return err
 	})
@@ -313,7 +313,7 @@ func TestMatcher_OmitsOversizedIncludes(t *testing.T) {
 		return err
 	})
 	if b := d.match(t, d.matcher(t, "from People include Doctor, timeseries('Long', null, null)")); b.includes.TimeSeries != nil || b.includes.Documents == nil {
-		t.Errorf("%d bytes of time series, %d of documents", len(b.includes.TimeSeries), len(b.includes.Documents))
+		t.Errorf("included %d bytes of time series and %d of documents, want documents only", len(b.includes.TimeSeries), len(b.includes.Documents))
 	}
 }
 
@@ -348,7 +348,7 @@ func TestMatcher_Revisions(t *testing.T) {
 			return err
 		})
 		if !m.Revisions() || strings.Join(b.exceptions, "") != "" {
-			t.Errorf("%s: revisions %v, exceptions %q", rest, m.Revisions(), b.exceptions)
+			t.Errorf("%s: Revisions() = %v with exceptions %q, want true and none", rest, m.Revisions(), b.exceptions)
 		}
 		return b
 	}
@@ -359,7 +359,7 @@ func TestMatcher_Revisions(t *testing.T) {
 		`null,"Previous":` + text(3), text(5) + `,"Previous":null`,
 	} {
 		if got := withoutMetadata(t, all[i]); got != `{"Current":`+want+`}` {
-			t.Errorf("item %d is %s", i, got)
+			t.Errorf("item %d = %s, want the revision paired with its predecessor", i, got)
 		}
 	}
 	f := func(rest string, want ...string) {
@@ -375,10 +375,10 @@ func TestMatcher_Revisions(t *testing.T) {
 	f("as d where id(d.Previous) == id(d) && getMetadata(d.Previous)['@change-vector'] < getMetadata(d)['@change-vector'] && load(id(d)).Age == 31",
 		all[1:4]...)
 	if got := withoutMetadata(t, run("as d select { From: d.Previous.Age, To: d.Current.Age }").items[1]); got != `{"From":1,"To":2}` {
-		t.Errorf("projected %s", got)
+		t.Errorf("projection = %s, want From 1 and To 2", got)
 	}
 	if got := includedIDs(t, run("as d where d.Current.Boss = 'users/3' include d.Current.Boss, d.Previous.Boss").includes.Documents); len(got) != 2 {
-		t.Errorf("included %q", got)
+		t.Errorf("included %q, want two documents", got)
 	}
 }
 
@@ -388,7 +388,7 @@ func TestAppendDeleted(t *testing.T) {
 	})
 	const want = `{"@metadata":{"@collection":"Users","@change-vector":"A:1-x","@id":"a\"b","@last-modified":"2030-01-02T03:04:05.0000000Z","@deleted":true}}`
 	if string(got) != want {
-		t.Errorf("got %s", got)
+		t.Errorf("AppendDeleted() = %s, want the tombstone's metadata with @deleted", got)
 	}
 }
 
@@ -408,7 +408,7 @@ func TestMatcher_Key(t *testing.T) {
 	for _, path := range []string{"u", "b.Name", "a, b", "a.", "1", "a && b"} {
 		_, err := query.NewMatcher("from Users as u load Boss as b", query.MatcherOptions{OrderBy: path})
 		if fault.Of(err) != fault.Invalid || !strings.HasPrefix(err.Error(), "option OrderBy: line 1, column") {
-			t.Errorf("key %q: %v", path, err)
+			t.Errorf("NewMatcher() with OrderBy %q = %v, want an invalid-option error with a position", path, err)
 		}
 	}
 }
@@ -468,7 +468,7 @@ func TestNewMatcher_RejectsInvalidQueries(t *testing.T) {
 		"from Users" + strings.Repeat(" ", 256<<10),
 	} {
 		if _, err := query.NewMatcher(text, query.MatcherOptions{}); fault.Of(err) != fault.TooLarge {
-			t.Errorf("%.40s: %v", text, err)
+			t.Errorf("NewMatcher(%.40s) = %v, want an error of kind fault.TooLarge", text, err)
 		}
 	}
 }
@@ -479,7 +479,7 @@ func TestMatchBatch_PassThroughDoesNotAllocate(t *testing.T) {
 		doc, _, err := d.store.Get(tx, "users/1")
 		matches, buf := d.matcher(t, "from users").Begin(t.Context(), tx, d.queryDatabase()), make([]byte, 0, 1024)
 		if n := testing.AllocsPerRun(10, func() { _, _, _ = matches.Append(buf, &doc) }); n > 0 {
-			t.Errorf("%v allocations", n)
+			t.Errorf("Append() made %v allocations, want 0", n)
 		}
 		return err
 	})

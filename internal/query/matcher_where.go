@@ -59,8 +59,9 @@ func equalOrMissing(left *rql.Path, right rql.Value) rql.Condition {
 	return equal
 }
 
-// scriptTest returns the program for a JavaScript condition. As in the surrounding RQL conditions,
-// a field needs no alias prefix: any name that is not a JavaScript global refers to a field.
+// planScriptTest returns the program for a JavaScript condition. As in the surrounding RQL
+// conditions, a field needs no alias prefix: any name that is not a JavaScript global refers to a
+// field.
 func (b *planner) scriptTest(s *rql.Script) *program {
 	fields := b.freeNames(s)
 	return b.program(func(t *scriptText, tolerant bool) {
@@ -73,9 +74,9 @@ func (b *planner) scriptTest(s *rql.Script) *program {
 	})
 }
 
-// freeNames returns the identifiers in s that the query does not define, and records those that are
-// called in b.calledNames. The result may contain names that s binds itself; its own bindings
-// shadow the generated ones.
+// freeNames returns the identifiers in s that the query does not define. Identifiers that s calls
+// are recorded in pl.calledNames instead. The result may contain names that s binds itself; its own
+// bindings shadow the generated ones.
 func (b *planner) freeNames(s *rql.Script) (names []string) {
 	tokens := javascript.Tokens(s.Text)
 	seen := map[string]bool{}
@@ -122,8 +123,8 @@ func (b *planner) bindRevisions(t *scriptText) {
 	}
 }
 
-// checkCalled returns an error for the first name that is not a JavaScript function, since every
-// document would fail on it.
+// checkCalledFunctions returns an error for the first name that is not a JavaScript function, since
+// every document would fail on it.
 func checkCalled(engine *script.Engine, called []rql.Script) error {
 	for _, name := range called {
 		p, err := engine.Compile("typeof globalThis."+name.Text, script.Expression)

@@ -23,8 +23,8 @@ type fieldMention struct {
 	filter  *rql.Path
 }
 
-// eachMention calls fn for each field of the collection that the plan refers to. It does not cover
-// fields that scripts read, or fields of loaded documents.
+// forEachMention calls fn for each field of the collection that the plan refers to. It does not
+// cover fields that scripts read, or fields of loaded documents.
 func (p *Plan) eachMention(fn func(fieldMention)) {
 	if requirements := p.Requirements(); requirements != nil {
 		requirements.EachPath(func(path string) { fn(fieldMention{indexed: path}) })
@@ -79,7 +79,7 @@ func (p *Plan) mayBeSelected(f *field) bool {
 	return sel != nil && len(f.steps) > 0 && (sel.program != nil || sel.has(f.steps[0].name))
 }
 
-// eachFilterMention calls fn for each path in a filter condition.
+// forEachFilterMention calls fn for each path in a filter condition.
 func eachFilterMention(c rql.Condition, fn func(fieldMention)) {
 	var operand rql.Value
 	switch c := c.(type) {
@@ -115,8 +115,8 @@ func eachFilterMention(c rql.Condition, fn func(fieldMention)) {
 
 var namesSeed = maphash.MakeSeed()
 
-// NamesHash returns a hash of the collection and the mentioned fields, for schema.QueryFields. It does
-// not allocate.
+// NamesHash returns a hash of the collection and the mentioned fields, for schema.QueryFields. It
+// does not allocate.
 func (p *Plan) NamesHash() uint64 {
 	sum := uint64(0)
 	add := func(name string) { sum = sum*1099511628211 + maphash.String(namesSeed, name) }
@@ -146,8 +146,8 @@ func (p *Plan) NamesHash() uint64 {
 	return sum
 }
 
-// Mentions returns the fields that the query refers to, for schema.QueryFields. It omits metadata fields,
-// because the server adds some that stored documents do not have.
+// Mentions returns the fields that the query refers to, for schema.QueryFields. It omits metadata
+// fields, because the server adds some that stored documents do not have.
 func (p *Plan) Mentions() (list []schema.Mention) {
 	p.eachMention(func(n fieldMention) {
 		m := schema.Mention{Path: n.indexed, Indexed: n.indexed != ""}

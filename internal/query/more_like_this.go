@@ -218,7 +218,7 @@ func baseTerms(reader *inverted.Reader, m *moreLikeThisQuery, id, field string) 
 	return reader.AnalyzeText(field, found)
 }
 
-// nestedTextAt returns the text at path in the objects nested in v, at any depth.
+// nestedPathText returns the text at path in the objects nested in v, at any depth.
 func nestedTextAt(v jsondoc.Value, path string) string {
 	if v.Kind() != jsondoc.Object && v.Kind() != jsondoc.Array {
 		return ""
@@ -234,7 +234,7 @@ func nestedTextAt(v jsondoc.Value, path string) string {
 	return strings.Trim(strings.Join(lines, "\n"), "\n")
 }
 
-// textAt returns the values at path in v as an index sees them, one per line. Field names are
+// pathText returns the values at path in v as an index sees them, one per line. Field names are
 // matched case-insensitively.
 func textAt(v jsondoc.Value, path string) string {
 	switch {
@@ -256,7 +256,7 @@ func textAt(v jsondoc.Value, path string) string {
 	return textAt(next, rest)
 }
 
-// stopWords loads the stop words document of m, which has the form {"StopWords": ["a", "the"]}.
+// loadStopWords loads the stop words document of m, which has the form {"StopWords": ["a", "the"]}.
 func (r *Result) stopWords(m *moreLikeThisQuery) (map[string]bool, error) {
 	if m.stopWordsID == "" {
 		return nil, nil

@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// orderings translates the order by clause into index orderings.
+// translateOrder translates the order by clause into index orderings.
 func (t *translator) orderings(items []rql.OrderItem) []inverted.Order {
 	if len(items) == 0 {
 		return nil

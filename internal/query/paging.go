@@ -27,6 +27,7 @@ type limitClause struct {
 	size    int // math.MaxInt if not specified
 }
 
+// apply returns the requested page with the limit clause applied.
 func (l limitClause) page(requested Page) Page {
 	start := requested.Start
 	if l.present {
@@ -47,8 +48,8 @@ func (b *planner) planLimit(l *rql.Limit) limitClause {
 	return all
 }
 
-// count returns v as a non-negative integer, or fallback if v is null or absent. Numbers above the
-// largest int are clamped to it.
+// evalCount returns v as a non-negative integer, or fallback if v is null or absent. Numbers above
+// the largest int are clamped to it.
 func (b *planner) count(v rql.Value, fallback int) int {
 	switch v := v.(type) {
 	case *rql.NumberLit:

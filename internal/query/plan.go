@@ -118,7 +118,7 @@ func (b *planner) fail(err error) {
 	}
 }
 
-// reject records an *InvalidError that says what is wrong and what to write instead.
+// reject records an *InvalidError that describes the problem and what to write instead.
 func (b *planner) reject(at rql.Pos, what, instead string) {
 	b.fail(&InvalidError{Pos: at, What: what, Instead: instead})
 }
@@ -182,8 +182,8 @@ func (b *planner) isID(c *rql.Call) bool {
 // Index returns the name of the index that the query names, or "" if the server chooses.
 func (p *Plan) Index() string { return p.index }
 
-// Requirements returns what an index must provide to serve the query. It returns nil if the query
-// names its index or needs none.
+// Requirements returns the fields and grouping that an index must provide to serve the query. It
+// returns nil if the query names its index or needs none.
 func (p *Plan) Requirements() *index.Requirements {
 	if p.lookup == nil {
 		return nil

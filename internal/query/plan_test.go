@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// plan parses and plans a query. params is a JSON object, or empty for none.
+// planQuery parses and plans a query. params is a JSON object, or empty for none.
 func plan(t rapid.TB, text, params string) (*query.Plan, error) {
 	t.Helper()
 	q, err := rql.Parse(text)

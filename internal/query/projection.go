@@ -136,7 +136,7 @@ func (source wholeDocument) append(dst []byte, p *projector) ([]byte, bool, erro
 	return p.row.Document.AppendJSON(dst), true, nil
 }
 
-// appendIn appends the value of the field in doc.
+// appendFromDocument appends the value of the field in doc.
 func (f *field) appendIn(dst []byte, doc *docstore.Document) ([]byte, bool) {
 	if dst, ok := f.appendTo(dst, doc.Data.Root()); ok && (!f.isMetadata() || len(f.steps) > 1) || doc.ID == "" {
 		return dst, ok

@@ -61,7 +61,7 @@ func (h *scriptHost) Call(_ context.Context, name string, args []script.Value) (
 	return script.Value{}, &script.UnavailableFunctionError{Name: name}
 }
 
-// eachString calls fn with each string among args, including the items of arrays.
+// forEachString calls fn with each string among args, including the items of arrays.
 func (h *scriptHost) eachString(args []script.Value, fn func(string)) {
 	for _, arg := range args {
 		if arg.Doc != nil {
@@ -89,7 +89,7 @@ func (h *scriptHost) load(id string) (script.Value, error) {
 	return script.Value{Doc: doc.Data, ID: doc.ID}, nil
 }
 
-// document returns the document with the given ID, or nil. Scripts most often ask for the row's own
+// document returns the document with the given ID, or nil. Scripts most often request the row's own
 // document, which needs no lookup.
 func (h *scriptHost) document(id string) (*docstore.Document, error) {
 	if id == "" {

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// drawJSON draws a JSON value whose field names are the ones that the test's paths use.
+// drawJSON draws a JSON value with the field names that the test's paths use.
 func drawJSON(t *rapid.T, depth int) string {
 	kinds := 9
 	if depth == 0 {

@@ -24,8 +24,8 @@ type step struct {
 	items bool // followed by []: continue with each item of the array
 }
 
-// field resolves p, which starts with the alias of the from clause, an alias of the load clause, or
-// a field of the row.
+// resolveField resolves p, which starts with the alias of the from clause, an alias of the load
+// clause, or a field of the row.
 func (b *planner) field(p *rql.Path) field {
 	segments := p.Segments
 	if len(segments) == 1 && segments[0].Quoted && strings.ContainsAny(segments[0].Name, ".[") {
@@ -135,8 +135,8 @@ func appendItems(dst []byte, v jsondoc.Value, steps []step) []byte {
 	return append(dst, ']')
 }
 
-// appendEach appends the values at steps in each item of v, each followed by a comma. It flattens
-// arrays along the path.
+// appendItemValues appends the values at steps in each item of v, each followed by a comma. It
+// flattens arrays along the path.
 func appendEach(dst []byte, v jsondoc.Value, steps []step) []byte {
 	for i := range v.Len() {
 		dst = appendBelow(dst, v.At(i), steps)
@@ -144,6 +144,8 @@ func appendEach(dst []byte, v jsondoc.Value, steps []step) []byte {
 	return dst
 }
 
+// appendValuesAtPath appends the values at steps in v, each followed by a comma. It flattens arrays
+// along the path.
 func appendBelow(dst []byte, v jsondoc.Value, steps []step) []byte {
 	for i, s := range steps {
 		if v.Kind() == jsondoc.Array {
@@ -164,7 +166,7 @@ func appendBelow(dst []byte, v jsondoc.Value, steps []step) []byte {
 	return append(v.AppendJSON(dst), ',')
 }
 
-// appendTo appends the value of the field in v and reports whether there is one. It tries
+// appendFromValue appends the value of the field in v and reports whether there is one. It tries
 // literalName before the path.
 func (f *field) appendTo(dst []byte, v jsondoc.Value) ([]byte, bool) {
 	if f.literalName != "" {
@@ -187,7 +189,7 @@ func (p *projector) find(f *field) (found jsondoc.Value, ok bool) {
 	return found, ok
 }
 
-// each calls fn with each value of the field, flattening arrays, until fn returns false.
+// forEachValue calls fn with each value of the field, flattening arrays, until fn returns false.
 func (p *projector) each(f *field, fn func(jsondoc.Value) bool) {
 	if f.source == 0 {
 		f.eachIn(p.row.Document.Data.Root(), fn)
@@ -200,6 +202,7 @@ func (p *projector) each(f *field, fn func(jsondoc.Value) bool) {
 	}
 }
 
+// forEachValue calls fn with each value of the field in v. It returns false if fn does.
 func (f *field) eachIn(v jsondoc.Value, fn func(jsondoc.Value) bool) bool {
 	if f.literalName != "" {
 		if found, ok := v.Field(f.literalName); ok {
@@ -209,6 +212,8 @@ func (f *field) eachIn(v jsondoc.Value, fn func(jsondoc.Value) bool) bool {
 	return eachBelow(v, f.steps, fn)
 }
 
+// walkPath calls fn with each value at steps in v, flattening arrays. It stops and returns false as
+// soon as fn returns false.
 func eachBelow(v jsondoc.Value, steps []step, fn func(jsondoc.Value) bool) bool {
 	if v.Kind() == jsondoc.Array {
 		for i := range v.Len() {
@@ -232,8 +237,8 @@ func eachBelow(v jsondoc.Value, steps []step, fn func(jsondoc.Value) bool) bool 
 	return true
 }
 
-// reference returns the ID of the document that f denotes. f is an alias or a field that holds an
-// ID.
+// referencedID returns the ID of the document that f denotes. f is an alias or a field that holds
+// an ID.
 func (p *projector) reference(f *field) string {
 	if len(f.steps) > 0 {
 		v, _ := p.find(f)
@@ -245,6 +250,6 @@ func (p *projector) reference(f *field) string {
 	return ""
 }
 
-// includePath returns p relative to the document, without the alias, in the syntax of
+// relativePath returns p relative to the document, without the alias, in the syntax of
 // jsondoc.Value.Walk.
 func (b *planner) includePath(p *rql.Path) string { return p.WithoutAlias(b.alias) }

@@ -62,7 +62,7 @@ func TestSelect_JavaScriptMetadata(t *testing.T) {
 	}
 	for _, part := range []string{`"Lines":1,`, `"@metadata":{"@projection":true,"@id":"orders/1","@collection":"Orders",`, `"seen":true}}`} {
 		if !strings.Contains(rows[0], part) {
-			t.Errorf("no %s in %s", part, rows[0])
+			t.Errorf("want %s in the row %s", part, rows[0])
 		}
 	}
 }

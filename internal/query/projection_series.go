@@ -62,8 +62,8 @@ func (p *projector) appendSeries(dst []byte, s *seriesPlan, args []jsondoc.Doc) 
 	return reader.appendBuckets(dst, id, timeseries.Aggregate(timeseries.Samples(entries, timeseries.IsRollup(s.name)), s.query))
 }
 
-// shifted adds a UTC offset to the time of each entry, so that days and other frames follow local
-// time.
+// shiftTimes adds a UTC offset to the time of each entry, so that days and other frames follow
+// local time.
 func shifted(entries iter.Seq2[timeseries.Entry, error], offset timeseries.Instant) iter.Seq2[timeseries.Entry, error] {
 	if offset == 0 {
 		return entries
@@ -122,7 +122,8 @@ func (p *projector) resolveSeriesBound(b *seriesBound, args []jsondoc.Doc, fallb
 	return instantOf("timeseries", v, fallback)
 }
 
-// entries yields the entries that satisfy the where clause, with the group key in place of the tag.
+// filterEntries yields the entries that satisfy the where clause, with the group key in place of
+// the tag.
 func (p *seriesReader) entries(all iter.Seq2[timeseries.Entry, error]) iter.Seq2[timeseries.Entry, error] {
 	if p.s.where == nil && p.s.groupBy == nil {
 		return all
@@ -143,8 +144,8 @@ func (p *seriesReader) entries(all iter.Seq2[timeseries.Entry, error]) iter.Seq2
 	}
 }
 
-// key returns the group key for a tag: the value of the group by field in the document that the tag
-// names.
+// groupKey returns the group key for a tag: the value of the group by field in the document that
+// the tag names.
 func (p *seriesReader) key(tag string) (string, error) {
 	if key, ok := p.keys[tag]; ok || tag == "" {
 		return key, nil
@@ -229,7 +230,7 @@ var measureNames = [...]string{
 	timeseries.StandardDeviation: "StandardDeviation",
 }
 
-// comma appends a comma unless i is the first item.
+// appendItemSeparator appends a comma unless i is the first item.
 func comma(dst []byte, i int) []byte {
 	if i > 0 {
 		dst = append(dst, ',')

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// shop holds the documents of a small database that many select tests share.
+// shopDocuments holds the documents of a small database that many select tests share.
 var shop = map[string]string{
 	"companies/1": `{"Name":"Around the Horn","City":"London","Contact":{"Name":"Thomas","Phones":["555-1","555-2"]},"@metadata":{"@collection":"Companies"}}`,
 	"companies/2": `{"Name":"Bólido","City":null,"@metadata":{"@collection":"Companies"}}`,
@@ -197,10 +197,10 @@ func TestSelect_Metadata(t *testing.T) {
 	if rows, err := d.queryJSON(t, "from Orders where id() = 'orders/1' select @metadata, Freight", ""); err != nil ||
 		!strings.HasPrefix(rows[0], `{"Freight":32.380,"@metadata":{`) ||
 		!strings.Contains(rows[0], `,"seen":true}}`) {
-		t.Errorf("got %s, %v", rows, err)
+		t.Errorf("select @metadata gave %s, %v, want the row with the document's custom metadata", rows, err)
 	}
 	if m["@projection"] != true || m["@id"] != "orders/2" || m["@collection"] != "Orders" || m["@last-modified"] == nil || m["@change-vector"] == nil {
-		t.Errorf("metadata %v", m)
+		t.Errorf("got the metadata %v, want @projection, @id, @collection, @last-modified and @change-vector", m)
 	}
 }
 

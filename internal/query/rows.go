@@ -108,8 +108,8 @@ func seqOf(docs []docstore.Document) iter.Seq2[docstore.Document, error] {
 	}
 }
 
-// byID yields the documents of the source whose IDs start with the prefix, which may be empty, in
-// ID order. It skips the documents of other collections.
+// scanByID yields the documents of the source whose IDs start with the prefix, which may be empty,
+// in ID order. It skips the documents of other collections.
 func (r *Result) byID() iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
 		for doc, err := range r.store.ByPrefix(r.tx, docstore.PrefixQuery{Prefix: r.plan.access.prefix}) {
@@ -126,8 +126,8 @@ func (r *Result) byID() iter.Seq2[docstore.Document, error] {
 	}
 }
 
-// byIDDesc is like byID in descending order. The store only scans IDs in ascending order, so
-// byIDDesc first collects the IDs, failing if there are more than limit, and then reads the
+// scanByIDDesc is like scanByID in descending order. The store only scans IDs in ascending order,
+// so scanByIDDesc first collects the IDs, failing if there are more than limit, and then reads the
 // documents.
 func (r *Result) byIDDesc(limit int) iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {

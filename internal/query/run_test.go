@@ -23,8 +23,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// database is an in-memory store together with a naive model of it: the list of its documents in
-// the order of their last writes.
+// testDatabase is an in-memory store together with a naive model of it: the list of its documents
+// in the order of their last writes.
 type database struct {
 	env   *storage.Env
 	store *bundle.Store
@@ -139,7 +139,7 @@ func (d *database) run(t rapid.TB, text, params string, page query.Page) (outcom
 				return err
 			}
 			if etag != 0 && r.Etag != etag {
-				t.Errorf("%s: etag %d, then %d", text, etag, r.Etag)
+				t.Errorf("%s: the etag changed from %d to %d without a write", text, etag, r.Etag)
 			}
 			etag = r.Etag
 			*a, err = read(r)
@@ -229,7 +229,7 @@ func (q querySpec) params() string {
 	return string(append(b, '}'))
 }
 
-// naive evaluates q by scanning every document.
+// runNaive evaluates q by scanning every document.
 func (d *database) naive(q querySpec) outcome {
 	matches := q.filter(d.docs)
 	a := outcome{Total: int64(len(matches)), Index: "AllDocs"}
@@ -345,7 +345,7 @@ func TestRun_MatchesNaive(t *testing.T) {
 		for range rapid.IntRange(0, 20).Draw(rt, "writes") {
 			d.randomWrite(rt)
 		}
-		for range rapid.IntRange(1, 8).Draw(rt, "questions") {
+		for range rapid.IntRange(1, 8).Draw(rt, "queries") {
 			q := drawQuerySpec(rt)
 			got, _ := d.run(rt, q.text(), q.params(), q.page)
 			if diff := gocmp.Diff(d.naive(q), got); diff != "" {
@@ -404,7 +404,7 @@ func TestRun_EtagDistinguishesQueries(t *testing.T) {
 		_, etag := d.run(t, text, params, page)
 		what := fmt.Sprint(text, params, page)
 		if other, ok := seen[etag]; ok {
-			t.Errorf("etag %d for both\n%s\n%s", etag, other, what)
+			t.Errorf("two different queries have the etag %d:\n%s\n%s", etag, other, what)
 		}
 		seen[etag] = what
 	}

@@ -116,7 +116,7 @@ func (fi *indexFixture) view(t rapid.TB, fn func(storage.Tx) error) {
 	}
 }
 
-// change writes and deletes some documents, in one batch.
+// changeDocuments writes and deletes some documents, in one batch.
 func (fi *indexFixture) change(t *rapid.T) {
 	t.Helper()
 	for range rapid.IntRange(1, 8).Draw(t, "changes") {
@@ -154,7 +154,8 @@ func (fi *indexFixture) write(t rapid.TB, id string, doc jsondoc.Doc, row entry.
 	}
 }
 
-// entryOf returns the index entry of a document, in which each field holds an array of its values.
+// buildEntry returns the index entry of a document, in which each field holds an array of its
+// values.
 func entryOf(doc jsondoc.Doc) entry.Entry {
 	var e entry.Entry
 	for _, f := range allFields() {
@@ -203,7 +204,7 @@ func (fi *indexFixture) checkQuery(t rapid.TB, q querytest.Query) {
 			ids = append(ids, hit.ID)
 		}
 		if result.Total != len(ids) {
-			t.Errorf("%s: a total of %d with %d rows", q.Text, result.Total, len(ids))
+			t.Errorf("%s: Total = %d, want the number of hits, %d", q.Text, result.Total, len(ids))
 		}
 		return nil
 	})

@@ -51,7 +51,7 @@ func (t *scriptText) copy(s *rql.Script, from, to int) {
 	t.add(s.Text[from:to])
 }
 
-// advance returns the position after text, which starts at p.
+// advancePos returns the position after text, which starts at p.
 func advance(p rql.Pos, text string) rql.Pos {
 	p.Off += len(text)
 	if n := strings.Count(text, "\n"); n > 0 {

@@ -154,8 +154,8 @@ func (r *Result) collectExtras(row *Row) error {
 	return r.collectIncludes(row)
 }
 
-// readHit fills row, which must be empty, from hit, and calls document to read the document by ID.
-// It returns false if the document no longer exists.
+// readHit fills row, which must be empty, from hit, and calls loadDocument to read the document by
+// ID. It returns false if the document no longer exists.
 func (r *Result) readHit(row *Row, hit *inverted.Hit, document func(id string) (docstore.Document, bool, error)) (ok bool, err error) {
 	if err := r.ctx.Err(); err != nil {
 		return false, r.wrapIndexError(err)
@@ -163,7 +163,8 @@ func (r *Result) readHit(row *Row, hit *inverted.Hit, document func(id string) (
 	row.Stored = storedFields{r.db.Index.Reader, hit.Row}
 	row.Indexed, row.Scored, row.Score, row.indexRow = true, true, hit.Score, hit.Row
 	if r.page.Entries {
-		if row.Encoded, err = r.indexEntryJSON(hit); err != nil || r.plan.filter == nil { // a filter needs the document too
+		// a filter needs the document too
+		if row.Encoded, err = r.indexEntryJSON(hit); err != nil || r.plan.filter == nil {
 			return true, err
 		}
 	}
@@ -176,7 +177,7 @@ func (r *Result) readHit(row *Row, hit *inverted.Hit, document func(id string) (
 	return ok, nil
 }
 
-// documentOf reads the document or the reduce result that a hit names.
+// loadHitDocument reads the document or the reduce result that a hit names.
 func (r *Result) documentOf(id string) (d docstore.Document, ok bool, err error) {
 	if group := r.db.Index.Group; group != nil {
 		d.Data, ok, err = group(id)

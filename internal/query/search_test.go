@@ -98,7 +98,8 @@ func (d *indexedDatabase) queryIDs(t *testing.T, text string, page query.Page) (
 	return rows, r
 }
 
-// queryEach runs a query on snapshots of the index and the documents, and calls each for every row.
+// queryEach runs a query on snapshots of the index and the documents, and calls visit for every
+// row.
 func (d *indexedDatabase) queryEach(t *testing.T, text, params string, page query.Page, each func(*query.Result, *query.Row)) (r *query.Result) {
 	t.Helper()
 	p, err := plan(t, text, params)
@@ -158,7 +159,7 @@ func TestRun_ReturnsIndexMatches(t *testing.T) {
 	x.delete(t, "Shops/1")
 	got, r := x.queryIDs(t, "from Shops order by size as long", query.Page{Start: 1, Size: 2})
 	if diff := cmp.Diff([]string{"Shops/3", "Shops/2"}, got); diff != "" || r.Skipped != 1 || r.Total != 4 {
-		t.Errorf("skipped %d of %d\n%s", r.Skipped, r.Total, diff)
+		t.Errorf("Skipped = %d, Total = %d, want 1 and 4; IDs (-want +got):\n%s", r.Skipped, r.Total, diff)
 	}
 }
 
@@ -188,7 +189,7 @@ func TestRun_PagingSkipsDuplicateDocuments(t *testing.T) {
 	}
 	rows, r := x.queryIDs(t, "from index X order by line as long", query.Page{Start: 1, Size: 7, KeepDuplicates: true})
 	if got := strings.Join(rows, ""); got != "bbacddd" || r.Skipped != 0 {
-		t.Errorf("got %s, skipped %d", got, r.Skipped)
+		t.Errorf("with KeepDuplicates: got %s and Skipped %d, want bbacddd and 0", got, r.Skipped)
 	}
 }
 
@@ -266,17 +267,17 @@ func TestRun_EtagFollowsIndexAndDocuments(t *testing.T) {
 	}
 	first := etag()
 	if second := etag(); second != first {
-		t.Errorf("nothing was written: got %d, then %d", first, second)
+		t.Errorf("the etag changed from %d to %d without a write", first, second)
 	}
 	x.delete(t, "a")
 	deleted := etag()
 	x.write(t, "b", `{"n":1}`)
 	if written := etag(); deleted == first || written == deleted || written == first {
-		t.Errorf("got %d, %d, %d, want three", first, deleted, written)
+		t.Errorf("got the etags %d, %d and %d, want three different ones", first, deleted, written)
 	}
 	stored := etag()
 	if x.index(t, "b", jsondoc.Doc{}); etag() == stored { // the index catches up with an earlier write
-		t.Errorf("the index has changed: got %d again", stored)
+		t.Errorf("the etag is still %d after the index changed", stored)
 	}
 }
 

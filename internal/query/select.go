@@ -110,7 +110,7 @@ func (sel *selection) has(name string) bool {
 	return false
 }
 
-// columnOf returns the value and the default name of a column.
+// planColumn returns the value and the default name of a column.
 func (b *planner) columnOf(item *rql.SelectItem) (value columnValue, name string) {
 	if b.group != nil {
 		return b.group.column(item.Value)

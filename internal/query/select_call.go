@@ -112,7 +112,8 @@ func (b *planner) stringOperand(v rql.Value) stringOperand {
 	return stringOperand{}
 }
 
-// columnName returns the default name of a column that has t as its argument.
+// columnName returns the default name of a column that has o as its argument. arg is that argument
+// as written in the query.
 func (o *stringOperand) columnName(written rql.Value) string {
 	if o.from != nil {
 		return o.from.text()

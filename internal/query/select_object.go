@@ -7,9 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// plainObject is the fast path for the most common JavaScript projection: an object literal whose
-// values are only document fields, such as { Name: o.Name, City: o.ShipTo.City }. Such a projection
-// needs no script engine. plainObject returns nil unless text is certainly of that form.
+// planPlainObject is the fast path for the most common JavaScript projection: an object literal
+// whose values are only document fields, such as { Name: o.Name, City: o.ShipTo.City }. Such a
+// projection needs no script engine. planPlainObject returns nil unless text is certainly of that
+// form.
 func (b *planner) plainObject(text string) *selection {
 	rest := objectReader(strings.TrimSuffix(strings.TrimPrefix(text, "{"), "}"))
 	sel := &selection{plain: true}
@@ -33,7 +34,7 @@ func (b *planner) plainObject(text string) *selection {
 	return sel
 }
 
-// plainMember resolves an alias followed by one or more field names, such as o.ShipTo.City.
+// resolvePlainField resolves an alias followed by one or more field names, such as o.ShipTo.City.
 func (b *planner) plainMember(names []string) (*plainField, bool) {
 	if len(names) < 2 {
 		return nil, false
@@ -53,6 +54,7 @@ func (b *planner) plainMember(names []string) (*plainField, bool) {
 // plainField is a document field with JavaScript semantics: its path passes only through objects,
 // never through arrays.
 type plainField struct {
+	// the document that has the field, numbered like field.source
 	of    int
 	names []string
 }
@@ -73,7 +75,7 @@ func (f *plainField) append(dst []byte, p *projector) ([]byte, bool, error) {
 	return v.AppendJSON(dst), true, nil
 }
 
-// objectReader parses the subset of JavaScript that plainObject accepts.
+// objectReader parses the subset of JavaScript that planPlainObject accepts.
 type objectReader string
 
 func (r *objectReader) skipSpace() { *r = objectReader(strings.TrimLeft(string(*r), " \t\r\n")) }

@@ -12,8 +12,8 @@ import (
 // tolerant variant does not compile.
 type program struct{ tolerant, strict scriptText }
 
-// program assembles a program from the bindings of the query's aliases and parameters, its declared
-// functions, and the code that end adds.
+// buildProgram assembles a program from the bindings of the query's aliases and parameters, its
+// declared functions, and the code that addBody adds.
 func (b *planner) program(end func(t *scriptText, tolerant bool)) *program {
 	p := &program{}
 	for _, tolerant := range [...]bool{true, false} {
@@ -81,7 +81,7 @@ func (b *planner) scriptsContain(text string) bool {
 	return false
 }
 
-// scriptsOf returns the JavaScript parts of q.
+// collectScripts returns the JavaScript parts of q.
 func scriptsOf(q *rql.Query) []*rql.Script {
 	var list []*rql.Script
 	for i := range q.Declarations {
@@ -107,7 +107,8 @@ func (b *planner) planObject(s *rql.Script) *selection {
 	})}
 }
 
-// declared returns the declaration of the function that c calls, or nil for a built-in function.
+// findDeclaration returns the declaration of the function that c calls, or nil for a built-in
+// function.
 func (b *planner) declared(c *rql.Call) *rql.Declaration {
 	for i := range b.declarations {
 		if b.declarations[i].Name == c.Name {

@@ -74,7 +74,7 @@ func (b *planner) planSeries(t *rql.TimeSeries, params []string) *seriesPlan {
 	return s
 }
 
-// seriesSource resolves the owner of the series that p names. HeartRate belongs to the first
+// resolveSeriesSource resolves the owner of the series that p names. HeartRate belongs to the first
 // argument, if there is one, or else to the row. u.HeartRate belongs to the document that u
 // denotes.
 func (b *planner) seriesSource(p *rql.Path, params []string, s *seriesPlan) {
@@ -120,7 +120,7 @@ func (b *planner) seriesBound(v rql.Value, params []string, fallback timeseries.
 	return seriesBound{at: b.instant(v, fallback), argument: -1}
 }
 
-// instant parses a date literal or parameter. It returns fallback for null.
+// evalInstant parses a date literal or parameter. It returns fallback for null.
 func (b *planner) instant(v rql.Value, fallback timeseries.Instant) timeseries.Instant {
 	text := ""
 	switch v := v.(type) {
@@ -213,7 +213,7 @@ func addSpan(at timeseries.Instant, s rql.Span, after bool) timeseries.Instant {
 	return max(timeseries.InstantMin, min(timeseries.InstantMax, at-timeseries.Instant(frame.Millis)))
 }
 
-// measureKinds maps the aggregate functions of RQL to those of package timeseries.
+// measureKinds maps the aggregate functions of RQL to the measures of package timeseries.
 var measureKinds = [...]timeseries.MeasureKind{
 	rql.TimeMin: timeseries.Min, rql.TimeMax: timeseries.Max, rql.TimeSum: timeseries.Total, rql.TimeAverage: timeseries.Average,
 	rql.TimeFirst: timeseries.First, rql.TimeLast: timeseries.Last, rql.TimeCount: timeseries.Count, rql.TimeSlope: timeseries.Slope,
@@ -269,7 +269,7 @@ func (b *planner) seriesCall(c *rql.Call, d *rql.Declaration) *seriesCall {
 	return call
 }
 
-// declaredSeries plans a declared time series once.
+// planDeclaredSeries plans a declared time series once.
 func (b *planner) declaredSeries(d *rql.Declaration) *seriesPlan {
 	if s, ok := b.series[d.Name]; ok {
 		return s

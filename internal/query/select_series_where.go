@@ -12,9 +12,9 @@ import (
 // seriesPredicate reports whether an entry matches. A nil predicate matches all entries.
 type seriesPredicate func(p *seriesReader, e *timeseries.Entry) (bool, error)
 
-// seriesWhere plans the where clause of a time series query. Conditions on values and times become
-// numeric comparisons. Conditions on the tag or its document are evaluated by package condition,
-// once per tag.
+// planSeriesWhere plans the where clause of a time series query. Conditions on values and times
+// become numeric comparisons. Conditions on the tag or its document are evaluated by package
+// condition, once per tag.
 func (b *planner) seriesWhere(c rql.Condition, tagAlias string) seriesPredicate {
 	switch c := c.(type) {
 	case nil:
@@ -69,7 +69,7 @@ func (b *planner) seriesTerms(terms []rql.Condition, tagAlias string) []seriesPr
 	return tests
 }
 
-// combinePredicates returns the conjunction of tests if all is set, and their disjunction
+// combinePredicates returns the conjunction of predicates if all is set, and their disjunction
 // otherwise.
 func combinePredicates(tests []seriesPredicate, all bool) seriesPredicate {
 	return func(p *seriesReader, e *timeseries.Entry) (bool, error) {
@@ -82,7 +82,7 @@ func combinePredicates(tests []seriesPredicate, all bool) seriesPredicate {
 	}
 }
 
-// operandOf returns the field that c tests, or nil if there is none.
+// testedField returns the field that c tests, or nil if there is none.
 func operandOf(c rql.Condition) *rql.Path {
 	var v rql.Value
 	switch c := c.(type) {
@@ -103,8 +103,8 @@ func operandOf(c rql.Condition) *rql.Path {
 	return path
 }
 
-// tagTest returns a predicate that evaluates c on the tag, presented as a field named Tag, or on
-// the document that the tag names.
+// tagPredicate returns a predicate that evaluates c on the tag, presented as a field named Tag, or
+// on the document that the tag names.
 func (b *planner) tagTest(c rql.Condition, alias string, ofDocument bool) seriesPredicate {
 	cond, err := condition.New(c, condition.Scope{Alias: alias, Params: b.params.doc})
 	if err != nil {
@@ -137,8 +137,8 @@ type tagResultKey struct {
 	condIndex int
 }
 
-// tagDocument returns the document that a tag condition is evaluated on: {"Tag": …}, or, if
-// ofDocument is set, the document with that ID, or {} if it does not exist.
+// tagDocument returns the document that a tag condition is evaluated on. That is {"Tag": …}, unless
+// loadDocument is set: then it is the document whose ID is the tag, or {} if there is none.
 func (p *seriesReader) tagDocument(tag string, ofDocument bool) (doc jsondoc.Doc, id string, err error) {
 	text := []byte("{}")
 	if ofDocument {
@@ -158,7 +158,7 @@ func (p *seriesReader) tagDocument(tag string, ofDocument bool) (doc jsondoc.Doc
 	return doc, "", err
 }
 
-// numberTest returns a predicate that compares one value of each entry.
+// numberPredicate returns a predicate that compares one value of each entry.
 func (b *planner) numberTest(c rql.Condition, valueOf func(*timeseries.Entry) (float64, bool)) seriesPredicate {
 	matches := b.rangeTest(c, func(v rql.Value) float64 {
 		switch v := v.(type) {
@@ -184,14 +184,14 @@ func (b *planner) numberTest(c rql.Condition, valueOf func(*timeseries.Entry) (f
 	}
 }
 
-// timeTest returns a predicate that compares the time of each entry. A float64 holds Unix
+// timePredicate returns a predicate that compares the time of each entry. A float64 holds Unix
 // milliseconds exactly for about 285,000 years.
 func (b *planner) timeTest(c rql.Condition) seriesPredicate {
 	matches := b.rangeTest(c, func(v rql.Value) float64 { return float64(b.instant(v, 0)) })
 	return func(_ *seriesReader, e *timeseries.Entry) (bool, error) { return matches(float64(e.At)), nil }
 }
 
-// rangeTest converts c to a predicate on numbers. number evaluates the operands of c.
+// comparisonPredicate converts c to a predicate on numbers. number evaluates the operands of c.
 func (b *planner) rangeTest(c rql.Condition, number func(rql.Value) float64) func(float64) bool {
 	switch c := c.(type) {
 	case *rql.Compare:

@@ -15,8 +15,8 @@ import (
 
 var spatialRelations = [...]inverted.Relation{inverted.Within, inverted.Contains, inverted.Intersects, inverted.Disjoint}
 
-// spatial translates spatial.within(field, shape) and the related functions. The error tolerance of
-// the query is validated but not used, because shapes are compared exactly.
+// translateSpatial translates spatial.within(field, shape) and the related functions. The error
+// tolerance of the query is validated but not used, because shapes are compared exactly.
 func (t *translator) spatial(c *rql.Spatial) inverted.Query {
 	q := inverted.Spatial{Field: t.spatialField(c.Field), Relation: spatialRelations[c.Func]}
 	args := c.Shape.Args
@@ -134,7 +134,7 @@ func (t *translator) orderByDistance(o *inverted.Order, c *rql.Call) {
 	}
 }
 
-// distanceOf returns the distance and location of a hit. It returns nil if the result is not
+// spatialMetadata returns the distance and location of a hit. It returns nil if the result is not
 // ordered by distance or the row has no location.
 func (l *lookup) distanceOf(hit *inverted.Hit, row *Row) *Spatial {
 	for _, o := range l.order {
@@ -154,7 +154,7 @@ func (l *lookup) distanceOf(hit *inverted.Hit, row *Row) *Spatial {
 	return nil
 }
 
-// locationOf reads the location of an auto-index field from doc: either two numbers or a WKT
+// readLocation reads the location of an auto-index field from doc: either two numbers or a WKT
 // string.
 func (l *lookup) locationOf(field string, doc jsondoc.Doc) (latitude, longitude float64) {
 	for _, f := range l.requirements.Fields {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestTasks runs the cases in testdata/tasks.txt: common operations on arrays and dates, for which
-// other query languages have dedicated functions.
+// TestSelect_CommonArrayAndDateTasks runs the cases in testdata/tasks.txt: common operations on
+// arrays and dates, for which other query languages have dedicated functions.
 func TestTasks(t *testing.T) {
 	text, err := os.ReadFile("testdata/tasks.txt")
 	if err != nil {
@@ -28,6 +28,6 @@ func TestTasks(t *testing.T) {
 		t.Run(title, func(t *testing.T) { d.wantRows(t, query, `{"day":"2024-06-01"}`, strings.TrimSpace(want)) })
 	}
 	if n < 20 {
-		t.Errorf("%d tasks", n)
+		t.Errorf("found %d cases, want at least 20", n)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// value evaluates the right side of an operator. After an error it returns null.
+// evalValue evaluates the right side of an operator. After an error it returns null.
 func (b *planner) value(v rql.Value) jsondoc.Value {
 	switch v := v.(type) {
 	case *rql.StringLit:
@@ -38,7 +38,7 @@ func (b *planner) value(v rql.Value) jsondoc.Value {
 	return jsondoc.Value{}
 }
 
-// list evaluates the operands of in. Arrays are flattened at any depth.
+// evalList evaluates the operands of the in operator. Arrays are flattened at any depth.
 func (b *planner) list(all []rql.Value) []jsondoc.Value {
 	values := make([]jsondoc.Value, 0, len(all))
 	for _, v := range all {
@@ -50,8 +50,8 @@ func (b *planner) list(all []rql.Value) []jsondoc.Value {
 	return values
 }
 
-// text evaluates v as a string. Numbers and booleans are formatted, and the items of an array are
-// joined as words. It returns false for null and objects.
+// evalText evaluates v as a string. Numbers and booleans are formatted, and the items of an array
+// are joined as words. It returns false for null and objects.
 func (b *planner) text(v rql.Value) (string, bool) {
 	value := b.value(v)
 	switch value.Kind() {
@@ -66,7 +66,8 @@ func (b *planner) text(v rql.Value) (string, bool) {
 	}
 }
 
-// number evaluates v as a number from low to high, inclusive.
+// evalNumber evaluates v as a number from low to high, inclusive. want describes the valid range
+// for the error message.
 func (b *planner) number(v rql.Value, want string, low, high float64) float64 {
 	n, ok := b.value(v).Float64()
 	if b.err == nil && (!ok || n < low || n > high) {

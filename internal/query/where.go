@@ -13,8 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// condition translates an RQL condition into an index query. docs/querying.md defines the semantics
-// of both.
+// translateCondition translates an RQL condition into an index query. docs/querying.md defines the
+// semantics of both.
 func (t *translator) condition(c rql.Condition) inverted.Query {
 	switch c := c.(type) {
 	case *rql.Constant:
@@ -46,7 +46,8 @@ func (t *translator) condition(c rql.Condition) inverted.Query {
 	return t.searchCondition(c)
 }
 
-// searchCondition translates the conditions that involve scoring, fuzzy matching or locations.
+// translateSearchCondition translates the conditions that involve scoring, fuzzy matching or
+// locations.
 func (t *translator) searchCondition(c rql.Condition) inverted.Query {
 	switch c := c.(type) {
 	case *rql.Boost:
@@ -105,7 +106,7 @@ func (t *translator) compare(c *rql.Compare) inverted.Query {
 	}
 }
 
-// equal returns a query that compares a field with one value. IDs are looked up directly, not
+// equalQuery returns a query that compares a field with one value. IDs are looked up directly, not
 // through terms.
 func (t *translator) equal(field string, v jsondoc.Value) inverted.Query {
 	switch {
@@ -119,7 +120,7 @@ func (t *translator) equal(field string, v jsondoc.Value) inverted.Query {
 	return inverted.None{} // an ID is always a string
 }
 
-// notEqual returns a query that matches if the field exists and equal does not match.
+// notEqualQuery returns a query that matches if the field exists and equal does not match.
 func notEqual(field string, equal inverted.Query) inverted.Query {
 	if field == inverted.FieldID {
 		return inverted.Not{Term: equal}

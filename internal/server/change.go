@@ -36,8 +36,8 @@ func (s *Server) Propose(ctx context.Context, requestID string, cmd state.Comman
 
 // CreateDatabase creates a database, and returns when the database can be used on this node.
 //
-// If the disk is full, it creates nothing and returns a *storage.DiskFullError. If the record asks
-// for encryption and the server cannot provide it, it returns an *EncryptionRefusedError. A
+// If the disk is full, it creates nothing and returns a *storage.DiskFullError. If the record
+// requests encryption and the server cannot provide it, it returns an *EncryptionRefusedError. A
 // *replica.LoadError means that the creation was committed, but the database could not be opened.
 func (s *Server) CreateDatabase(ctx context.Context, requestID string, cmd state.CreateDatabase) (cluster.Result, error) {
 	cmd.Prefer = s.NodeTag()

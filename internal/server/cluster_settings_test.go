@@ -196,7 +196,7 @@ func TestCluster_IdleHasNoElections(t *testing.T) {
 		<-time.After(idle)
 		for _, n := range all {
 			if after := n.Cluster().Leadership(); after.Leader == "" || after.Term != before.Term || time.Since(after.Since) < idle {
-				t.Errorf("node %s sees %+v, and saw %+v before", n.host, after, before)
+				t.Errorf("node %s: leadership = %+v, want the same term as before the idle period: %+v", n.host, after, before)
 			}
 		}
 	})
@@ -221,7 +221,7 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 		b.restart()
 		wantRefused("Cluster.MaximalAllowedClusterVersion is 1 on node C.")
 		if u := a.Cluster().Upgrade(); u.State != cluster.UpgradeWaiting || u.Nodes[1].Build != "build of b" || u.Nodes[1].Obstacle != "" {
-			t.Errorf("with one node that is capped: %+v", u)
+			t.Errorf("Upgrade() with one capped node = %+v, want UpgradeWaiting and no obstacle on node B", u)
 		}
 		_, err := a.Propose(t.Context(), "", state.SetDraining{Tag: "A"})
 		wantError[*state.VersionError](t, err, fault.Conflict)
@@ -241,11 +241,11 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 		for _, n := range all { // repeating the upgrade changes nothing
 			if u, err := n.Membership().FinishUpgrade(t.Context(), ""); err != nil || u.State != cluster.UpgradeDone ||
 				u.ClusterVersion != state.NewestVersion {
-				t.Errorf("node %s: %+v, error %v", n.host, u, err)
+				t.Errorf("FinishUpgrade() on node %s = %+v, %v; want UpgradeDone at the newest version", n.host, u, err)
 			}
 		}
 		if err := a.add(startNode(t, a.network, "d", capped)); !strings.Contains(fmt.Sprint(err), "MaximalAllowedClusterVersion is 1 there") {
-			t.Errorf("a node that is capped joins with the error %v", err)
+			t.Errorf("adding a capped node: error = %v, want one that names MaximalAllowedClusterVersion", err)
 		}
 	})
 }
@@ -298,10 +298,10 @@ func TestClusterVersion_RisesOnDemandOnASingleNode(t *testing.T) {
 		wantError[*state.VersionError](t, err, fault.Conflict)
 		n.restart()
 		if u := n.Cluster().Upgrade(); u.State != cluster.UpgradeDone || u.ClusterVersion != state.FirstVersion {
-			t.Errorf("before a command needs the next version: %+v", u)
+			t.Errorf("Upgrade() before a command needs the next version = %+v, want UpgradeDone at the first version", u)
 		}
 		if _, err := n.Propose(t.Context(), "", state.SetAway{Tag: "A"}); err != nil || n.Cluster().State().ClusterVersion() != state.ObserverVersion {
-			t.Errorf("without the limit: version %d, error %v", n.Cluster().State().ClusterVersion(), err)
+			t.Errorf("without the limit: version %d, error %v; want ObserverVersion and no error", n.Cluster().State().ClusterVersion(), err)
 		}
 	})
 }

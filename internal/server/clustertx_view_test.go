@@ -79,6 +79,8 @@ func withReplicationAhead(t *testing.T, body json.RawMessage, request func(s *se
 	}
 }
 
+// wantSnapshotDocuments checks the contents of the documents x and y in a cluster-wide snapshot. An
+// empty string means that the document must not exist.
 func wantView(t *testing.T, s *server.Server, x, y string) {
 	t.Helper()
 	got, ids := map[string]string{"x": "", "y": ""}, []string{"x", "y"}

@@ -86,20 +86,20 @@ func TestCompact_ClosesAndReopensOnlyItsDatabase(t *testing.T) {
 	putHiLo(t, other, "users")
 	create(t, s, "New")
 	if got, want := status(s), "New+ Other+ Shop!"; got != want {
-		t.Errorf("while it is compacted: %s, want %s", got, want)
+		t.Errorf("status during the compaction = %s, want %s", got, want)
 	}
 	if err := c.finish(); err != nil {
 		t.Fatal(err)
 	}
 	if c.result.BytesAfter == 0 || c.result.BytesAfter >= c.result.BytesBefore {
-		t.Errorf("got %+v", c.result)
+		t.Errorf("Compact() = %+v, want smaller but non-empty files", c.result)
 	}
 	if n := countDocuments(t, s, "Shop"); n != 100 {
-		t.Errorf("%d documents", n)
+		t.Errorf("got %d documents after the compaction, want all that were written", n)
 	}
 	putHiLo(t, mustFind(t, s, "Shop"), "users")
 	if got, want := status(s), "New+ Other+ Shop+"; got != want {
-		t.Errorf("afterwards: %s, want %s", got, want)
+		t.Errorf("status after the compaction = %s, want %s", got, want)
 	}
 }
 
@@ -111,10 +111,10 @@ func TestCompact_ReopensDatabaseAfterCancel(t *testing.T) {
 	c := startCompaction(ctx, s, "Shop")
 	cancel()
 	if err := c.finish(); !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v", err)
+		t.Errorf("Compact() = %v, want context.Canceled", err)
 	}
 	if n := countDocuments(t, s, "Shop"); n != 1 {
-		t.Errorf("%d documents", n)
+		t.Errorf("got %d documents after the compaction, want all that were written", n)
 	}
 }
 
@@ -134,7 +134,7 @@ func TestCompact_IsCanceledByDeleteDisableOrClose(t *testing.T) {
 			go func() { interrupted <- interrupt(s) }()
 			synctest.Wait() // until the interruption waits for the paused compaction
 			if err := c.finish(); !errors.Is(err, context.Canceled) {
-				t.Errorf("%s: the compaction ended with %v", name, err)
+				t.Errorf("%s: Compact() = %v, want context.Canceled", name, err)
 			}
 			if err := <-interrupted; err != nil {
 				t.Errorf("%s: %v", name, err)
@@ -193,7 +193,7 @@ func TestCompact_WaitsForTheLastReader(t *testing.T) {
 		}()
 		synctest.Wait()
 		if len(compacted) > 0 {
-			t.Error("did not wait for a reader")
+			t.Error("Compact returned while a reader was still open")
 		}
 		close(finish)
 		if err := errors.Join(<-ended, <-compacted); err != nil {
@@ -232,7 +232,7 @@ func TestCompact_EncryptedDatabase(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n := countDocuments(t, s, "Shop"); n != 1 {
-		t.Errorf("%d documents", n)
+		t.Errorf("got %d documents after the compaction, want all that were written", n)
 	}
 	for _, name := range disk.Files() {
 		content, err := vfs.ReadFile(disk, name)

@@ -88,8 +88,9 @@ func (r *localReplica) applyRecord(s *Server) {
 	r.Jobs.Reconcile(record)
 }
 
-// revisionPoliciesOf parses the revisions configuration of a record. While the tasks of a restored
-// database are off, the returned policies create revisions as configured, but never purge any.
+// parseRevisionPolicies parses the revisions configuration of a record. While the tasks of a
+// restored database are disabled, the returned policies create revisions as configured, but never
+// purge any.
 func revisionPoliciesOf(record *state.Database) (*docstore.RevisionPolicies, error) {
 	all, err := docstore.ParseRevisionPolicies(record.Field("Revisions"))
 	if err != nil || all == nil || !record.KeepsExpired() {

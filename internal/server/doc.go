@@ -9,12 +9,12 @@
 // localReplicas of one database run one after the other; different databases proceed concurrently.
 //
 // Callers look up databases in a replicaMap, an immutable map behind an atomic pointer, so finding
-// an open database takes one atomic load and one or two map lookups. A database that cannot be
-// opened returns the reason to its callers, and does not affect the others.
+// an open database takes one atomic load and one or two map lookups. If a database cannot be
+// opened, its callers get the reason as an error, and the other databases are not affected.
 //
-// The methods in change.go propose a cluster command and wait until this node has acted on it. Work
-// that needs a database to be closed, such as compaction (compact.go), gets a localReplica of its
-// own (offline.go). keys.go and shared_keys.go manage the keys of encrypted databases.
+// The methods in commands.go propose a cluster command and wait until this node has acted on it.
+// Work that needs a database to be closed, such as compaction (compact.go), gets a localReplica of
+// its own (offline.go). keys.go and shared_keys.go manage the keys of encrypted databases.
 //
 // Every other feature is a service in its own package: clustertx, subscriptions, membership,
 // backups, ongoing and monitor. services.go creates the services and gives them access to the parts

@@ -38,8 +38,8 @@ func (r *localReplica) loadConsumedEtag(s *Server) {
 	}
 }
 
-// hasVersion reports whether the cluster version is at least version, or this is a single node that
-// may raise it that far by itself.
+// supportsClusterVersion reports whether the cluster version is at least version, or this is a
+// single node that may raise it that far by itself.
 func (s *Server) hasVersion(version int) bool {
 	limit := s.config.Cluster.VersionMax
 	return s.cluster.State().ClusterVersion() >= version || s.cluster.IsAlone() && (limit == 0 || limit >= version)

@@ -15,10 +15,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 )
 
-var errDisk = errors.New("disk on fire")
+var errDisk = errors.New("injected disk error")
 
-// failWhile returns a rule that fails operations of the given kinds on paths that contain part, as
-// long as on is true.
+// failWhile returns a rule that fails operations of the given kinds on paths that contain pathPart,
+// as long as failing is true.
 func failWhile(on *atomic.Bool, part string, kinds ...errorfs.Kind) errorfs.Rule {
 	return func(op errorfs.Op) error {
 		if on.Load() && op.In(kinds...) && strings.Contains(op.Name, part) {
@@ -40,7 +40,7 @@ func TestServer_RetriesFailedEraseAtNextStart(t *testing.T) {
 		_, pending, err := s.DeleteDatabases(t.Context(), "", state.DeleteDatabases{Names: []string{"a"}, HardDelete: true}, 0)
 		wantError[*server.DatabaseEraseError](t, err, fault.Unavailable)
 		if len(pending) != 1 || pending[0] != "A" || !errors.Is(err, errDisk) {
-			t.Errorf("%v: pending %v, %v", kind, pending, err)
+			t.Errorf("%v: DeleteDatabases() = pending %v, %v; want [A] and the injected error", kind, pending, err)
 		}
 		_, err = s.Database(t.Context(), "a")
 		wantError[*server.DatabaseEraseError](t, err, fault.Unavailable)
@@ -49,7 +49,7 @@ func TestServer_RetriesFailedEraseAtNextStart(t *testing.T) {
 		s = open(t, options(disk))
 		waitAllDeleted(t, s)
 		if exists(t, disk, "data/Databases/a") {
-			t.Errorf("%v: files are left", kind)
+			t.Errorf("%v: the database directory still exists after the restart", kind)
 		}
 		mustClose(t, s)
 	}
@@ -62,7 +62,7 @@ func TestOpen_ReportsDiskErrors(t *testing.T) {
 		disk.Fail(errorfs.From(0, errDisk, kind))
 		s, err := server.Open(options(disk))
 		if err == nil || !errors.Is(err, errDisk) {
-			t.Errorf("%v: err = %v, want one that wraps the disk's", kind, err)
+			t.Errorf("%v: err = %v, want one that wraps the injected error", kind, err)
 		}
 		if s != nil {
 			t.Errorf("%v: Open returned a server along with the error", kind)
@@ -90,10 +90,10 @@ func TestServer_FailedLogDoesNotAffectOpenDatabases(t *testing.T) {
 		wantError[*cluster.FailedError](t, err, fault.Unavailable)
 	}
 	if !errors.Is(s.Cluster().Failed(), errDisk) {
-		t.Errorf("Failed = %v", s.Cluster().Failed())
+		t.Errorf("Cluster().Failed() = %v, want the injected error", s.Cluster().Failed())
 	}
 	if db := mustFind(t, s, "a"); db.Failed() != nil {
-		t.Errorf("database: %v", db.Failed())
+		t.Errorf("Failed() of the open database = %v, want nil", db.Failed())
 	}
 	_, err = s.Database(t.Context(), "b")
 	wantError[*state.DatabaseMissingError](t, err, fault.NotFound)
@@ -112,6 +112,6 @@ func TestOpen_FailsOnADamagedLog(t *testing.T) {
 	}
 	_, err := server.Open(options(disk))
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("err = %v: a server whose log is gone must not start a new one", err)
+		t.Errorf("Open() = %v, want a corruption error: a server with a damaged log must not start a new one", err)
 	}
 }

@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// saveX writes document x in a cluster-wide transaction. An empty body deletes it.
+// saveX writes document x in a cluster-wide transaction. seenVector is the change vector that the
+// session loaded, or "" if it found no document. An empty body deletes the document.
 func saveX(t *testing.T, s *server.Server, seen, body string) error {
 	t.Helper()
 	w := values.DocumentWrite{ID: "x"}
@@ -27,7 +28,8 @@ func saveX(t *testing.T, s *server.Server, seen, body string) error {
 	return err
 }
 
-// Older versions restored databases without their guards.
+// Older versions restored databases without their atomic guards, so a document can come from a
+// transaction of another database. Conflicts must still be detected.
 func TestTransact_GuardsDocumentsOfAnotherDatabase(t *testing.T) {
 	t.Parallel()
 	const originalID = "OOOOOOOOOOOOOOOOOOOOOA"

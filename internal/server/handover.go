@@ -17,10 +17,10 @@ import (
 )
 
 // A replica that is deleted while other nodes keep the database may have writes that no other
-// replica has. It stopped accepting writes when its node learned of the deletion, and it hands over
-// the earlier ones before its files are removed. The database is reopened for the handover, out of
-// reach of clients, so the procedure is the same whether the node was running or down when the
-// deletion was committed.
+// replica has. The replica stops accepting writes when its node learns of the deletion, and
+// replicates its earlier writes to the remaining members before its files are removed. This is
+// called the handover. The database is reopened for it, out of reach of clients, so the procedure
+// is the same whether the node was running or down when the deletion was committed.
 
 // isLeaving reports whether r is deleting this node's replica of a database that other nodes keep.
 func (r *localReplica) isLeaving(s *Server) bool {

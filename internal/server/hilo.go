@@ -53,8 +53,8 @@ type initialSync struct {
 	timedOut bool          // a caller has timed out, so later callers do not wait
 }
 
-// add records that the replica has all changes that the node with the given tag had when it
-// connected.
+// add records that the replica has received all changes that the node with the given tag had when
+// it connected.
 func (c *initialSync) add(tag string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

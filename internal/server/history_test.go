@@ -28,7 +28,7 @@ func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
 			for i, sample := range list {
 				got = append(got, sample.Value.LastEtag)
 				if sample.Value.DiskBytes == 0 || i > 0 && sample.At.Sub(list[i-1].At) != 5*time.Second {
-					t.Errorf("sample %d of %+v", i, list)
+					t.Errorf("sample %d of %+v: want nonzero disk bytes and 5 s between samples", i, list)
 				}
 			}
 			if diff := cmp.Diff(got, want); diff != "" {
@@ -79,7 +79,7 @@ func TestHistory_FetchesSubscriptionSamplesFromOwner(t *testing.T) {
 		advanceSeconds(5)
 		list, owner, err := a.Subscriptions().DeliveryHistory(t.Context(), "db", taskconfig.Ref{Name: "orders"})
 		if err != nil || owner != "C" || len(list) == 0 || list[len(list)-1].Value.Lag.Items != 3 || !list[len(list)-1].Value.LagKnown {
-			t.Errorf("node A reports %+v for owner %q: %v", list, owner, err)
+			t.Errorf("DeliveryHistory() on node A = %+v, owner %q, %v; want owner C and a known lag of 3", list, owner, err)
 		}
 	})
 }

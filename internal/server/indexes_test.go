@@ -57,7 +57,7 @@ func wantIndexes(t *testing.T, db *database.DB, want ...string) {
 	}
 	slices.Sort(got)
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("indexes: %s", diff)
+		t.Errorf("indexes (-want +got):\n%s", diff)
 	}
 }
 
@@ -105,12 +105,12 @@ func TestIndexes_AreEncryptedWithTheirDatabase(t *testing.T) {
 	s = open(t, options(disk))
 	x, _ := mustFind(t, s, "Secret").Indexes().Find(index.Requirements{Collection: "Spies", Fields: []index.RequiredField{{Path: "sobriquet"}}})
 	if x == nil {
-		t.Fatal("the index is gone")
+		t.Fatal("the index is missing after the restart")
 	}
 	if err := x.Wait(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if st, err := x.Stats(); err != nil || st.Entries != 1 || st.Attempts != 1 {
-		t.Errorf("%d rows after %d documents, %v", st.Entries, st.Attempts, err)
+		t.Errorf("Stats() = %d entries, %d attempts, %v; want 1 and 1", st.Entries, st.Attempts, err)
 	}
 }

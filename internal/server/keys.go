@@ -21,8 +21,8 @@ import (
 )
 
 // keyringOptions returns the options of the keyring of a data directory, according to the settings.
-// data is the file system of the databases. disk is the file system of the master key file, if the
-// settings name one.
+// dataFS is the file system of the databases. masterKeyFS is the file system of the master key
+// file, if the settings name one.
 func keyringOptions(c config.Config, data, disk vfs.FS, random io.Reader, now func() time.Time) keyring.Options {
 	dirs := layout{root: c.DataDir}
 	o := keyring.Options{
@@ -69,7 +69,7 @@ func KeyringDatabase(c config.Config, name string) keyring.Database {
 	return keyring.Database{Name: name, Dir: layout{root: c.DataDir}.database(name)}
 }
 
-// checkEncryption reports whether record asks for an encrypted database. It returns an
+// checkEncryption reports whether record requests an encrypted database. It returns an
 // *EncryptionRefusedError if the record does, but the database cannot be encrypted.
 func (s *Server) checkEncryption(ctx context.Context, name string, record json.RawMessage) (bool, error) {
 	wanted, err := state.WantsEncryption(record)

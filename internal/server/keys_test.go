@@ -30,8 +30,8 @@ var allowEncryption = []string{
 	"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true",
 }
 
-// marker is part of every document that these tests write, so that they can search the disk for
-// plaintext.
+// plaintextMarker is part of every document that these tests write, so that they can search the
+// disk for plaintext.
 const marker = "clark-kent-is-superman-"
 
 // createEncrypted creates an encrypted database in the way that clients do.
@@ -49,19 +49,20 @@ func mustCreateEncrypted(t testing.TB, s *server.Server, name string) *database.
 	return mustFind(t, s, name)
 }
 
-// writeMarked stores a document that contains the marker.
+// writeMarkedDocument stores a document that contains plaintextMarker.
 func writeMarked(t *testing.T, db *database.DB, id string) {
 	t.Helper()
 	putHiLo(t, db, marker+id)
 }
 
-// wantDocument fails the test unless the document that writeMarked stored for id exists.
+// wantMarkedDocument fails the test unless the document that writeMarkedDocument stored for id
+// exists.
 func wantDocument(t *testing.T, db *database.DB, id string) {
 	t.Helper()
 	err := db.View(func(tx *storage.ReadTx) error {
 		_, ok, err := db.Store().Get(tx, "Raven/Hilo/"+marker+id)
 		if err == nil && !ok {
-			t.Errorf("document %s is gone", id)
+			t.Errorf("document %s is missing", id)
 		}
 		return err
 	})
@@ -70,7 +71,7 @@ func wantDocument(t *testing.T, db *database.DB, id string) {
 	}
 }
 
-// wantNotOnDisk fails the test if any file on the disk contains one of words.
+// wantNotOnDisk fails the test if any file on the disk contains one of secrets.
 func wantNotOnDisk(t testing.TB, disk *memfs.FS, words ...[]byte) {
 	t.Helper()
 	for _, name := range disk.Files() {
@@ -83,7 +84,7 @@ func wantNotOnDisk(t testing.TB, disk *memfs.FS, words ...[]byte) {
 		}
 		for i, word := range words {
 			if bytes.Contains(content, word) {
-				t.Errorf("%s holds word %d", name, i)
+				t.Errorf("file %s contains secret %d in plaintext", name, i)
 			}
 		}
 	}
@@ -102,7 +103,7 @@ func TestEncrypted_SupportsFullLifeCycle(t *testing.T) {
 	s = open(t, options(disk)) // an existing database opens without the setting
 	wantDocument(t, mustFind(t, s, "secret"), "a")
 	if record, _ := s.Cluster().State().Database("Secret"); !record.Encrypted {
-		t.Errorf("%+v", record)
+		t.Errorf("record = %+v, want Encrypted", record)
 	}
 	writeMarked(t, mustFind(t, s, "secret"), "b")
 	if got := status(s); got != "Secret+" {
@@ -136,7 +137,7 @@ func TestEncrypted_RequiresTLSOrExplicitOptIn(t *testing.T) {
 		}
 	}
 	if got := status(s); got != "" {
-		t.Errorf("left %q", got)
+		t.Errorf("databases after the refusal = %q, want none", got)
 	}
 	wantError[*server.EncryptionRefusedError](t, s.StoreKey(t.Context(), "Secret", new([32]byte)), fault.Invalid)
 	wantError[*server.UnsecuredError](t, s.NewKey(t.Context(), new([32]byte)), fault.Invalid)
@@ -151,7 +152,7 @@ func TestEncrypted_IsNotCreatedWithoutMasterKey(t *testing.T) {
 	wantError[*server.EncryptionRefusedError](t, err, fault.Invalid)
 	wantError[*keyring.SourceError](t, err, fault.Invalid)
 	if got := status(s); got != "" {
-		t.Errorf("left %q", got)
+		t.Errorf("databases after the refusal = %q, want none", got)
 	}
 }
 
@@ -183,7 +184,8 @@ func TestEncrypted_WrongMasterKeyDoesNotAffectOtherDatabases(t *testing.T) {
 	wantError[*replica.LoadError](t, err, fault.Unavailable)
 	wantError[*keyring.WrongMasterError](t, err, fault.Unavailable)
 	wantDocument(t, mustFind(t, s, "plain"), "a")
-	writeMarked(t, mustCreateEncrypted(t, s, "other"), "a") // new databases can be created under the current master key
+	// new databases can be created under the current master key
+	writeMarked(t, mustCreateEncrypted(t, s, "other"), "a")
 	if got := status(s); got != "other+ plain+ Secret!" {
 		t.Error(got)
 	}
@@ -292,10 +294,10 @@ func TestLockKeyring_RequiresExistingUnusedDataDirectory(t *testing.T) {
 	disk := memfs.New()
 	o := options(disk)
 	if _, _, err := server.LockKeyring(o.Config, disk, nil, o.Now); err == nil || !strings.Contains(err.Error(), "no data directory") {
-		t.Errorf("got %v", err)
+		t.Errorf("LockKeyring() on a missing directory = %v, want an error that says so", err)
 	}
 	if len(disk.Files()) > 0 {
-		t.Errorf("created %q", disk.Files())
+		t.Errorf("LockKeyring created the files %q, want none", disk.Files())
 	}
 	open(t, o)
 	_, _, err := server.LockKeyring(o.Config, disk, nil, o.Now)
@@ -327,7 +329,7 @@ func TestEncrypted_SurvivesPowerCut(t *testing.T) {
 			case known:
 				writeMarked(t, mustFind(t, restarted, "Secret"), "a")
 			case err == nil:
-				t.Errorf("op %d, %v: acknowledged, and gone", op, mode)
+				t.Errorf("op %d, %v: the database was acknowledged, but is missing after the restart", op, mode)
 			default:
 				writeMarked(t, mustCreateEncrypted(t, restarted, "Secret"), "a")
 			}
@@ -369,7 +371,7 @@ func TestEncrypted_ReleasesPageMemory(t *testing.T) {
 	}
 	mustClose(t, s)
 	if got := s.PageMemoryStats(); got.Bytes != 0 {
-		t.Errorf("after Close: %+v", got)
+		t.Errorf("PageMemoryStats() after Close = %+v, want 0 bytes", got)
 	}
 }
 
@@ -420,7 +422,7 @@ func TestEncrypted_ClusterStoresNoPlaintext(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// no request applies this one before the restart
+	// No request applies this transaction before the restart.
 	result, err := s.ProposeValues(t.Context(), "", values.Transaction{
 		Name: "db", Documents: []values.DocumentWrite{{ID: marker + "b", Document: json.RawMessage(`{"is":"` + marker + `"}`)}},
 	})
@@ -446,7 +448,7 @@ func TestEncrypted_ClusterStoresNoPlaintext(t *testing.T) {
 	}
 	s = open(t, options(disk))
 	if got := documentBodies(t, mustFind(t, s, "db")); got[marker+"a"] == "" || got[marker+"b"] == "" {
-		t.Errorf("documents: %v", got)
+		t.Errorf("documents = %v, want those of both transactions", got)
 	}
 	mustClose(t, s)
 	wantNotOnDisk(t, disk, []byte(marker))

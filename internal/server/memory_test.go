@@ -37,7 +37,7 @@ func (m *fakeMeminfo) Open(name string) (fs.File, error) {
 }
 
 // monitoredOptions returns the options of a server on a machine with 512 MiB, whose available
-// memory g reports. It also returns the buffer that receives the server's log.
+// memory meminfo reports. It also returns the buffer that receives the server's log.
 func monitoredOptions(g *fakeMeminfo) (server.Options, *bytes.Buffer) {
 	o, text := options(memfs.New(), "--Memory.GiveBackAfterIdleInSec=3"), &bytes.Buffer{}
 	machine := memory.Detect(g)
@@ -100,10 +100,10 @@ func TestServer_RecordsProcessSamples(t *testing.T) {
 		}
 		for i, m := range list {
 			if m.Goroutines < 2 || m.HeapBytes < 1<<16 || m.AvailableBytes != 400<<20 {
-				t.Errorf("sample %d: %+v", i, m)
+				t.Errorf("sample %d = %+v, want goroutines, heap usage and 400 MiB available", i, m)
 			}
 			if i > 0 && m.At.Sub(list[i-1].At) < 5*time.Second {
-				t.Errorf("sample %d was taken at %v, after %v", i, m.At, list[i-1].At)
+				t.Errorf("sample %d was taken at %v, want at least 5 s after %v", i, m.At, list[i-1].At)
 			}
 		}
 	})
@@ -120,7 +120,7 @@ func TestServer_ReleasesMemoryOnceAfterAPeak(t *testing.T) {
 			advanceSeconds(1)
 		}
 		if got := s.Monitor().MemoryStatus().GivenBack; got != before {
-			t.Errorf("memory released %d times during the load", got-before)
+			t.Errorf("memory released %d times during the load, want 0", got-before)
 		}
 		advanceSeconds(30)
 		if got := s.Monitor().MemoryStatus().GivenBack; got != before+1 {
@@ -129,6 +129,7 @@ func TestServer_ReleasesMemoryOnceAfterAPeak(t *testing.T) {
 	})
 }
 
+// allocationSink keeps test allocations on the heap.
 var peak []byte
 
 func TestServer_DerivesMemoryProfileFromMachine(t *testing.T) {
@@ -138,7 +139,7 @@ func TestServer_DerivesMemoryProfileFromMachine(t *testing.T) {
 		t.Errorf("profile %+v, want %+v", got, want)
 	}
 	if got := small.Monitor().MemoryLimit(); got.Bytes != 512<<20 || got.Source != memory.Physical {
-		t.Errorf("limit %+v", got)
+		t.Errorf("MemoryLimit() = %+v, want 512 MiB of physical memory", got)
 	}
 	set := options(memfs.New(), "--Memory.LowMemoryLimitInMb=7")
 	large := open(t, set)
@@ -148,7 +149,7 @@ func TestServer_DerivesMemoryProfileFromMachine(t *testing.T) {
 		t.Errorf("profile without a machine %+v, want %+v", got, want)
 	}
 	if got := large.Monitor().MemoryLimit(); got != (memory.Limit{}) {
-		t.Errorf("limit without a machine %+v", got)
+		t.Errorf("MemoryLimit() without a machine = %+v, want the zero value", got)
 	}
 }
 
@@ -159,14 +160,14 @@ func TestServer_ReportsMemoryPerDatabase(t *testing.T) {
 	got := map[string]bool{}
 	for _, d := range s.Monitor().DatabaseMemory() {
 		if got[d.Name] || d.HeldBytes < d.UnflushedBytes {
-			t.Errorf("%+v", d)
+			t.Errorf("DatabaseMemory() has %+v, want each database once, with HeldBytes >= UnflushedBytes", d)
 		}
 		got[d.Name] = true
 	}
 	if !got["Shop"] || !got["lower"] || len(got) != 2 {
-		t.Errorf("databases %v", got)
+		t.Errorf("DatabaseMemory() lists %v, want Shop and lower", got)
 	}
 	if r := s.Monitor().MemoryReport(); r.HeapInUseBytes == 0 {
-		t.Errorf("report %+v", r)
+		t.Errorf("MemoryReport() = %+v, want nonzero heap usage", r)
 	}
 }

@@ -25,13 +25,13 @@ type offlineWork struct {
 	matched bool       // whether the database was found; used only by the reconcile loop
 }
 
-// runOffline closes the named database on this node, runs work on it, and returns the error of work
-// when callers can use the database again. work receives the options with which the database is
+// runOffline closes the named database on this node, calls run on it, and returns the error of run
+// when callers can use the database again. run receives the options with which the database is
 // opened. Its context ends when ctx does.
 //
-// If work cannot start, runOffline returns a *state.DatabaseMissingError, a *state.RestoringError,
-// a *replica.ServerClosedError, or the reason of other offline work that is running on the
-// database.
+// If the work cannot start, runOffline returns a *state.DatabaseMissingError, a
+// *state.RestoringError, a *replica.ServerClosedError, or the reason of other offline work that is
+// running on the database.
 func (s *Server) runOffline(
 	ctx context.Context, name string, reason error, work func(ctx context.Context, o database.Options) error,
 ) error {

@@ -40,10 +40,9 @@ const (
 	positionResponse
 )
 
-// catchUpProgress records how far a replica has caught up. id is the database ID, and stamp
-// identifies the version of the topology for which the result is valid. dataAsOf and indexesAsOf
-// are the times at which the replica requested the latest mentor positions that its data and its
-// indexes have reached.
+// catchUpProgress records how far a replica has caught up. topologyStamp identifies the version of
+// the topology for which the result is valid. dataAsOf and indexesAsOf are the times at which the
+// replica requested the latest mentor positions that its data and its indexes have reached.
 type catchUpProgress struct {
 	id                    string
 	stamp                 uint64
@@ -106,7 +105,7 @@ func (r *localReplica) checkCaughtUp(ctx context.Context, s *Server) error {
 		p = *prev
 	}
 	r.recordProgress(s, p)
-	// afterwards the database has all indexes that the record defines
+	// After this wait, the database has all indexes that the record defines.
 	if _, err := s.awaitReplicaMap(ctx, record.Etag); err != nil {
 		return err
 	}
@@ -144,8 +143,8 @@ func (r *localReplica) recordProgress(s *Server, p catchUpProgress) {
 	}
 }
 
-// catchUps returns the progress of the promotables and rehabs on this node. Replicas whose indexes
-// have caught up come first.
+// catchUpStatuses returns the progress of the promotables and rehabs on this node. Replicas whose
+// indexes have caught up come first.
 func (s *Server) catchUps() (list []gossip.CatchUp) {
 	now := s.now()
 	for key, r := range s.replicas.Load().byName {
@@ -205,9 +204,9 @@ func (s *Server) sendPosition(ctx context.Context, conn *transport.Conn) {
 	}
 }
 
-// promoteWithoutObserver proposes to make this node's promotable a member, once it has received
-// everything that the member from had. It does so only in a cluster whose version predates the
-// observer.
+// promoteWithoutObserver proposes to make this node's promotable a member, once it has received all
+// changes of the member in the argument from. It does so only in a cluster whose version predates
+// the observer.
 func (r *localReplica) promoteWithoutObserver(s *Server, from replication.Member) {
 	if s.cluster.State().ClusterVersion() >= state.ObserverVersion {
 		return

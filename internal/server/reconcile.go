@@ -24,8 +24,8 @@ func (s *Server) reconcile(ctx context.Context) {
 	}
 }
 
-// awaitTrigger waits until there is a reason to reconcile again: the cluster state has changed
-// since applied, a replica that failed can be retried, or offline work was requested or has ended.
+// awaitTrigger waits until there is a reason to reconcile again: the cluster state differs from the
+// applied state, a replica that failed can be retried, or offline work was requested or has ended.
 // It returns the requested offline work, if any. The boolean result is false if ctx has ended.
 func (s *Server) awaitTrigger(
 	ctx context.Context, applied *state.State, changed <-chan struct{}, retry <-chan time.Time,
@@ -100,8 +100,8 @@ func (s *Server) applyState(ctx context.Context, st *state.State, work *offlineW
 
 // closeDropped closes the databases that are in prev but no longer in the cluster state, and keeps
 // them in next.dropped until they are closed. Usually this node has already deleted them. However,
-// a node that was down for a long time, or was removed from the cluster, only learns that they are
-// gone. Their files are kept.
+// a node that was down for a long time, or was removed from the cluster, never sees the deletion
+// and only finds the databases missing from the state. Their files are kept.
 func (s *Server) closeDropped(prev, next *replicaMap) {
 	for _, replicas := range []map[string]*localReplica{prev.byName, prev.dropped} {
 		for name, r := range replicas {

@@ -15,13 +15,13 @@ func TestNextReplica_ReopensDroppedDatabase(t *testing.T) {
 	close(r.settled)
 	close(r.ended)
 	if _, isNew := nextReplica(record, r, nil); isNew {
-		t.Fatal("the same record opens the database again")
+		t.Fatal("nextReplica created a new replica for an unchanged record")
 	}
 	var s Server
 	next := &replicaMap{}
 	s.closeDropped(&replicaMap{byName: map[string]*localReplica{"db": r}}, next)
 	s.replicaWork.Wait()
 	if _, isNew := nextReplica(record, next.dropped["db"], nil); !isNew {
-		t.Error("callers get the database that was closed")
+		t.Error("nextReplica reused a dropped replica, want a new one")
 	}
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// RecoverCluster runs cluster.Recover on o.Dir, the data directory of a stopped server. It returns
-// a *DataDirInUseError if a server is using the directory, and otherwise the errors of
-// cluster.Recover.
+// RecoverCluster runs cluster.Recover on o.Dir, the data directory of a stopped server. If commit
+// is false, it only returns the plan. It returns a *DataDirInUseError if a server is using the
+// directory, and otherwise the errors of cluster.Recover.
 func RecoverCluster(o cluster.Options, change bool) (plan cluster.Recovery, err error) {
 	l := layout{root: o.Dir}
 	if _, err := o.FS.Stat(path.Join(l.system(), storage.DataFileName)); errors.Is(err, fs.ErrNotExist) {

@@ -33,8 +33,8 @@ import (
 type localReplica struct {
 	replica.Replica // DB is nil unless the database is open
 
-	// prev is the previous localReplica of the database, or nil. This one waits for it to end, and
-	// closes its database.
+	// prev is the previous localReplica of the database, or nil. The new localReplica waits for
+	// prev to end, and closes its database.
 	prev *localReplica
 
 	isRetry bool         // prev failed at the same work and has logged the error
@@ -211,7 +211,7 @@ func (r *localReplica) closeOnce() error {
 	return r.DB.Close()
 }
 
-// isSettled reports whether u has reached its desired state or has failed to, so that its fields
+// isSettled reports whether r has reached its desired state or has failed to, so that its fields
 // may be read.
 func (r *localReplica) isSettled() bool {
 	select {
@@ -326,8 +326,8 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 }
 
 // remove deletes this node's replica. It hands over the writes that other replicas lack, durably
-// erases the files if the record asks for that, and proposes ConfirmDeletion, retrying while the
-// cluster is unavailable. It is safe to repeat after a crash at any point.
+// erases the files if the record requests a hard delete, and proposes ConfirmDeletion, retrying
+// while the cluster is unavailable. It is safe to repeat after a crash at any point.
 func (r *localReplica) remove(ctx context.Context, s *Server) error {
 	if err := r.handOver(ctx, s); err != nil {
 		return err

@@ -135,8 +135,8 @@ func (s *Server) elsewhereError(name string) error {
 	return nil
 }
 
-// settled yields each replica that has reached its desired state or has failed to, in no particular
-// order.
+// settledReplicas yields each replica that has reached its desired state or has failed to, in no
+// particular order.
 func (m *replicaMap) settled() iter.Seq[*localReplica] {
 	return func(yield func(*localReplica) bool) {
 		for key, r := range m.byName {

@@ -36,7 +36,7 @@ func (s *Server) sendContent(ctx context.Context, conn *transport.Conn) {
 	from, err := s.attachmentSource(ctx, req.Database, req.GroupID)
 	if err != nil {
 		// Close the connection without a refusal, which the peer would take to mean that the
-		// attachment is gone.
+		// attachment no longer exists.
 		s.log.Debug("cannot send attachment to another node yet", "db", req.Database, "err", err)
 		return
 	}
@@ -88,8 +88,8 @@ func (r *localReplica) updateLinks(s *Server, record *state.Database) {
 	r.Links.SetMembers(s.peerReplicas(record, record.Topology.Nodes()), s.peerReplicas(record, leaving)...)
 }
 
-// mentoring returns which node should fill the replica on the node with the given tag, according to
-// this node's view of the cluster. It returns the zero value for a member.
+// mentoring returns which node should bring the replica on the node with the given tag up to date,
+// according to this node's view of the cluster. It returns the zero value for a member.
 func (r *localReplica) mentoring(s *Server, tag string) replication.Mentoring {
 	record := r.Latest()
 	if slices.Contains(record.Topology.Members, tag) {

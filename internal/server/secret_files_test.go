@@ -39,10 +39,10 @@ func TestSecret_ComesFromAFileInTheDirectory(t *testing.T) {
 		"../outside", "shop/../../outside", "/plain", `..\outside`, "link", "..data/mounted", "shop", "empty", "large", "missing", "",
 	} {
 		if got, err := s.Secret(name); err == nil || strings.Contains(err.Error(), top) {
-			t.Errorf("%q is %.20q, with the error %v", name, got.Reveal(), err)
+			t.Errorf("Secret(%q) = %.20q, %v; want an error that does not reveal the path", name, got.Reveal(), err)
 		}
 	}
 	if _, err := open(t, options(memfs.New())).Secret("plain"); err == nil || !strings.Contains(err.Error(), "Security.SecretsDirectory") {
-		t.Errorf("without the setting: %v", err)
+		t.Errorf("Secret() without the setting = %v, want an error that names Security.SecretsDirectory", err)
 	}
 }

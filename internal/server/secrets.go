@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
-// Secrets returns the cluster's secret store. On a node without TLS, which has none, it returns a
+// Secrets returns the cluster's secret store. On a node without TLS, which has none, it returns an
 // errcode.NoSecretStore error.
 func (s *Server) Secrets() (*security.Secrets, error) {
 	if s.security == nil {

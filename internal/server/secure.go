@@ -12,8 +12,9 @@ import (
 // the node has no TLS address.
 func (s *Server) Security() *security.Service { return s.security }
 
-// clusterNetwork returns the network over which the cluster reaches other nodes. On a secured node
-// it uses mutual TLS, and comes with an authenticator; otherwise it is plain itself.
+// clusterNetwork returns the network over which the cluster reaches other nodes. On a secured node,
+// the network uses mutual TLS and comes with an authenticator. Otherwise clusterNetwork returns
+// plain unchanged, and no authenticator.
 func (s *Server) clusterNetwork(plain transport.Network, peers *security.Peers) (transport.Network, transport.Authenticator) {
 	if plain == nil || !s.config.Secured() {
 		return plain, nil

@@ -149,8 +149,8 @@ type Server struct {
 }
 
 // Open opens the data directory and starts to reconcile the node with the cluster state. It returns
-// when the Raft log is ready. Databases are opened in the background, and Database waits for the
-// one that it is called for.
+// when the Raft log is ready. Databases are opened in the background, and Database waits until the
+// requested database is open.
 //
 // Open returns a *DataDirInUseError if another server is using the directory, and the errors of
 // cluster.Open.
@@ -363,7 +363,7 @@ func (s *Server) erase(name string) error {
 	return nil
 }
 
-// profileOf returns the memory profile for the machine, with the overrides from the settings.
+// memoryProfile returns the memory profile for the machine, with the overrides from the settings.
 func profileOf(o Options) memory.Profile {
 	var limit memory.Limit
 	if o.Machine != nil {

@@ -78,8 +78,8 @@ func wantError[E error](t testing.TB, err error, kind fault.Kind) {
 	}
 }
 
-// status lists the databases, each followed by a mark: + for loaded, - for disabled, ! for an
-// error, and ? for anything else.
+// formatStatuses lists the databases, each followed by a mark: + for loaded, - for disabled, ! for
+// an error, and ? for anything else.
 func status(s *server.Server) string {
 	var list []string
 	for _, st := range s.Databases() {
@@ -104,10 +104,10 @@ func TestServer_StartsEmptyAndStops(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s.NodeTag() != "A" || s.Version() != "test" || s.StartedAt().IsZero() || s.PublicURL() != "" || s.Config().DataDir != "data" {
-		t.Errorf("tag %q, version %q, started %v, public URL %q", s.NodeTag(), s.Version(), s.StartedAt(), s.PublicURL())
+		t.Errorf("tag %q, version %q, started %v, public URL %q; want A, test, a start time and no public URL", s.NodeTag(), s.Version(), s.StartedAt(), s.PublicURL())
 	}
 	if n, _ := s.Cluster().State().Node("A"); n.URL != "http://a:1" {
-		t.Errorf("node = %+v", n)
+		t.Errorf("node A = %+v, want the URL from the options", n)
 	}
 	_, err = s.Database(t.Context(), "none")
 	wantError[*state.DatabaseMissingError](t, err, fault.NotFound)
@@ -117,7 +117,7 @@ func TestServer_StartsEmptyAndStops(t *testing.T) {
 	wantError[*replica.ServerClosedError](t, err, fault.Unavailable)
 	_, err = s.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "a"})
 	if fault.Of(err) != fault.Unavailable {
-		t.Errorf("create on a closed server: %v", err)
+		t.Errorf("CreateDatabase() on a closed server = %v, want fault.Unavailable", err)
 	}
 }
 
@@ -129,7 +129,7 @@ func TestServer_CreatedDatabaseCanBeUsedAtOnce(t *testing.T) {
 		db := create(t, s, name)
 		record, _ := s.Cluster().State().Database(name)
 		if db.ID() != record.ID || db.Failed() != nil {
-			t.Errorf("database %s has the id %s, its record %s; failed %v", name, db.ID(), record.ID, db.Failed())
+			t.Errorf("database %s has ID %s, want %s from its record; Failed() = %v", name, db.ID(), record.ID, db.Failed())
 		}
 		if other := mustFind(t, s, strings.ToUpper(name)); other != db {
 			t.Error("the name in upper case finds a different database")
@@ -150,7 +150,7 @@ func TestServer_RepeatedRequestCreatesOnce(t *testing.T) {
 	}
 	again, err := s.CreateDatabase(t.Context(), "r1", state.CreateDatabase{Name: "a"})
 	if err != nil || !cmp.Equal(first, again) {
-		t.Errorf("again = %+v, %v, want %+v", again, err, first)
+		t.Errorf("repeated CreateDatabase() = %+v, %v; want %+v", again, err, first)
 	}
 }
 
@@ -178,7 +178,7 @@ func TestServer_RestartReopensDatabases(t *testing.T) {
 	_, err := s.Database(t.Context(), "b")
 	wantError[*replica.DisabledError](t, err, fault.Unavailable)
 	if n, _ := s.Cluster().State().Node("A"); n.URL != "http://a:2" {
-		t.Errorf("node = %+v", n)
+		t.Errorf("node A = %+v, want the URL from the options", n)
 	}
 	if got, want := status(s), "a+ B- c d+"; got != want {
 		t.Errorf("status = %q, want %q", got, want)
@@ -231,19 +231,19 @@ func TestServer_DeleteErasesOrLeavesFiles(t *testing.T) {
 	}
 	for name, hard := range map[string]bool{"hard": true, "soft": false} {
 		if _, pending, err := del(hard, name); err != nil || len(pending) > 0 {
-			t.Errorf("delete %s: pending %v, %v", name, pending, err)
+			t.Errorf("DeleteDatabases(%s) = pending %v, %v; want no pending nodes and no error", name, pending, err)
 		}
 		_, err := s.Database(t.Context(), name)
 		wantError[*state.DatabaseMissingError](t, err, fault.NotFound)
 	}
 	if exists(t, fs, "data/Databases/hard") || !exists(t, fs, "data/Databases/soft") || !exists(t, fs, "data/Databases/kept") {
-		t.Error("files: want hard gone, soft and kept there")
+		t.Error("want the directory of hard to be removed, and those of soft and kept to exist")
 	}
 	if got := status(s); got != "kept+" {
-		t.Errorf("status = %q", got)
+		t.Errorf("status = %q, want kept+", got)
 	}
 	if _, _, err := del(true, "none"); err == nil {
-		t.Error("deleting a database that does not exist: no error")
+		t.Error("deleting a missing database succeeded, want an error")
 	}
 	// The names are free again.
 	hard := create(t, s, "hard")
@@ -292,7 +292,7 @@ func TestServer_FinishesDeletionsAfterPowerCuts(t *testing.T) {
 }
 
 // wantDeletionDone opens a server on the disk that a power cut has left. It checks that the
-// database, which the test was creating and deleting, is either intact or completely gone.
+// database, which the test was creating and deleting, is either intact or completely removed.
 func wantDeletionDone(t *testing.T, where string, disk vfs.FS, created, deleted bool) {
 	t.Helper()
 	s, err := server.Open(options(disk))
@@ -304,9 +304,9 @@ func wantDeletionDone(t *testing.T, where string, disk vfs.FS, created, deleted 
 	_, missing := errors.AsType[*state.DatabaseMissingError](err)
 	switch {
 	case deleted && !missing:
-		t.Errorf("%s: a deleted database is back: %v", where, err)
+		t.Errorf("%s: Database() after an acknowledged deletion = %v, want DatabaseMissingError", where, err)
 	case err != nil && !missing:
-		t.Errorf("%s: created %v: %v", where, created, err)
+		t.Errorf("%s: creation acknowledged = %v, Database() = %v; want success or DatabaseMissingError", where, created, err)
 	case missing:
 		waitAllDeleted(t, s)
 		if exists(t, disk, "data/Databases/a") {
@@ -373,7 +373,7 @@ func TestServer_SecondServerOnTheSameDirectoryIsRefused(t *testing.T) {
 	_, err := server.Open(options(fs))
 	wantError[*server.DataDirInUseError](t, err, fault.Unavailable)
 	if err == nil || !strings.Contains(err.Error(), `data directory "data" is in use by another server`) {
-		t.Errorf("err = %v", err)
+		t.Errorf("Open() = %v, want an error that names the directory in use", err)
 	}
 	mustClose(t, s)
 	open(t, options(fs)) // the first server has released the lock
@@ -385,7 +385,7 @@ func TestServer_RunInMemoryTouchesNoDisk(t *testing.T) {
 	s := open(t, options(fs, "--RunInMemory=true"))
 	create(t, s, "a")
 	if files := fs.Files(); len(files) > 0 {
-		t.Errorf("files %v", files)
+		t.Errorf("files on disk = %v, want none", files)
 	}
 }
 
@@ -400,7 +400,7 @@ func TestServer_OpensTheDataDirOnARealDisk(t *testing.T) {
 		t.Errorf("id = %s, want %s", got, id)
 	}
 	if !exists(t, vfs.OS(), dir+"/Databases/gr%c3%b6%c3%9fe/data") || !exists(t, vfs.OS(), dir+"/System/data") {
-		t.Error("files are not where the layout says")
+		t.Error("the data files are not at the paths of the documented layout")
 	}
 }
 
@@ -435,7 +435,7 @@ func TestServer_ConcurrentCreateDisableAndDelete(t *testing.T) {
 				}
 				_, pending, err := s.DeleteDatabases(t.Context(), "", state.DeleteDatabases{Names: []string{name}, HardDelete: true}, 0)
 				if err != nil || len(pending) > 0 {
-					t.Errorf("pending %v, %v", pending, err)
+					t.Errorf("DeleteDatabases() = pending %v, %v; want no pending nodes and no error", pending, err)
 				}
 			}
 		})
@@ -452,7 +452,7 @@ func TestServer_FindingADatabaseAllocatesNothing(t *testing.T) {
 	ctx := t.Context()
 	for _, name := range []string{"Shop", "shop"} {
 		if n := testing.AllocsPerRun(100, func() { _, _ = s.Database(ctx, name) }); n != 0 {
-			t.Errorf("finding %q allocates %v times", name, n)
+			t.Errorf("Database(%q) allocates %v times, want 0", name, n)
 		}
 	}
 }
@@ -478,7 +478,7 @@ func TestDirName(t *testing.T) {
 	f("a\x00b", "a%00b")
 	long1, long2 := replica.DirName(strings.Repeat("ä", 127)+"a"), replica.DirName(strings.Repeat("ä", 127)+"b")
 	if long1 == long2 || len(long1) > 255 || len(long2) > 255 {
-		t.Errorf("long names: %q, %q", long1, long2)
+		t.Errorf("long names give %q and %q, want distinct names of at most 255 bytes", long1, long2)
 	}
 	if strings.ContainsAny(long1, "/\\.") {
 		t.Errorf("long name %q contains a separator or a dot", long1)
@@ -492,7 +492,7 @@ func FuzzDirName(f *testing.F) {
 	f.Fuzz(func(t *testing.T, name string) {
 		dir := replica.DirName(name)
 		if len(dir) > 255 || strings.ContainsAny(dir, "/\\:\x00") || strings.HasPrefix(dir, ".") || dir != strings.ToLower(dir) {
-			t.Fatalf("DirName(%q) = %q", name, dir)
+			t.Fatalf("DirName(%q) = %q, want a safe lower-case name of at most 255 bytes", name, dir)
 		}
 	})
 }

@@ -150,8 +150,8 @@ func (s *Server) peerServices() map[string]transport.Service {
 	}
 }
 
-// serviceNode implements the Node interfaces of all services. It adds the methods that only
-// services may call to the exported methods of Server. The interfaces document them.
+// serviceNode implements the Node interfaces of all services. In addition to the exported methods
+// of Server, it has the methods that only services may call. The interfaces document them.
 type serviceNode struct{ *Server }
 
 func (n serviceNode) Context() context.Context { return n.ctx }

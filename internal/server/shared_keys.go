@@ -30,8 +30,8 @@ const (
 	keyUnknown            // response: the node does not know yet
 )
 
-// sharedKey fetches the key of a database from another node and stores it. If all other replicas
-// confirm that they have no key, the member with the lowest tag creates it.
+// obtainSharedKey fetches the key of a database from another node and stores it. If all other
+// replicas confirm that they have no key, the member with the lowest tag creates it.
 func (s *Server) sharedKey(ctx context.Context, record *state.Database, db keyring.Database) (*secret.Sealed, error) {
 	manualHint := fmt.Errorf("store it on this node too (POST /admin/secrets?name=%s): %w", record.Name,
 		&keyring.KeyMissingError{Name: record.Name})

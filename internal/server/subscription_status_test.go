@@ -22,7 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// subscriptionTo returns the definition of a subscription to a collection.
+// newSubscriptionChange returns the definition of a subscription to a collection.
 func subscriptionTo(name, collection string) subscriptions.Change {
 	return subscriptions.Change{Ref: taskconfig.Ref{Name: name}, Define: func(def state.Subscription) (state.Subscription, error) {
 		def.Query = "from " + collection
@@ -53,7 +53,7 @@ func mustConnect(t testing.TB, s *server.Server, name string, o subscription.Wor
 	return w
 }
 
-// fill stores count documents in a collection.
+// putDocuments stores count documents in a collection.
 func fill(t testing.TB, db *database.DB, collection string, count int) {
 	t.Helper()
 	var batch database.Batch
@@ -105,24 +105,24 @@ func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
 		got := statusOf(t, b.Server, "S0")
 		if len(got.OwnerStatus.Workers) != 1 || got.Status.Progress.Processed != 2 || got.Status.Lag.Items != 1 ||
 			got.Status.DisplayPosition() == "" || got.Status.Progress.ConnectedAt.IsZero() {
-			t.Errorf("node B reports %+v with the lag %+v", got, got.Status.Lag)
+			t.Errorf("status on node B = %+v with lag %+v, want 1 worker, 2 processed and a lag of 1", got, got.Status.Lag)
 		}
 		if err := b.Subscriptions().DropWorkers(t.Context(), "db", taskconfig.Ref{Name: "s0"}, "w"); err != nil {
 			t.Fatal(err)
 		}
 		<-w.Done()
 		if closed, ok := errors.AsType[*subscription.ClosedError](w.Err()); !ok || closed.CanReconnect {
-			t.Errorf("the dropped worker got %v", w.Err())
+			t.Errorf("the dropped worker got %v, want a ClosedError that forbids reconnecting", w.Err())
 		}
 
 		<-time.After(3 * time.Second)
 		c.stop()
 		if got := statusOf(t, a.Server, "s0"); got.OwnerErr == nil && got.Status.Owner.Tag == "C" || got.Status.Lag == nil {
-			t.Errorf("without the owner: %+v", got)
+			t.Errorf("status after the owner stopped = %+v, want a lag, and an owner error or a new owner", got)
 		}
 		<-time.After(5 * time.Second)
 		if got := statusOf(t, a.Server, "s0"); !got.OwnerStatus.Running || got.Status.Progress.Processed != 2 || got.Status.Lag.Items != 1 {
-			t.Errorf("after the failover: %+v", got)
+			t.Errorf("status after the failover = %+v, want running, 2 processed and a lag of 1", got)
 		}
 	})
 }
@@ -154,7 +154,7 @@ func TestSubscriptions_CoalesceFailoverEvents(t *testing.T) {
 			}
 		}
 		if len(moves) == 0 || len(moves) > 20 {
-			t.Errorf("40 subscriptions have moved, with these events: %q", moves)
+			t.Errorf("moving 40 subscriptions produced the events %q, want 1 to 20", moves)
 		}
 	})
 }
@@ -185,6 +185,6 @@ func TestSubscription_KeepsEncryptedPosition(t *testing.T) {
 	mustClose(t, s)
 	got := statusOf(t, open(t, options(disk, allowEncryption...)), "b")
 	if got.Status.DisplayPosition() == "" || got.Status.Lag.Items != 0 || strings.Contains(string(got.Status.Task.Progress), "Position") {
-		t.Errorf("got %+v with the lag %+v", got, got.Status.Lag)
+		t.Errorf("status = %+v with lag %+v, want a readable position that is stored encrypted, and no lag", got, got.Status.Lag)
 	}
 }

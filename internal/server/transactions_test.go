@@ -166,11 +166,11 @@ func TestTransactions_AreSerializable(t *testing.T) {
 	model := map[string]string{}
 	for _, c := range history {
 		if c.index <= c.after {
-			t.Errorf("transaction %d began after %d was acknowledged", c.index, c.after)
+			t.Errorf("transaction %d began after %d was acknowledged, but is not ordered after it", c.index, c.after)
 		}
 		for id, text := range c.read {
 			if model[id] != text {
-				t.Fatalf("transaction %d has read %s in %s, which was %s then", c.index, text, id, model[id])
+				t.Fatalf("transaction %d read %s from document %s, want %s as in a serial execution", c.index, text, id, model[id])
 			}
 		}
 		maps.Copy(model, c.written)
@@ -185,7 +185,7 @@ func TestTransactions_AreSerializable(t *testing.T) {
 	}
 	s.ClusterTx().ApplyPending(t.Context())
 	if first, err := s.Cluster().DatabasesWithTransactions(); err != nil || len(first) > 0 {
-		t.Errorf("rows left: %v, %v", first, err)
+		t.Errorf("DatabasesWithTransactions() = %v, %v; want none", first, err)
 	}
 }
 
@@ -209,17 +209,17 @@ func TestTransactions_SurvivePowerCuts(t *testing.T) {
 	if testing.Short() {
 		stride = 7
 	}
-	t.Run("clear", func(t *testing.T) { transactionsSurvivePowerCuts(t, stride, `{}`) })
+	t.Run("unencrypted", func(t *testing.T) { transactionsSurvivePowerCuts(t, stride, `{}`) })
 	t.Run("encrypted", func(t *testing.T) { transactionsSurvivePowerCuts(t, 7, `{"Encrypted":true}`, allowEncryption...) })
 }
 
-// transactionsSurvivePowerCuts runs a workload on a database with the given record, and cuts the
-// power at every stride-th disk operation.
+// checkPowerCuts runs a workload on a database with the given record, and cuts the power at every
+// stride-th disk operation.
 func transactionsSurvivePowerCuts(t *testing.T, stride int, record string, settings ...string) {
 	t.Helper()
 	const steps = 5
-	// work returns the number of acknowledged writes. Step i has two: a cluster-wide transaction
-	// that puts a, b and c, and then an ordinary write to c.
+	// runWorkload returns the number of acknowledged writes. Step i has two: a cluster-wide
+	// transaction that puts a, b and c, and then an ordinary write to c.
 	work := func(fs vfs.FS) (acked int) {
 		s, err := server.Open(options(fs, settings...))
 		if err != nil {
@@ -250,7 +250,7 @@ func transactionsSurvivePowerCuts(t *testing.T, stride int, record string, setti
 		}
 		return acked
 	}
-	// stateOf returns the expected documents after n acknowledged writes.
+	// wantDocuments returns the expected documents after n acknowledged writes.
 	stateOf := func(n int) string {
 		if n == 0 {
 			return "map[]"
@@ -264,7 +264,7 @@ func transactionsSurvivePowerCuts(t *testing.T, stride int, record string, setti
 	}
 	counting := memfs.New()
 	if n := work(counting); n != 2*steps {
-		t.Fatalf("the run without a cut stopped after %d steps", n)
+		t.Fatalf("the run without a power cut stopped after %d writes", n)
 	}
 	images, unacknowledged := 0, 0
 	for op := 0; op < counting.OpCount(); op += stride {
@@ -319,7 +319,7 @@ func retryLastTransaction(t *testing.T, s *server.Server, name string, acked int
 
 func TestTransactions_WaitForAClosedDatabase(t *testing.T) {
 	t.Parallel()
-	t.Run("clear", func(t *testing.T) {
+	t.Run("unencrypted", func(t *testing.T) {
 		s := open(t, options(memfs.New()))
 		create(t, s, "db")
 		transactionsWaitForAClosedDatabase(t, s)
@@ -351,7 +351,7 @@ func transactionsWaitForAClosedDatabase(t *testing.T, s *server.Server) {
 	wantError[*replica.DisabledError](t, err, fault.Unavailable)
 	disable(false)
 	if got := documentBodies(t, mustFind(t, s, "db")); got["a"] != `{"n":1}` {
-		t.Errorf("documents of the opened database: %v", got)
+		t.Errorf("documents after reopening = %v, want the pending transaction applied", got)
 	}
 
 	// A transaction that no request waits for is applied by ApplyPending, or by a caller that knows
@@ -373,7 +373,7 @@ func transactionsWaitForAClosedDatabase(t *testing.T, s *server.Server) {
 		}
 		find(result.Index)
 		if got := documentBodies(t, mustFind(t, s, "db")); got[id] != `{}` {
-			t.Errorf("documents: %v", got)
+			t.Errorf("documents = %v, want the pending transaction applied", got)
 		}
 	}
 }
@@ -424,10 +424,10 @@ func TestTransactions_ConflictWithOrdinaryWrites(t *testing.T) {
 	}
 	sess, err = loadSession(t.Context(), s, "a")
 	if err := save(sess, err, `{"n":6}`); err != nil || guard("rvn-atomic/a") == 0 {
-		t.Errorf("after the guard was deleted: %v", err)
+		t.Errorf("save after the guard was deleted = %v, want success and a new guard", err)
 	}
 	if got := documentBodies(t, db)["a"]; !strings.Contains(got, "6") {
-		t.Errorf("the document is %s", got)
+		t.Errorf("document a = %s, want n = 6", got)
 	}
 }
 
@@ -456,7 +456,7 @@ func TestTransactions_BesideOrdinaryWrites(t *testing.T) {
 				t.Fatalf("round %d: refused, but documents are %v", i, got)
 			}
 		} else if err != nil || got["b"] != transactional || got["a"] != transactional && got["a"] != ordinary {
-			t.Fatalf("round %d: error %v, documents %v", i, err, got)
+			t.Fatalf("round %d: error %v, documents %v; want the transaction applied completely", i, err, got)
 		}
 	}
 }

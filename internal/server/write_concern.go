@@ -9,12 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// quorumOf returns the write quorum of a database for the node with the tag self.
+// writeQuorum returns the write quorum of a database for the node with the tag self.
 //
 // With the write concern Majority, the majority is computed over the whole database group, so that
 // it shrinks neither when members move to rehab nor while a restored database has only one member.
-// A promotable that replaces another replica does not enlarge the group. With Local, only clients
-// that ask to wait for replicas do so, and their quorum counts members and rehabs.
+// A promotable that replaces another replica does not enlarge the group. With Local, a write waits
+// for replicas only if the client requests that, and the quorum then counts members and rehabs.
 func quorumOf(node config.Config, record *state.Database, self string) replication.Quorum {
 	c := node.Consistency
 	if len(record.Settings) > 0 {

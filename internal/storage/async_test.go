@@ -57,14 +57,14 @@ func TestCommitAsync_OnlyNextWriterSeesPendingCommit(t *testing.T) {
 	tx, err := env.Write() // does not wait for the journal
 	must(t, err)
 	if got := get(t, tx, "a"); got != "1" || tx.Base() != first || first.Done() {
-		t.Errorf("the next transaction reads %q, its base is done: %v", got, first.Done())
+		t.Errorf("the next transaction reads %q, base done = %v, want 1 from a pending base", got, first.Done())
 	}
 	putIn(t, tx, "a", "2")
 	old, err := env.Read()
 	must(t, err)
 	defer old.Close()
 	if got := get(t, old, "a"); got != "0" {
-		t.Errorf("a reader sees %q, which is not durable", got)
+		t.Errorf("a reader sees %q, want the durable value 0", got)
 	}
 	g.Open <- nil
 	must(t, <-done)
@@ -73,7 +73,7 @@ func TestCommitAsync_OnlyNextWriterSeesPendingCommit(t *testing.T) {
 	}
 	must(t, tx.Commit())
 	if got, before := getLatest(t, env, "a"), get(t, old, "a"); got != "2" || before != "0" {
-		t.Errorf("readers see %q and, before, %q, want 2 and 0", got, before)
+		t.Errorf("a new reader sees %q and the old reader %q, want 2 and 0", got, before)
 	}
 	if s := env.Stats(); s.CommitsAhead != 1 {
 		t.Errorf("%d pipelined commits, want 1", s.CommitsAhead)
@@ -85,10 +85,10 @@ func TestCommitAsync_IsWrittenByDependentOperation(t *testing.T) {
 	for name, need := range map[string]func(*storage.Env) error{
 		"commit":       func(env *storage.Env) error { return put(env, "b", "1") },
 		"empty commit": func(env *storage.Env) error { return env.Update(func(*storage.WriteTx) error { return nil }) },
-		"refusal": func(env *storage.Env) error {
+		"rollback": func(env *storage.Env) error {
 			refused := errors.New("refused")
 			if err := env.Update(func(*storage.WriteTx) error { return refused }); !errors.Is(err, refused) {
-				return fmt.Errorf("update gave %w", err)
+				return fmt.Errorf("update returned %w, want the callback's error", err)
 			}
 			return nil
 		},
@@ -126,8 +126,8 @@ func TestCommitAsync_FailurePropagatesToNextTransaction(t *testing.T) {
 			}
 			return tx.Drop("other")
 		},
-		"nothing": func(*storage.WriteTx) error { return nil },
-		"refuses": func(tx *storage.WriteTx) error { putIn(t, tx, "b", "2"); return errors.New("refused") },
+		"no changes": func(*storage.WriteTx) error { return nil },
+		"rolls back": func(tx *storage.WriteTx) error { putIn(t, tx, "b", "2"); return errors.New("refused") },
 	}
 	for name, change := range next {
 		for _, cause := range []error{errDisk, vfs.ErrNoSpace} {
@@ -172,13 +172,13 @@ func testFailurePropagates(t *testing.T, change func(*storage.WriteTx) error, ca
 	})
 	err = p.Wait()
 	if err == nil || !errors.Is(err, cause) {
-		t.Fatalf("the first commit gave %v, want %v", err, cause)
+		t.Fatalf("first commit = %v, want %v", err, cause)
 	}
 	if !early && !errors.Is(failed, err) {
-		t.Errorf("the next commit gave %v, want the same as the one before: %v", failed, err)
+		t.Errorf("next commit = %v, want the error of the first: %v", failed, err)
 	}
 	if got := getLatest(t, env, "a"); got != "0" && (!early || got != "2") {
-		t.Errorf("a reader sees %q", got)
+		t.Errorf("a reader sees %q, want nothing from the failed commit", got)
 	}
 	disk.Fail(nil)
 	if errors.Is(cause, errDisk) {
@@ -188,14 +188,14 @@ func testFailurePropagates(t *testing.T, change func(*storage.WriteTx) error, ca
 		return
 	}
 	if _, ok := errors.AsType[*storage.DiskFullError](err); !ok || env.Failed() != nil {
-		t.Fatalf("got %v, failed %v", err, env.Failed())
+		t.Fatalf("commit = %v, Failed = %v, want *DiskFullError and nil", err, env.Failed())
 	}
 	if held, unflushed := env.Stats().HeldBytes, env.Stats().UnflushedBytes; held != unflushed {
-		t.Errorf("%d bytes of versions are held, %d are in use", held, unflushed)
+		t.Errorf("HeldBytes = %d, want UnflushedBytes (%d)", held, unflushed)
 	}
 	must(t, put(env, "c", "1"))
 	if a, c := getLatest(t, env, "a"), getLatest(t, env, "c"); c != "1" || a == "1" {
-		t.Errorf("after space was freed a is %q, c is %q", a, c)
+		t.Errorf("after space was freed a = %q, c = %q, want c = 1 and nothing from the failed commit", a, c)
 	}
 }
 
@@ -212,14 +212,14 @@ func TestCommitAsync_IsRefusedWhenTheDiskFailedMeanwhile(t *testing.T) {
 		t.Fatal("the sync did not fail")
 	}
 	if _, ok := errors.AsType[*storage.FailedError](p.Wait()); !ok {
-		t.Errorf("the commit gave %v, want *FailedError", p.Wait())
+		t.Errorf("Wait = %v, want *FailedError", p.Wait())
 	}
 	if got := getLatest(t, env, "a"); got != "0" {
-		t.Errorf("a reader sees %q, which was refused", got)
+		t.Errorf("a reader sees %q, want 0 because the commit failed", got)
 	}
 	_ = env.Close() // reports the failure
 	if got := getLatest(t, storagetest.Open(t, inner), "a"); got != "0" {
-		t.Errorf("after reopening the value is %q, which was refused", got)
+		t.Errorf("after reopening the value is %q, want 0 because the commit failed", got)
 	}
 }
 

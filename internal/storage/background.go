@@ -22,7 +22,7 @@ type background struct {
 	flushDueCh                 chan struct{} // requests a paced flush; flushCh requests an immediate one
 	hurryCh                    chan struct{} // interrupts the pause of a paced flush
 
-	lastWarning atomic.Int64 // time of the last warnDeferred message, in Unix nanoseconds
+	lastWarning atomic.Int64 // time of the last warnWillRetry message, in Unix nanoseconds
 }
 
 // startBackground starts the goroutines, unless Options.ManualFlush or Options.ReadOnly is set.
@@ -129,7 +129,8 @@ func (e *Env) runSyncer() {
 		before := e.synced.Load()
 		if err := e.sync(); err != nil {
 			e.warnDeferred("sync", err)
-		} else if e.journalSpaceLow.Load() && e.synced.Load() != before { // otherwise no journal was freed for reuse
+		} else if e.journalSpaceLow.Load() && e.synced.Load() != before {
+			// otherwise no journal was freed for reuse
 			notify(e.background.journalCh)
 		}
 	}
@@ -149,7 +150,7 @@ func (e *Env) runPreparer() {
 	}
 }
 
-// warnDeferred logs a background error that will be retried, at most once per slowLogEvery. It
+// warnWillRetry logs a background error that will be retried, at most once per slowLogEvery. It
 // ignores a *FailedError, which Env.fail has already logged.
 func (e *Env) warnDeferred(what string, err error) {
 	now, last := e.opts.Now().UnixNano(), e.background.lastWarning.Load()

@@ -62,11 +62,11 @@ func TestBackground_RetriesFlushAfterFullDisk(t *testing.T) {
 		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 		synctest.Wait()
 		if s := env.Stats(); s.UnflushedBytes != 0 {
-			t.Errorf("%d bytes unflushed 5 s after space came back", s.UnflushedBytes)
+			t.Errorf("UnflushedBytes = %d 5 s after space was freed, want 0", s.UnflushedBytes)
 		}
 		must(t, env.View(func(tx *storage.ReadTx) error {
 			if got := len(get(t, tx, "large")); got != 400_000 {
-				t.Errorf("%d bytes came back", got)
+				t.Errorf("read %d bytes, want 400000", got)
 			}
 			return nil
 		}))

@@ -39,7 +39,7 @@ type exportedPages struct {
 	bytes []byte
 }
 
-// exportKinds lists the ways of storing and reading pages.
+// pageModes lists the ways of storing and reading pages.
 var exportKinds = map[string]func(*storage.Options){
 	"plain":      func(*storage.Options) {},
 	"no mapping": func(o *storage.Options) { o.NoMapping = true },
@@ -132,12 +132,12 @@ func (b *backupFixture) readExport(x *storage.Export) {
 func (b *backupFixture) addRecord(r storage.LogRecord) {
 	b.t.Helper()
 	if r.Tx != b.shipped.Tx+1 || r.Prev != b.shipped.Hash || !r.Time.Equal(b.opts.Now()) {
-		b.t.Fatalf("record %+v follows %+v", r.LogPoint, b.shipped)
+		b.t.Fatalf("record %+v does not continue from %+v", r.LogPoint, b.shipped)
 	}
 	b.log, b.shipped = append(b.log, bytes.Clone(r.Bytes)), r.LogPoint
 }
 
-// ship reads the new log records, and advances the hold to a random one of them.
+// shipLog reads the new log records, and advances the hold to a random one of them.
 func (b *backupFixture) ship() {
 	b.t.Helper()
 	hold, err := b.env.HoldLog("log", b.shipped)

@@ -57,7 +57,7 @@ func putRow(tx *storage.WriteTx, key uint64, text []byte) error {
 	return index.Put(k[:], v[:])
 }
 
-// rows is a pool of random row data that does not repeat within a batch.
+// rowPool is a pool of random row data that does not repeat within a batch.
 type rows []byte
 
 func newRows() rows {
@@ -241,11 +241,11 @@ func getRowIn(b *testing.B, tx *storage.ReadTx, key uint64) {
 	binary.BigEndian.PutUint64(k[8:], key)
 	v, found, err := index.Get(k[:])
 	if !found || err != nil {
-		b.Fatalf("key %d: found %v, %v", key, found, err)
+		b.Fatalf("Get(%d) = %v, %v, want true, nil", key, found, err)
 	}
 	text, err := rows.Get(section.RowID(binary.BigEndian.Uint64(v)))
 	if len(text) != benchRowBytes || err != nil {
-		b.Fatalf("row of %d bytes, %v", len(text), err)
+		b.Fatalf("row has %d bytes, error %v, want benchRowBytes", len(text), err)
 	}
 }
 

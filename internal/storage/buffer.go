@@ -33,7 +33,7 @@ func (b *buffer) pages() int { return len(b.data) / pageBytes }
 // use.
 type bufferPool struct {
 	heldBytes atomic.Int64
-	bytesMax  int64      // limit on the total size of free; set by Open
+	bytesMax  int64      // limit on the total size of the free list; set by Open
 	secret    pageMemory // if encrypted, the source of all page memory, which is then never pooled; otherwise nil
 
 	mu   sync.Mutex

@@ -179,8 +179,8 @@ func (c *changeSet) isEncrypted() bool {
 	return c.frames.source != nil && c.frames.source.keyCache != nil
 }
 
-// freeze makes the versions immutable. It returns the versions that the transaction freed again,
-// which are not in the page table.
+// freeze makes the versions immutable. It returns the versions that the transaction created and
+// then freed, which are not in the page table.
 func (c *changeSet) freeze() (dead []*buffer) {
 	for _, b := range c.dirty {
 		b.prevData = nil
@@ -191,7 +191,7 @@ func (c *changeSet) freeze() (dead []*buffer) {
 	return dead
 }
 
-// empty reports whether there is nothing to commit.
+// isEmpty reports whether there is nothing to commit.
 func (c *changeSet) empty() bool { return len(c.dirty) == 0 && len(c.freed) == 0 }
 
 // reset discards the changes. It keeps the slices for reuse, unless a huge transaction has made

@@ -35,7 +35,7 @@ func (p Problem) Unwrap() error { return p.Err }
 // Check reads all used pages of the data file, and needs one bit of memory per page.
 func Check(tx Tx) iter.Seq[Problem] { return checkWith(tx, tx.verifyingPages()) }
 
-// checkWith is like Check, but reads through pages, which must verify each page on every access.
+// checkPages is like Check, but reads through pages, which must verify each page on every access.
 func checkWith(tx Tx, pages btree.Reader) iter.Seq[Problem] {
 	return func(yield func(Problem) bool) {
 		if err := tx.updateCatalog(); err != nil {

@@ -119,7 +119,7 @@ func (c *Compaction) Seal(stop func() error) error {
 		return err
 	}
 	opts := c.targetOptions()
-	// so that the next log does not start in a large spare file
+	// Remove the spare journals, so that the next log does not start in a large file.
 	if err := journal.RemoveSpares(c.journalFiles()); err != nil {
 		return err
 	}
@@ -310,7 +310,7 @@ func (c *Compaction) Close() error {
 
 // abort closes, without flushing, an environment that is about to be removed.
 func (e *Env) abort() error {
-	// bypasses fail, which would log an error
+	// Set the failure directly, because fail would log an error.
 	e.failure.CompareAndSwap(nil, &FailedError{Dir: e.opts.Dir, Err: errAborted})
 	return e.Close()
 }

@@ -90,7 +90,7 @@ func mustHave(found bool, err error) error {
 	return err
 }
 
-// smallBatches returns options under which even a small copy takes many transactions.
+// smallBatchOptions returns options under which even a small copy takes many transactions.
 func smallBatches(disk *memfs.FS) storage.Options {
 	opts := storagetest.Options(disk)
 	opts.MaxUnflushedBytes = 16 << 20
@@ -136,7 +136,7 @@ func TestCompaction_CopiesTreesInFullPages(t *testing.T) {
 		t.Error("the copy's entries differ from the original's")
 	}
 	if result.BytesAfter > result.BytesBefore*3/5 {
-		t.Errorf("%d bytes before, %d after", result.BytesBefore, result.BytesAfter)
+		t.Errorf("%d bytes before and %d after compaction, want at most 60 percent", result.BytesBefore, result.BytesAfter)
 	}
 	env := storagetest.Open(t, disk)
 	must(t, env.View(func(tx *storage.ReadTx) error {
@@ -145,10 +145,10 @@ func TestCompaction_CopiesTreesInFullPages(t *testing.T) {
 		// There are 13,333 entries. A full fixed-size leaf holds 508. In the other tree, an entry
 		// takes about 47 bytes, and the longest entries leave unused space.
 		if got, want := fixed.State().LeafPages, uint64(13_333/508+1); got != want {
-			t.Errorf("the fixed-size tree has %d leaves, %d full ones would do", got, want)
+			t.Errorf("the fixed-size tree has %d leaves, want %d", got, want)
 		}
 		if got := tree.State().LeafPages; got > 13_333*47/8128+4 {
-			t.Errorf("the tree has %d leaves", got)
+			t.Errorf("the tree has %d leaves, want no more than full leaves would need", got)
 		}
 		return nil
 	}))
@@ -196,7 +196,7 @@ func wantEntries(t *rapid.T, disk *memfs.FS, want map[string][]byte) {
 		for key, value := range want {
 			got, ok, err := tree.Get([]byte(key))
 			if err != nil || !ok || string(got) != string(value) {
-				t.Errorf("%q: %d bytes, %v, %v", key, len(got), ok, err)
+				t.Errorf("Get(%q) = %d bytes, %v, %v, want the original value", key, len(got), ok, err)
 			}
 		}
 		return nil
@@ -228,14 +228,14 @@ func TestCompaction_OrderOfOperations(t *testing.T) {
 		"rename data", "rename header.one", "rename header.two",
 	}
 	if len(got) < len(want) || !cmp.Equal(got[:len(want)], want) {
-		t.Errorf("begins %q", got)
+		t.Errorf("operations = %q, want the marker first, then the data file and the headers", got)
 	}
 	tail := []string{
 		"remove journals", "rename journals", "syncdir env", "syncdir compact",
 		"remove swap", "rename compact", "syncdir env", "remove lock", "remove compact.dropped", "syncdir env",
 	}
 	if n := len(got) - len(tail); n < 0 || !cmp.Equal(got[n:], tail) {
-		t.Errorf("ends %q", got)
+		t.Errorf("operations = %q, want the marker removed only after the moves are synced", got)
 	}
 }
 
@@ -244,11 +244,11 @@ func TestCopy_RejectsMissingOrWrongPart(t *testing.T) {
 	fillFragmented(t, disk, 10, 1)
 	_, err := compact(smallBatches(disk), treeParts()[:1])
 	if unknown, ok := errors.AsType[*storage.UnknownStructureError](err); !ok || unknown.Name != "fixed" {
-		t.Errorf("a structure without a part: %v", err)
+		t.Errorf("compaction with a missing part = %v, want *UnknownStructureError", err)
 	}
 	_, err = compact(smallBatches(disk), []storage.Part{storage.TreePart("tree"), storage.TreePart("fixed")})
 	if _, ok := errors.AsType[*storage.CopyError](err); !ok {
-		t.Errorf("a part for another kind of structure: %v", err)
+		t.Errorf("compaction with a part of the wrong kind = %v, want *CopyError", err)
 	}
 	_, err = compact(smallBatches(disk), append(treeParts(), storage.TreePart("not there")))
 	must(t, err)
@@ -272,7 +272,7 @@ func TestCompaction_SealCanBeStopped(t *testing.T) {
 		return nil
 	})
 	if !errors.Is(err, errStop) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want the error that stopped the compaction", err)
 	}
 	must(t, c.Close())
 	must(t, c.Close())
@@ -280,7 +280,7 @@ func TestCompaction_SealCanBeStopped(t *testing.T) {
 		t.Error("the original has changed")
 	}
 	if names, _ := disk.List("env"); slices.Contains(names, "compact") {
-		t.Errorf("left %q", names)
+		t.Errorf("directory has %q, want no compact directory", names)
 	}
 }
 
@@ -301,10 +301,10 @@ func TestCompaction_DamageIsNotCopied(t *testing.T) {
 	disk.Corrupt("env/data", func(b []byte) []byte { b[leaf*8192+4000] ^= 8; return b })
 	_, err = compact(smallBatches(disk), treeParts())
 	if _, ok := errors.AsType[*storage.CorruptError](err); !ok {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want the error that stopped the compaction", err)
 	}
 	if names, _ := disk.List("env"); slices.Contains(names, "compact") {
-		t.Errorf("left %q", names)
+		t.Errorf("directory has %q, want no compact directory", names)
 	}
 }
 
@@ -359,7 +359,7 @@ func TestCompaction_NeedsLittleMemory(t *testing.T) {
 	report, err := env.Report(true, nil)
 	must(t, err)
 	if report.DataBytes < 4*opts.TxPageBytesMax {
-		t.Errorf("only %d bytes: this proves nothing", report.DataBytes)
+		t.Errorf("the data file has %d bytes, want at least four times TxPageBytesMax", report.DataBytes)
 	}
 }
 
@@ -391,13 +391,13 @@ func TestCompaction_PreservesEncryption(t *testing.T) {
 		opts.Encryption = nil
 		_, err = storage.Open(opts)
 		if _, ok := errors.AsType[*storage.KeyError](err); !ok {
-			t.Errorf("opened without the key: %v", err)
+			t.Errorf("Open without the key = %v, want *KeyError", err)
 		}
 		env = storagetest.OpenWith(t, encrypted(disk, a))
 		must(t, env.View(func(tx *storage.ReadTx) error {
 			tree, _ := tx.Tree("tree")
 			if got, _, err := tree.Get([]byte("key")); string(got) != text {
-				t.Errorf("got %q, %v", got, err)
+				t.Errorf("Get = %q, %v, want the original text", got, err)
 			}
 			return nil
 		}))

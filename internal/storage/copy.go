@@ -143,7 +143,7 @@ func hasAny(names []string, existing map[string]bool) bool {
 	return false
 }
 
-// structuresIn yields the catalog's structures in name order. If the catalog is corrupt, it stops
+// allStructures yields the catalog's structures in name order. If the catalog is corrupt, it stops
 // early and stores the error in *err.
 func structuresIn(tx Tx, err *error) iter.Seq2[string, structureState] {
 	return func(yield func(string, structureState) bool) {

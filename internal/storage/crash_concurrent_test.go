@@ -83,7 +83,8 @@ func commitUntil(stop chan struct{}, env *storage.Env, w *storagetest.Workload, 
 		if err := prev.Wait(); err != nil {
 			return err
 		}
-		// all but the last; an empty commit has nothing to wait for, but counts too
+		// All commits but the last are acknowledged. An empty commit has nothing to wait for, but
+		// counts too.
 		acked.Store(int64(len(*digests) - 2))
 		select {
 		case <-stop:
@@ -104,7 +105,7 @@ func (c crashImage) recover(t *testing.T, digests []uint64) {
 	}
 	defer env.Close()
 	if found := digestOf(t, env); !slices.Contains(digests[c.from:min(c.to+1, int64(len(digests)))], found) {
-		t.Fatalf("%s: the state after %d commits, not after %d to %d", c.name, slices.Index(digests, found), c.from, c.to)
+		t.Fatalf("%s: recovered the state after %d commits, want %d to %d", c.name, slices.Index(digests, found), c.from, c.to)
 	}
 	storagetest.Check(t, env)
 }

@@ -90,8 +90,8 @@ func (h *history) addStats(env *storage.Env) {
 	h.stats.CommitsAhead += s.CommitsAhead
 }
 
-// allowed returns the states that recovery may find after a power cut at operation op: the last
-// confirmed state, and the next one if its commit had begun.
+// allowedDigests returns the states that recovery may find after a power cut at operation op: the
+// last confirmed state, and the next one if its commit had begun.
 func (h *history) allowed(op int) []uint64 {
 	confirmed, _ := slices.BinarySearchFunc(h.acked, op, func(at, op int) int {
 		if at <= op {
@@ -180,8 +180,8 @@ func (c *crashCoverage) want(t *testing.T) {
 	}
 }
 
-// crash recovers from the given number of crash images, spread evenly over the operations and crash
-// modes.
+// checkCrashImages recovers from the given number of crash images, spread evenly over the
+// operations and crash modes.
 func (h *history) crash(t *testing.T, seed uint64, images int, seen *crashCoverage) int {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 2))
@@ -203,7 +203,7 @@ func (h *history) crash(t *testing.T, seed uint64, images int, seen *crashCovera
 	return images
 }
 
-// crashAgain cuts the power during recovery, and returns the resulting disk.
+// crashDuringRecovery cuts the power during recovery, and returns the resulting disk.
 func (h *history) crashAgain(t *testing.T, name string, crashed *memfs.FS, random *rand.Rand, seen *crashCoverage) *memfs.FS {
 	t.Helper()
 	whole := crashed.AfterCrash(memfs.AllWritten, 0)
@@ -222,8 +222,8 @@ func (h *history) crashAgain(t *testing.T, name string, crashed *memfs.FS, rando
 	return dying.AfterCrash(modes[random.IntN(len(modes))], random.Uint64())
 }
 
-// recover opens the image twice. Both times, the environment must be in an allowed state and pass
-// Check.
+// checkRecovery opens the image twice. Both times, the environment must be in an allowed state and
+// pass Check.
 func (h *history) recover(t *testing.T, name string, crashed *memfs.FS, op int, seen *crashCoverage) {
 	t.Helper()
 	allowed := h.allowed(op)

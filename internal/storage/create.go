@@ -82,7 +82,7 @@ func (e *Env) createFiles(h header, data []byte) error {
 	return vfs.WriteFileDurable(e.opts.FS, e.opts.path(dataName), data)
 }
 
-// initialPages returns the contents of an empty environment's data file, and sets m.nextPage.
+// initialPages returns the contents of an empty environment's data file, and sets state.nextPage.
 func (e *Env) initialPages(m *commitState) ([]byte, error) {
 	pages := seedPages{}
 	space, err := freespace.Create(pages)

@@ -128,7 +128,7 @@ func TestDamage_IsFoundOrHarmless(t *testing.T) {
 		f.apply(crashed)
 		outcome := p.classify(t, crashed, f)
 		if outcome == "wrong" || t.Failed() {
-			t.Fatalf("fault %d, %s: %v was neither found nor harmless", i, p.kind, f)
+			t.Fatalf("fault %d, %s: %v was neither detected nor harmless", i, p.kind, f)
 		}
 		byKind[f.kind+": "+outcome]++
 		files[f.kindOfFile()+": "+outcome]++
@@ -136,7 +136,7 @@ func TestDamage_IsFoundOrHarmless(t *testing.T) {
 	t.Logf("%d faults: %v\nof %v", faults, byKind, files)
 	for _, how := range damageKinds {
 		if byKind[how+": found"] == 0 {
-			t.Errorf("no %s was ever found", how)
+			t.Errorf("no damage of kind %s was ever detected", how)
 		}
 	}
 	for _, file := range []string{
@@ -170,7 +170,7 @@ func randomDamage(disk *memfs.FS, random *rand.Rand) injectedDamage {
 	return h
 }
 
-// kindOfFile classifies the damaged file h.file.
+// fileKind classifies the damaged file.
 func (d injectedDamage) kindOfFile() string {
 	switch base := path.Base(d.file); {
 	case strings.Contains(d.file, "/compact/"):
@@ -257,8 +257,8 @@ func (d injectedDamage) corrupt(b, other []byte) []byte {
 	return b
 }
 
-// offsetIn reduces a random number to [0, n). It uses uint64 because a 32-bit int cannot hold every
-// uint32.
+// reduceOffset reduces a random number to [0, n). It uses uint64 because a 32-bit int cannot hold
+// every uint32.
 func offsetIn(drawn uint32, n int) int { return int(uint64(drawn) % uint64(n)) }
 
 // classify opens the damaged environment, reads all of it, and returns the outcome.
@@ -295,6 +295,6 @@ func (d *damageTarget) classify(t *testing.T, disk *memfs.FS, h injectedDamage) 
 func wantCorrupt(t *testing.T, what string, err error) {
 	t.Helper()
 	if fault.Of(err) != fault.Corrupt {
-		t.Errorf("%s gave %v, want an error of kind corrupt", what, err)
+		t.Errorf("%s failed with %v, want an error of kind corrupt", what, err)
 	}
 }

@@ -90,7 +90,7 @@ func TestOpen_LeavesANewerFormatAlone(t *testing.T) {
 		t.Fatalf("got %v, want *NewerFormatError", err)
 	}
 	if fingerprintFiles(t, disk) != before {
-		t.Error("files were changed")
+		t.Error("the failed Open modified files")
 	}
 }
 
@@ -123,7 +123,7 @@ func TestOpen_LeavesANewerJournalAlone(t *testing.T) {
 			t.Fatalf("ignoring invalid journals %v: got %v, want *NewerFormatError with both versions", ignore, err)
 		}
 		if fingerprintFiles(t, disk) != before {
-			t.Error("files were changed")
+			t.Error("the failed Open modified files")
 		}
 	}
 	// now it is a current record with a corrupt version field

@@ -49,7 +49,7 @@ func grow(t *testing.T, pages, need, pagesMax int64) (int64, error) {
 func TestDataFile_DoublesToAGibibyteThenGrowsByOne(t *testing.T) {
 	const gib, unlimited = growPagesMax, 1 << 40
 	if gib*pageBytes != 1<<30 {
-		t.Errorf("a step is %d bytes", gib*pageBytes)
+		t.Errorf("growPagesMax is %d bytes, want 1 GiB", gib*pageBytes)
 	}
 	f := func(pages, need, want int64) {
 		t.Helper()
@@ -74,10 +74,10 @@ func TestDataFile_DoublesToAGibibyteThenGrowsByOne(t *testing.T) {
 func TestDataFile_GrowsMinimallyOnFullDisk(t *testing.T) {
 	got, err := grow(t, 100, 101, 150)
 	if err != nil || got != 101 {
-		t.Errorf("room for less than double: %d pages, %v", got, err)
+		t.Errorf("without space to double: grew to %d pages, %v, want 101, nil", got, err)
 	}
 	got, err = grow(t, 100, 101, 100)
 	if !errors.Is(err, vfs.ErrNoSpace) || got != 100 {
-		t.Errorf("no room: %d pages, %v", got, err)
+		t.Errorf("on a full disk: %d pages, %v, want 100 and ErrNoSpace", got, err)
 	}
 }

@@ -87,7 +87,7 @@ func TestDumpPage_ShowsHeaders(t *testing.T) {
 			t.Errorf("a damaged page: got\n%swant %q", got, damaged)
 		}
 		if got, want := pages[run], fmt.Sprintf("found page %d in its place", leaf); !strings.Contains(got, want) {
-			t.Errorf("a page in another's place: got\n%swant %q", got, want)
+			t.Errorf("a misplaced page: got\n%swant %q", got, want)
 		}
 	}
 	plain := func(disk *memfs.FS) storage.Options {

@@ -20,7 +20,7 @@ import (
 
 var algorithms = []crypt.Algorithm{crypt.AESGCM, crypt.ChaCha20Poly1305}
 
-// encrypted returns storagetest.Options with encryption enabled.
+// encryptedOptions returns storagetest.Options with encryption enabled.
 func encrypted(disk vfs.FS, a crypt.Algorithm) storage.Options {
 	opts := storagetest.Options(disk)
 	opts.Encryption = storagetest.Encryption(a, 7)
@@ -63,7 +63,7 @@ func wantAbsent(t *testing.T, disk *memfs.FS, marker string) {
 		found++
 	}
 	if found < 4 {
-		t.Fatalf("only %d files were looked at", found)
+		t.Fatalf("checked %d files, want at least 4", found)
 	}
 }
 
@@ -89,7 +89,7 @@ func TestEncrypted_RejectsKeyMismatch(t *testing.T) {
 		}
 		for _, op := range disk.Ops()[before:] {
 			if strings.HasPrefix(op.String(), "write") {
-				t.Errorf("refused, but did %v", op)
+				t.Errorf("the rejected Open performed %v, want no writes", op)
 			}
 		}
 		opts.Encryption = created
@@ -150,7 +150,7 @@ func TestEncrypted_DetectsTampering(t *testing.T) {
 			}
 		}
 		if found < changes/3 { // the other changes hit free pages or have no effect
-			t.Errorf("%v: only %d of %d changes were found", a, found, changes)
+			t.Errorf("%v: %d of %d changes were detected, want at least a third", a, found, changes)
 		}
 	}
 }
@@ -223,10 +223,10 @@ func TestEncrypted_WipesKeysWhenIdle(t *testing.T) {
 	}
 	tx.Close()
 	if held := opts.Encryption.Memory.Stats().UsedBytes; held != 0 {
-		t.Errorf("%d bytes of pages are in memory while nothing runs", held)
+		t.Errorf("%d bytes of pages are in memory while idle, want 0", held)
 	}
 	if env.KeysOpen() {
-		t.Error("the keys are open while nothing runs")
+		t.Error("the keys are in memory while idle")
 	}
 }
 
@@ -235,7 +235,7 @@ func TestSealer_RoundTripsAndDetectsTampering(t *testing.T) {
 	env := storagetest.OpenWith(t, encrypted(memfs.New(), crypt.AESGCM))
 	s, isEncrypted := env.Sealer()
 	if !isEncrypted {
-		t.Fatal("no sealer")
+		t.Fatal("Sealer reports that the environment is not encrypted")
 	}
 	plain, associated := []byte("dictionary"), []byte("dictionaries.one")
 	sealed, err := s.Seal([]byte("before"), plain, associated)
@@ -245,12 +245,12 @@ func TestSealer_RoundTripsAndDetectsTampering(t *testing.T) {
 	}
 	sealed = sealed[len("before"):]
 	if got, err := s.Unseal([]byte("a "), sealed, associated); err != nil || string(got) != "a dictionary" {
-		t.Errorf("got %q, %v", got, err)
+		t.Errorf("Unseal = %q, %v, want the plaintext for intact input and only an error otherwise", got, err)
 	}
 	refused := func(sealed, associated []byte) {
 		t.Helper()
 		if got, err := s.Unseal(nil, sealed, associated); err == nil || len(got) > 0 {
-			t.Errorf("got %q, %v", got, err)
+			t.Errorf("Unseal = %q, %v, want the plaintext for intact input and only an error otherwise", got, err)
 		}
 	}
 	for i := range sealed {

@@ -30,7 +30,8 @@ type Env struct {
 	writable            atomic.Bool // set when initWritable has succeeded; until then only reads work
 	lastReplayedJournal uint64      // number of the last journal in which recovery found records
 
-	// the writer lock: held from Write to CommitAsync or Rollback, and to publish a flush
+	// writerMu is the writer lock. It is held from Write to CommitAsync or Rollback, and while a
+	// flush publishes its snapshot.
 	writerMu            sync.Mutex
 	log                 *journal.Log // until writable is set, only the holder of initMu may use it
 	writer              writer
@@ -52,7 +53,7 @@ type Env struct {
 
 	holds holdRegistry
 
-	refusedPages    atomic.Int64 // data file length in pages that the last commit refused on a full disk asked for
+	refusedPages    atomic.Int64 // data file length, in pages, needed by the last commit that a full disk rejected
 	journalSpaceLow atomic.Bool  // the disk was too full for a journal: flush and sync promptly to recycle old ones
 
 	counts     counters

@@ -58,6 +58,6 @@ func TestDump_IsStable(t *testing.T) {
 		}
 	}
 	if dump() != first {
-		t.Error("two runs differ")
+		t.Error("the dumps of two identical runs differ")
 	}
 }

@@ -107,8 +107,8 @@ func (e *FailedError) Unwrap() error { return e.Err }
 // not modified.
 type NewerFormatError struct {
 	Dir string
-	// the affected part, if it is versioned separately: "journal", "file of images", "compaction
-	// marker"
+	// Part names the affected part, if it is versioned separately: "journal", "file of images" or
+	// "compaction marker".
 	Part            string
 	Found, Readable uint32 // the version found, and the newest one supported
 }

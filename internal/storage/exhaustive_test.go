@@ -108,7 +108,7 @@ func (r *shortRun) commit(change func(*storage.WriteTx) error) {
 	r.states = append(r.states, entriesOf(r.t, r.env))
 }
 
-// entriesOf renders the entire contents of an environment that holds only trees.
+// renderEntries renders the entire contents of an environment that holds only trees.
 func entriesOf(t *testing.T, env *storage.Env) string {
 	t.Helper()
 	all := map[string]string{}
@@ -147,7 +147,7 @@ func playSequence(t *testing.T, start *memfs.FS, sequence []int) *shortRun {
 	return b
 }
 
-// allowed returns the states that recovery may find after a power cut at operation op.
+// allowedStates returns the states that recovery may find after a power cut at operation op.
 func (r *shortRun) allowed(op int) []string {
 	from, to := 0, 0
 	for i := range r.acked {
@@ -181,7 +181,7 @@ func TestShortSequences_SurvivePowerCut(t *testing.T) {
 	}
 	t.Logf("%d crash images, %d with records to replay", images, replayed)
 	if images < 1000 || replayed == 0 {
-		t.Error("too little was tried")
+		t.Error("want at least 1000 crash images, some with records to replay")
 	}
 }
 
@@ -210,7 +210,7 @@ func power(base, exponent int) int {
 	return n
 }
 
-// sequenceOf returns the n action indexes of the sequence with the given number.
+// nthSequence returns the n action indexes of the sequence with the given number.
 func sequenceOf(number, n int) []int {
 	sequence := make([]int, n)
 	for i := range sequence {
@@ -245,7 +245,7 @@ func (r *shortRun) cutEverywhere(name string) (images, replayed int) {
 	return images, replayed
 }
 
-// recover opens an image twice, the second time after another power cut.
+// checkRecovery opens an image twice, the second time after another power cut.
 func (r *shortRun) recover(at string, crashed *memfs.FS, allowed []string) (replayed int) {
 	for i := range 2 {
 		env, err := storage.Open(shortRunOptions(crashed))

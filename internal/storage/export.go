@@ -202,7 +202,7 @@ func (x *Export) read(no PageNo, windowBytes int) ([]byte, error) {
 	return p[:pages*pageBytes], nil
 }
 
-// runLenAt returns the length in pages of the run that starts with p, or 1 if p's header is
+// plausibleRunLen returns the length in pages of the run that starts with p, or 1 if p's header is
 // implausible for page no.
 func runLenAt(p []byte, no PageNo) int {
 	if page.Number(p) != no || page.OverflowBytes(p) > page.OverflowBytesMax {
@@ -230,8 +230,8 @@ func (x *Export) fill(no PageNo, pages int) error {
 	return nil
 }
 
-// verify returns a *CorruptError unless p is an intact page no. If p is a section header, verify
-// records the section in x.section.
+// verify returns a *CorruptError unless p is an intact copy of page no. If p is a section header,
+// verify records the section in x.section.
 func (x *Export) verify(p []byte, no PageNo) error {
 	return x.withPlaintext(p, no, func(plain []byte) {
 		if page.KindOf(plain) == page.SectionHeader && !x.section.contains(no) {

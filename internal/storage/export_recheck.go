@@ -66,7 +66,7 @@ func (x *Export) recheck(no PageNo) (p []byte, span PageNo, err error) {
 	return nil, owner.no + owner.pages - no, nil
 }
 
-// ownerOf returns the overflow run or section that starts before page no and contains it, or an
+// findOwner returns the overflow run or section that starts before page no and contains it, or an
 // empty extent. Pages that a section has not created yet may hold anything, including the header of
 // a freed section. A candidate that is itself inside another extent is therefore not the owner.
 func (x *Export) ownerOf(no PageNo) (extent, error) {
@@ -82,7 +82,8 @@ func (x *Export) ownerOf(no PageNo) (extent, error) {
 			}
 			return outer, err
 		}
-		// too far back for a section, and runs cannot overlap this page
+		// Stop here: an earlier section cannot reach page no, and an earlier run cannot overlap
+		// this valid page.
 		if found.pages > 0 && no-at >= section.SectionPagesMax {
 			break
 		}
@@ -90,8 +91,8 @@ func (x *Export) ownerOf(no PageNo) (extent, error) {
 	return extent{}, nil
 }
 
-// extentAt returns the extent that starts at page at. It is empty unless the page is marked as in
-// use and passes verification.
+// readExtent returns the extent that begins at page start. It is empty unless the page is marked as
+// in use and passes verification.
 func (x *Export) extentAt(at PageNo) (found extent, err error) {
 	if at <= x.bitmap.no || bitmapOf(at) != x.bitmap.no || x.bitmap.isFree(at) {
 		return extent{}, nil
@@ -114,7 +115,7 @@ type extent struct{ no, pages, created PageNo }
 // contains reports whether no is one of the extent's pages after the first.
 func (e extent) contains(no PageNo) bool { return e.no < no && no < e.no+e.pages }
 
-// extentOf returns the extent of the plaintext page or run p.
+// decodeExtent returns the extent of the plaintext page or run p.
 func extentOf(p []byte, no PageNo) extent {
 	if page.KindOf(p) == page.SectionHeader {
 		if pages, created, err := section.ReadHeader(p, no); err == nil {
@@ -130,6 +131,7 @@ type bitmapPage struct {
 	data []byte
 }
 
+// bitmapPageNo returns the number of the bitmap page that covers page no.
 func bitmapOf(no PageNo) PageNo { return no - (no-freespace.FirstPage)%freespace.SpanPages }
 
 func (b *bitmapPage) Page(PageNo) ([]byte, error) { return b.data, nil }

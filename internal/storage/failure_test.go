@@ -38,11 +38,11 @@ func TestCommit_IsRefusedWhenASyncFailedMeanwhile(t *testing.T) {
 			return nil
 		})
 		if _, ok := errors.AsType[*storage.FailedError](err); !ok {
-			t.Errorf("commit gave %v, want *FailedError", err)
+			t.Errorf("Update = %v, want *FailedError", err)
 		}
 		must(t, env.View(func(tx *storage.ReadTx) error {
 			if got := get(t, tx, "key"); got != "before" {
-				t.Errorf("reads %q, which was not confirmed", got)
+				t.Errorf("read %q, want the value from before the failed commit", got)
 			}
 			return nil
 		}))
@@ -102,7 +102,7 @@ func TestSync_RetriesRetiringJournalAfterFullDisk(t *testing.T) {
 		t.Fatalf("a full disk failed the environment: %v", env.Failed())
 	}
 	if got := env.Stats().Journals; got.Files+got.Spares != before.Files+before.Spares {
-		t.Errorf("%d journals are known, %d before", got.Files+got.Spares, before.Files+before.Spares)
+		t.Errorf("%d journals are tracked after the failed sync, want %d", got.Files+got.Spares, before.Files+before.Spares)
 	}
 	must(t, put(env, "key", "other"))
 	must(t, env.Flush())
@@ -205,7 +205,7 @@ func TestOpen_IgnoresJournalsWhenPagesAreNewer(t *testing.T) {
 			must(t, err)
 			must(t, env.View(func(tx *storage.ReadTx) error {
 				if got := get(t, tx, "key 1"); got != strings.Repeat("value ", 100) {
-					t.Errorf("read %q for a key that was committed before the header", got)
+					t.Errorf("read %q, want the value that was committed before the header", got)
 				}
 				return nil
 			}))
@@ -225,7 +225,7 @@ func TestFail_ReverifiesPages(t *testing.T) {
 	must(t, env.Flush())
 	must(t, env.View(func(tx *storage.ReadTx) error {
 		if got := get(t, tx, "key"); got != "value" {
-			t.Errorf("reads %q before the failure", got)
+			t.Errorf("read %q before the failure, want value", got)
 		}
 		return nil
 	}))

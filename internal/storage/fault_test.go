@@ -88,8 +88,8 @@ func (c *pendingCommit) wait(digests *[]uint64) error {
 	return err
 }
 
-// sameError returns failed, the error of a commit, after checking that the commit that built on it
-// failed with the same error.
+// checkSameError returns failedErr, the error of a commit, after checking that the commit that
+// built on it failed with the same error.
 func sameError(failed, next error) error {
 	if next == nil || !errors.Is(next, failed) {
 		return fmt.Errorf("a commit failed (%w), and the one that built on it gave %v", failed, next) //nolint:errorlint // the error is only printed
@@ -176,7 +176,7 @@ func wantUsable(t *testing.T, name string, env *storage.Env, digests []uint64) {
 		return err
 	})
 	if err != nil {
-		t.Errorf("%s: write after space came back: %v", name, err)
+		t.Errorf("%s: write after space was freed = %v, want nil", name, err)
 	}
 }
 
@@ -190,7 +190,7 @@ func wantFailed(t *testing.T, name string, env *storage.Env, digests []uint64) {
 		"update": env.Update(func(*storage.WriteTx) error { return nil }), "flush": env.Flush(), "sync": env.Sync(),
 	} {
 		if _, ok := errors.AsType[*storage.FailedError](err); !ok {
-			t.Errorf("%s: %s after a failure gave %v", name, what, err)
+			t.Errorf("%s: %s after a failure = %v, want *FailedError", name, what, err)
 		}
 	}
 }
@@ -233,11 +233,11 @@ func TestClose_RejectsLaterCalls(t *testing.T) {
 		"read": readErr, "flush": env.Flush(), "sync": env.Sync(), "update": env.Update(func(*storage.WriteTx) error { return nil }),
 	} {
 		if _, ok := errors.AsType[*storage.ClosedError](err); !ok {
-			t.Errorf("%s after Close gave %v", what, err)
+			t.Errorf("%s after Close = %v, want *ClosedError", what, err)
 		}
 	}
 	if _, err := storagetest.DigestOf(reader); err != nil {
-		t.Errorf("a reader that was open: %v", err)
+		t.Errorf("read by a transaction opened before Close = %v, want nil", err)
 	}
 	reader.Close()
 }
@@ -262,7 +262,7 @@ func TestOpen_ReadOnlyChangesNothing(t *testing.T) {
 		"update": readOnly.Update(func(*storage.WriteTx) error { return nil }), "flush": readOnly.Flush(), "sync": readOnly.Sync(),
 	} {
 		if _, ok := errors.AsType[*storage.ReadOnlyError](err); !ok {
-			t.Errorf("%s gave %v", what, err)
+			t.Errorf("%s = %v, want *ReadOnlyError", what, err)
 		}
 	}
 	must(t, readOnly.Close())

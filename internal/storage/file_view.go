@@ -100,7 +100,7 @@ func (v *fileView) reverify(no page.No) error {
 	return nil
 }
 
-// checkAge returns a *CorruptError if page p was written after transaction newest.
+// checkNotNewer returns a *CorruptError if page p was written after transaction newest.
 func checkAge(p []byte, no page.No, newest TxID) error {
 	if tx := TxID(page.Tx(p)); tx > newest {
 		return corruptPage(no, fmt.Errorf("written by transaction %d, read as of %d", tx, newest))

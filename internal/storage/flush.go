@@ -177,7 +177,9 @@ func (e *Env) sync() error {
 		first++
 	}
 	err := e.holds.retire(first, upTo)
-	e.synced.Store(upTo) // only now, because commits that wait for a sync also wait for the journal space
+	// Store this only after retiring, because commits that wait for a sync also wait for the
+	// journal space.
+	e.synced.Store(upTo)
 	e.counts.recordSync(e.opts.Now().Sub(started))
 	if err != nil {
 		return e.failUnlessTransient(err) // harmless: the next sync tries again

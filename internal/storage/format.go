@@ -69,7 +69,7 @@ type header struct {
 	mac       [crypt.TagBytes]byte
 }
 
-// appendSignedHeader is like appendHeader, but also computes the MAC if v is not nil.
+// appendSignedHeader is like appendHeader, but also computes the MAC if keys is not nil.
 func appendSignedHeader(dst []byte, h header, v *keyCache) []byte {
 	if v != nil {
 		h.mac = v.headerMAC(appendHeader(nil, h)[:headerMACOff])

@@ -41,7 +41,7 @@ func TestHeader_FindsEveryFlippedBit(t *testing.T) {
 	for bit := range len(b) * 8 {
 		b[bit/8] ^= 1 << (bit % 8)
 		if _, err := decodeHeader(b); err == nil {
-			t.Fatalf("flipped bit %d was not found", bit)
+			t.Fatalf("flipped bit %d was not detected", bit)
 		}
 		b[bit/8] ^= 1 << (bit % 8)
 	}
@@ -57,7 +57,7 @@ func FuzzDecodeHeader(f *testing.F) {
 			return
 		}
 		if again, err := decodeHeader(appendHeader(nil, h)); err != nil || again != h {
-			t.Errorf("%+v became %+v, %v", h, again, err)
+			t.Errorf("round trip of %+v = %+v, %v, want it unchanged", h, again, err)
 		}
 	})
 }
@@ -105,8 +105,8 @@ func documentedOffsets(t *testing.T, file string) []string {
 	return rows
 }
 
-// TestTable_MatchesMap modifies a page table under successive owners, and checks that the earlier
-// versions of the table do not change.
+// TestPageTable_MatchesMap modifies a page table under successive owners, and checks that the
+// earlier versions of the table do not change.
 func TestTable_MatchesMap(t *testing.T) {
 	random := rand.New(rand.NewPCG(31, 32))
 	type version struct {
@@ -140,7 +140,7 @@ func TestTable_MatchesMap(t *testing.T) {
 		last, count := page.No(0), 0
 		for b := range v.table.all() {
 			if v.model[b.no] != b || v.table.get(b.no) != b || (count > 0 && b.no <= last) {
-				t.Fatalf("version %d: page %d is wrong", i, b.no)
+				t.Fatalf("version %d: page %d differs from the model or is out of order", i, b.no)
 			}
 			last = b.no
 			count++

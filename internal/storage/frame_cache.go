@@ -111,7 +111,8 @@ func (f *frameCache) read(v *fileView, no PageNo) ([]byte, error) {
 	return data, nil
 }
 
-// verify checks that data is an intact page no, and decrypts it in place if it is encrypted.
+// verify checks that data is an intact copy of page no, and decrypts it in place if it is
+// encrypted.
 func (f *frameCache) verify(data []byte, no PageNo) error {
 	v := f.source.keyCache
 	if v == nil {

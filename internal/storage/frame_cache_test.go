@@ -13,7 +13,7 @@ import (
 )
 
 // newUnmappedEnv returns an unmapped environment with count flushed values of 1 KiB. A transaction
-// may pin held bytes and cache another cached bytes.
+// may pin pinnedMax bytes and cache another cachedMax bytes.
 func newUnmappedEnv(t *testing.T, count int, held, cached int64) *storage.Env {
 	t.Helper()
 	opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
@@ -67,7 +67,7 @@ func TestReadTx_ScansInBoundedMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	if read := env.Stats().FramesRead; read < count/8 || read > count/4 { // five to seven values share a page
-		t.Errorf("%d pages read for %d values in order", read, count)
+		t.Errorf("%d pages read for %d values in order, want one per 4 to 8 values", read, count)
 	}
 }
 

@@ -48,7 +48,7 @@ func TestOpen_ReadsOnAFullDisk(t *testing.T) {
 	disk.SetSizeBytesMax(0)
 	must(t, put(env, "key", "value"))
 	if got, err := storagetest.DigestOf(reader); err != nil || got != last {
-		t.Errorf("a reader from before sees another state: %v", err)
+		t.Errorf("the state of an earlier reader changed (error %v)", err)
 	}
 }
 
@@ -116,7 +116,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 	disk.SetSizeBytesMax(disk.UsedBytes() + 2<<20)
 	first := fill()
 	if first < 500 {
-		t.Fatalf("full after %d writes", first)
+		t.Fatalf("the disk was full after %d writes, want at least 500", first)
 	}
 	update := func(useReserve bool, i int) error {
 		return env.Update(func(tx *storage.WriteTx) error {
@@ -161,7 +161,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 		}
 	}
 	if again := fill(); again < first/2 {
-		t.Errorf("%d writes fit after deleting all of %d", again, first)
+		t.Errorf("%d writes fit after deleting all %d entries, want at least half as many", again, first)
 	}
 }
 
@@ -197,7 +197,7 @@ func TestCommit_ResumesAfterResourceExhaustion(t *testing.T) {
 		must(t, env.Flush())
 		must(t, env.Sync())
 		if n := env.Stats().Journals; n.Files > 2 {
-			t.Errorf("%v: %d journals in use after a sync", kind, n.Files)
+			t.Errorf("%v: %d journals in use after a sync, want at most 2", kind, n.Files)
 		}
 	}
 }

@@ -21,10 +21,11 @@ type handle struct {
 
 func (h *handle) isMissing() bool { return h.kind == 0 }
 
-// WriteTree opens the tree called name to be changed; created when missing. It is valid until the
+// WriteTree opens the named tree for writing, creating it if necessary. The tree is valid until the
 // transaction ends.
 //
-// *NameError, fault.Conflict when the name stands for something else, *CorruptError.
+// It returns a *NameError if the name is invalid, an error of kind fault.Conflict if the name
+// belongs to another kind of structure, or a *CorruptError.
 func (tx *WriteTx) WriteTree(name string) (*btree.Tree, error) {
 	h, err := tx.w.open(name, structureState{kind: kindTree})
 	if err != nil {

@@ -53,8 +53,8 @@ func openHeaders(opts *Options, mode vfs.Mode) (*headerFiles, error) {
 	return h, nil
 }
 
-// authenticate verifies the headers' MACs with the keys in v, and marks a header that fails as
-// invalid. If both fail, either the key is wrong or both headers were tampered with.
+// authenticate verifies the headers' MACs with keys, and marks a header that fails as invalid. If
+// both fail, either the key is wrong or both headers were tampered with.
 func (h *headerFiles) authenticate(dir string, v *keyCache) error {
 	h.keyCache = v
 	for i := range h.files {
@@ -93,7 +93,7 @@ func (h *headerFiles) read(i int, opts *Options, mode vfs.Mode) error {
 // current returns the newest valid header.
 func (h *headerFiles) current() header { return h.last[h.newest] }
 
-// write durably writes m to the older header file. After a transient error, the newer header
+// write durably writes state to the older header file. After a transient error, the newer header
 // remains current and the call may be retried.
 func (h *headerFiles) write(m commitState) error {
 	next := h.current()

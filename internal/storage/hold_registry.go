@@ -22,8 +22,8 @@ type holdRegistry struct {
 	fs    vfs.FS // the environment's file system, without the reclaimingFS wrapper
 	rawFS vfs.FS // the file system that was passed to Open
 
-	// guards the fields below; held while journals are retired, and acquired after all other Env
-	// locks
+	// mu guards the fields below. It is held while journals are retired, and is acquired after all
+	// other Env locks.
 	mu           sync.Mutex
 	log          *journal.Log
 	all          []*LogHold
@@ -109,13 +109,13 @@ func (h *holdRegistry) add(at journal.Start) *LogHold {
 	return hold
 }
 
-// persist names hold, moves it to at, and makes it durable. It replaces any other hold with that
+// persist names hold, moves it to start, and makes it durable. It replaces any other hold with that
 // name.
 func (h *holdRegistry) persist(hold *LogHold, name string, at journal.Start) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	// revive a hold that was revoked while it retained everything, if it needs none of the lost
-	// journals
+	// During HoldLog's search, the hold retained all journals and may have been revoked. Revive it
+	// if it needs none of the journals that were removed.
 	if hold.at = at; hold.endReason != "" && at.Journal >= h.firstNeeded {
 		hold.endReason, h.all = "", append(h.all, hold)
 	}
@@ -177,8 +177,8 @@ func (h *holdRegistry) maxLag() (commits uint64) {
 	return commits
 }
 
-// retire retires the journals before needed that no hold retains. Both headers must durably record
-// the state synced.
+// retire retires the journals before firstNeeded that no hold retains. Both headers must durably
+// record the state synced.
 func (h *holdRegistry) retire(needed uint64, synced *commitState) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -14,7 +14,7 @@ func FuzzDecodeHolds(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) {
 		b := binary.LittleEndian.AppendUint64(bytes.Clone(body), xxh3.Hash(body))
 		if file, err := decodeHolds(b); err == nil && !bytes.Equal(appendHolds(nil, file), b) {
-			t.Errorf("%x is read as %+v", b, file)
+			t.Errorf("%x decodes to %+v, which encodes differently", b, file)
 		}
 	})
 }

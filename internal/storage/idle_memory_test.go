@@ -22,8 +22,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// idleDir is the environment variable that marks the child process. The child receives the secrets
-// XORed with idleMask, so that any unmasked copy in its memory belongs to the storage engine.
+// idleDirEnv is the environment variable that marks the child process. The child receives the
+// secrets XORed with idleMask, so that any unmasked copy in its memory belongs to the storage
+// engine.
 const (
 	idleDir  = "ROOKERY_TEST_IDLE_DIR"
 	idleMask = 0xA5
@@ -72,8 +73,8 @@ func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 	}
 }
 
-// waitFor reads lines until one equals want, and returns "". If there is no such line, it returns
-// the output that it read.
+// waitForLine reads lines until one equals want, and returns "". If there is no such line, it
+// returns the output that it read.
 func waitFor(lines *bufio.Scanner, want string) (output string) {
 	var all []string
 	for lines.Scan() {
@@ -92,8 +93,8 @@ func xorMask(b []byte) []byte {
 	return b
 }
 
-// idleChild runs in the child process. It fills an environment with values that contain the marker,
-// reads them, and waits.
+// runIdleChild runs in the child process. It fills an environment with values that contain the
+// marker, reads them, and waits.
 func idleChild(t *testing.T, dir string) {
 	t.Helper()
 	in := bufio.NewReader(os.Stdin)

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// eventsOf renders the events recorded after the given sequence number, one per line.
+// renderEvents renders the events recorded after the given sequence number, one per line.
 func eventsOf(env *storage.Env, after uint64) string {
 	events, lost := env.IO().Since(after, iometrics.EventsMax, nil)
 	var b strings.Builder
@@ -40,7 +40,7 @@ func TestIO_RecordsExpectedEvents(t *testing.T) {
 		last := env.IO().Last()
 		must(t, op())
 		if diff := cmp.Diff(strings.TrimPrefix(want, "\n"), eventsOf(env, last)); diff != "" {
-			t.Errorf("%s: %s", what, diff)
+			t.Errorf("events of %s (-want +got): %s", what, diff)
 		}
 	}
 	if diff := cmp.Diff(`JournalFill journals/making.new 0
@@ -67,7 +67,7 @@ Sync header.one 0
 HeaderWrite header.two 4096
 Sync header.two 0
 `, eventsOf(env, 0)); diff != "" {
-		t.Errorf("create: %s", diff)
+		t.Errorf("events of the first Open (-want +got): %s", diff)
 	}
 	f("commit", func() error { return put(env, "key", "value") }, `
 JournalWrite journals/0000000000000000002.journal 4096
@@ -179,6 +179,6 @@ func TestIO_RecordsRecovery(t *testing.T) {
 	reopened := storagetest.OpenWith(t, opts)
 	if got := eventsOf(reopened, 0); !strings.Contains(got, fmt.Sprintf("Recovery journals %d\n", reopened.Stats().RecoveredBytes)) ||
 		reopened.Stats().RecoveredBytes == 0 {
-		t.Errorf("%d bytes recovered; events are\n%s", reopened.Stats().RecoveredBytes, got)
+		t.Errorf("%d bytes recovered, want a Recovery event with that nonzero size in\n%s", reopened.Stats().RecoveredBytes, got)
 	}
 }

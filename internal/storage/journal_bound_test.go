@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// journalsMax returns the limit on journal disk space that DESIGN.md promises.
+// journalBytesLimit returns the limit on journal disk space that DESIGN.md promises.
 func journalsMax(opts storage.Options) int64 {
 	const sparesAndThree = 8 + 3
 	return 4*opts.SyncAboveBytes + sparesAndThree*opts.JournalBytesMax
@@ -127,7 +127,7 @@ func TestJournals_GrowOnlyByCommitsDuringLongReader(t *testing.T) {
 			h.commit(t, 3)
 		}
 		if h.peak < journalsMax(opts) {
-			t.Errorf("at most %d bytes of journals: the reader held nothing back", h.peak)
+			t.Errorf("journals peaked at %d bytes, want the reader to push them above the usual limit", h.peak)
 		}
 		if got := get(t, old, "1"); got != value {
 			t.Errorf("the reader sees %q, want %q", got, value)

@@ -28,7 +28,7 @@ const (
 	// growPagesMax is 1 GiB in pages. The data file doubles up to this size, and then grows in
 	// steps of it.
 	growPagesMax = 1 << 30 / pageBytes
-	// The space reserved for deleting transactions is the data file size divided by
+	// The space reserved for transactions that delete data is the data file size divided by
 	// deleteReserveDivisor, capped by Options.DeleteReserveBytesMax. deleteReservePagesMin is its
 	// minimum: 256 KiB, enough for the first tombstones.
 	deleteReserveDivisor  = 8
@@ -38,24 +38,25 @@ const (
 	// framesKeptMax is the largest capacity, in entries, that a frameCache keeps for the next
 	// transaction.
 	framesKeptMax = 1 << 12
-	// lowSpaceBatchBytesMax limits a batch of encrypted pages on a full disk, so that their images fit
-	// into the preallocated file.
+	// lowSpaceBatchBytesMax limits a batch of encrypted pages on a full disk, so that their images
+	// fit into the preallocated file.
 	lowSpaceBatchBytesMax = doublewrite.FileBytesMin / 2
-	// txPageBytesMax is the default of Options.TxPageBytesMax.
+	// txPageBytesMax is the default of Options.TxPageBytesMax: 256 MiB, or 64 MiB on 32-bit
+	// platforms.
 	txPageBytesMax = 256 << 20 >> (2 * (64 - strconv.IntSize) / 32)
-	// pulseBytes is the default of Options.PulseBytes.
+	// pulseBytes is the default of Options.PulseBytes: 32 MiB, or 16 MiB on 32-bit platforms.
 	pulseBytes = 32 << 20 >> ((64 - strconv.IntSize) / 32)
 	// replayBytesMax limits the pages that recovery holds in memory before it writes them to the
 	// data file.
 	replayBytesMax = 256 << 20
-	// copyBatchDivisor limits one transaction of Copy to about MaxUnflushedBytes divided by it, 4
-	// MiB by default. Commits are then cheap, and the copy can be stopped between them.
+	// One transaction of Copy writes about MaxUnflushedBytes/copyBatchDivisor, which is 4 MiB by
+	// default. Commits are then cheap, and the copy can be stopped between them.
 	copyBatchDivisor = 256
-	// copyPinnedDivisor ends a transaction of Copy when either side has pinned TxPageBytesMax
-	// divided by it.
+	// A transaction of Copy ends when either side has pinned TxPageBytesMax/copyPinnedDivisor
+	// bytes.
 	copyPinnedDivisor = 4
-	// copySyncDivisor makes Copy flush and sync after MaxUnflushedBytes divided by it, 64 MiB by
-	// default.
+	// Copy flushes and syncs after every MaxUnflushedBytes/copySyncDivisor bytes, which is 64 MiB
+	// by default.
 	copySyncDivisor = 16
 	// smallTxPages is the approximate number of pages changed by a transaction that stores one
 	// document.
@@ -69,8 +70,8 @@ const (
 	// exportStartsMax limits the export start points that an environment remembers; see
 	// Env.DescendsFrom.
 	exportStartsMax = 1024
-	// heldSpaceDivisor limits a hold to the available disk space divided by it. Other environments
-	// on the same disk cannot revoke the hold when they run out of space.
+	// A hold may retain at most 1/heldSpaceDivisor of the available disk space, because other
+	// environments on the same disk cannot revoke the hold when they run out of space.
 	heldSpaceDivisor = 4
 	// problemsMax limits the number of problems that Check yields.
 	problemsMax = 1000

@@ -51,7 +51,7 @@ func TestLogHold_ReleaseRetiresJournals(t *testing.T) {
 		"released": func(_ *backupFixture, h *storage.LogHold) error { return h.Release() },
 		"released after a crash": func(b *backupFixture, _ *storage.LogHold) error {
 			if b.restart(true); !slices.Equal(b.env.LogHolds(), []string{"a"}) {
-				b.t.Errorf("holds after a crash: %q", b.env.LogHolds())
+				b.t.Errorf("LogHolds after a crash = %q, want only a", b.env.LogHolds())
 			}
 			return b.env.ReleaseLog("a")
 		},
@@ -59,11 +59,11 @@ func TestLogHold_ReleaseRetiresJournals(t *testing.T) {
 		b := newBackupFixture(t, 1, memfs.New(), defaultOptions)
 		hold := b.hold("a")
 		if b.write(12); b.journalsAfterSync() < 3 || hold.HeldBytes() == 0 {
-			t.Fatalf("%d journals with %d bytes are held", b.journalsAfterSync(), hold.HeldBytes())
+			t.Fatalf("the hold retains %d journals with %d bytes, want at least 3 journals", b.journalsAfterSync(), hold.HeldBytes())
 		}
 		must(t, end(b, hold))
 		if b.journalsAfterSync() != 1 || hold.HeldBytes() != 0 { // no further commit is needed
-			t.Errorf("%s: %d journals with %d bytes are left", how, b.journalsAfterSync(), hold.HeldBytes())
+			t.Errorf("%s: %d journals remain with %d bytes held, want 1 and 0", how, b.journalsAfterSync(), hold.HeldBytes())
 		}
 		_, err := b.env.HoldLog("b", b.shipped)
 		wantGone(t, err, false)
@@ -77,14 +77,14 @@ func TestLogHold_IsRevokedAboveLimit(t *testing.T) {
 	must(t, err)
 	defer x.Close()
 	if b.write(40); b.journalsAfterSync() != 1 {
-		t.Errorf("%d journals are left", b.journalsAfterSync())
+		t.Errorf("%d journals remain, want 1", b.journalsAfterSync())
 	}
 	wantGone(t, readError(hold), false)
 	for _, err := range x.Tail() {
 		wantGone(t, err, false)
 	}
 	if b.restart(true); len(b.env.LogHolds()) > 0 || !b.env.DescendsFrom(x.Start()) {
-		t.Errorf("holds %q; the export is known: %t", b.env.LogHolds(), b.env.DescendsFrom(x.Start()))
+		t.Errorf("LogHolds = %q, DescendsFrom = %t, want none and true", b.env.LogHolds(), b.env.DescendsFrom(x.Start()))
 	}
 }
 
@@ -112,7 +112,7 @@ func TestLogHold_IsRevokedOnFullDisk(t *testing.T) {
 		}
 		overwrite(40)
 		if len(b.env.LogHolds()) > 0 {
-			t.Errorf("holds %q on a full disk", b.env.LogHolds())
+			t.Errorf("LogHolds on a full disk = %q, want none", b.env.LogHolds())
 		}
 		if !atOpen {
 			wantGone(t, readError(hold), false)
@@ -282,7 +282,7 @@ func TestExport_ReportsSameCorruptionAsCheck(t *testing.T) {
 			}))
 			damage, reported := errors.AsType[*storage.CorruptError](err)
 			if reported != (problem != nil) || reported && damage.Page > no || b.env.Failed() != nil {
-				t.Fatalf("%s, page %d: the export says %v, the check %v", kind, no, err, problem)
+				t.Fatalf("%s, page %d: Export = %v, Check = %v, want them to agree", kind, no, err, problem)
 			}
 			if !reported {
 				unused++
@@ -327,14 +327,14 @@ func TestAssembly_RejectsInvalidInput(t *testing.T) {
 		"a first record is missing": func() { b.log = log[1:] },
 		"a later record is missing": func() { b.log = [][]byte{log[0], log[2]} },
 		"a record is damaged":       func() { b.log = [][]byte{flipped(log[0])} },
-		"a record is cut":           func() { b.log = [][]byte{log[0][:100]} },
+		"a record is truncated":     func() { b.log = [][]byte{log[0][:100]} },
 		"the header is damaged":     func() { b.header = flipped(header) },
 	} {
 		b.log, b.header = log, header
 		corrupt()
 		disk := memfs.New()
 		if err := b.assemble(disk, len(b.log)); !errors.As(err, new(*storage.CorruptError)) || disk.UsedBytes() > 0 {
-			t.Errorf("%s: %v; %d bytes are left", what, err, disk.UsedBytes())
+			t.Errorf("%s: error %v with %d bytes left on disk, want *CorruptError and 0", what, err, disk.UsedBytes())
 		}
 	}
 	must(t, b.env.Close())

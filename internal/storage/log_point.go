@@ -55,7 +55,7 @@ func (tx *ReadTx) Point() LogPoint { return tx.snap.point() }
 
 func (s *commitState) point() LogPoint { return LogPoint{Tx: s.tx, Hash: s.hash, Time: timeOf(s.time)} }
 
-// start returns the position at which the log continues after m.
+// start returns the position at which the log continues after s.
 func (s *commitState) start() journal.Start {
 	return journal.Start{Position: s.end, Tx: uint64(s.tx), Hash: s.hash}
 }

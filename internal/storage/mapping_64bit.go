@@ -2,4 +2,5 @@
 
 package storage
 
+// mappingForbidden is false because a 64-bit address space can map any database file.
 const mappingForbidden = false

@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// TestOrder_OfOperations checks the exact sequence of file operations for commits, a flush and a
-// sync.
+// TestEnv_OrderOfFileOperations checks the exact sequence of file operations for commits, a flush
+// and a sync.
 func TestOrder_OfOperations(t *testing.T) {
 	disk := memfs.New(memfs.Record())
 	env := storagetest.Open(t, disk)

@@ -13,7 +13,7 @@ import (
 )
 
 // The flush consists of three writes of 2 ms each. It should pause while small commits keep
-// arriving, but not if commits stop, change a lot, or memory is needed.
+// arriving, but not if commits stop, if they change a lot of data, or if memory is low.
 func TestFlush_PausesDuringLightWriteLoad(t *testing.T) {
 	t.Run("plain", func(t *testing.T) { testFlushPacing(t, 1, func() *storage.Encryption { return nil }) })
 	t.Run("encrypted", func(t *testing.T) {
@@ -54,16 +54,16 @@ func testFlushPacing(t *testing.T, mib int, encryption func() *storage.Encryptio
 				<-time.After(time.Millisecond)
 			}
 			if paused := env.Stats().Flushes == before; paused != wantPause {
-				t.Errorf("%s: after 40 ms the flush is under way: %v", name, paused)
+				t.Errorf("%s: flush still running after 40 ms = %v, want the opposite", name, paused)
 			}
 		})
 	}
 	f("small commits", true, small)
 	f("no commits", false, func(*storage.Env, int) error { return nil })
-	f("much is changed", false, func(env *storage.Env, step int) error {
+	f("large commits", false, func(env *storage.Env, step int) error {
 		return put(env, fmt.Sprint("more", step), strings.Repeat("x", mib*60<<10))
 	})
-	f("memory is short", false, func(env *storage.Env, step int) error {
+	f("low memory", false, func(env *storage.Env, step int) error {
 		if step == 10 {
 			env.Trim()
 		}

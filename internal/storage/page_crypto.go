@@ -40,8 +40,8 @@ func (c *pageCrypto) end() {
 	}
 }
 
-// seal encrypts sealed[at:], which is a copy of b. The page needs an image unless it was created
-// after the last flush, in which case the log contains all of it. A torn encrypted page is
+// seal encrypts sealed[offset:], which is a copy of b. The page needs an image unless it was
+// created after the last flush, in which case the log contains all of it. A torn encrypted page is
 // unreadable, so recovery would have no base to apply the logged differences to.
 func (c *pageCrypto) seal(sealed []byte, at int, b *buffer) {
 	c.keys.SealPage(sealed[at:], c.nonce)

@@ -29,7 +29,7 @@ func (e *Env) Read() (*ReadTx, error) {
 		_ = e.unlockIfUnused() // the brief reference taken by acquire may have kept Close from unlocking
 		return nil, &ClosedError{Dir: e.opts.Dir}
 	}
-	// the order matters: only the writer may normally read pendingSnap
+	// Test the mutation first, because normally only the writer may read pendingSnap.
 	if mutation.Is(mutation.ShowEarly) && e.writer.pendingSnap != nil {
 		snap.readers.Add(-1)
 		snap = e.writer.pendingSnap

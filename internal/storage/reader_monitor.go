@@ -26,9 +26,9 @@ func (m *readerMonitor) check() {
 	}
 }
 
-// MemoryIsTight reports whether page versions use more than half of Options.MaxUnflushedBytes.
-// Callers that can do without their old snapshots should then close them, before writes are
-// refused.
+// UnderMemoryPressure reports whether page versions use more than half of
+// Options.MaxUnflushedBytes. Callers that can do without their old snapshots should then close
+// them, before writes are refused.
 func (e *Env) MemoryIsTight() bool { return e.pool.heldBytes.Load() > e.opts.MaxUnflushedBytes/2 }
 
 // logOldReaders logs the readers that have become old. It returns the readers of the oldest

@@ -80,21 +80,21 @@ func TestRollback_LeavesNothing(t *testing.T) {
 			return refused
 		})
 		if !errors.Is(err, refused) {
-			t.Fatalf("got %v", err)
+			t.Fatalf("Update = %v, want the callback's error", err)
 		}
 	}
 	must(t, put(env, "b", "2"))
 	must(t, env.View(func(tx *storage.ReadTx) error {
 		if a, b := get(t, tx, "a"), get(t, tx, "b"); a != "1" || b != "2" {
-			t.Errorf("a is %q, b is %q", a, b)
+			t.Errorf("a = %q, b = %q, want 1 and 2", a, b)
 		}
 		if _, found := tx.Tree("other"); found {
-			t.Error("a structure of a transaction that was rolled back is there")
+			t.Error("a tree created by a rolled-back transaction exists")
 		}
 		return nil
 	}))
 	if held, unflushed := env.Stats().HeldBytes, env.Stats().UnflushedBytes; held != unflushed {
-		t.Errorf("%d bytes of versions are held, %d are in use", held, unflushed)
+		t.Errorf("HeldBytes = %d, want UnflushedBytes (%d)", held, unflushed)
 	}
 }
 
@@ -113,7 +113,7 @@ func TestWrite_OldReaderBoundsMemory(t *testing.T) {
 		must(t, put(env, "a", fmt.Sprint(i)))
 	}
 	if s := env.Stats(); s.HeldBytes > 1<<20 || s.OldestReaderAge < 300*time.Second || s.Readers != 1 {
-		t.Errorf("%d bytes held, oldest reader %v, %d readers", s.HeldBytes, s.OldestReaderAge, s.Readers)
+		t.Errorf("HeldBytes = %d, OldestReaderAge = %v, Readers = %d, want at most 1 MiB, at least 5m, 1", s.HeldBytes, s.OldestReaderAge, s.Readers)
 	}
 	for i := 0; err == nil && i < 2000; i++ {
 		err = put(env, fmt.Sprint("key ", i), string(make([]byte, 1900)))
@@ -271,7 +271,7 @@ func TestClone_ReadsSameSnapshot(t *testing.T) {
 		}
 		last.Close()
 		if n := env.Stats().Readers; n != 0 {
-			t.Errorf("%d readers are left", n)
+			t.Errorf("Readers = %d, want 0", n)
 		}
 	}
 }

@@ -2,8 +2,8 @@ package storage
 
 import "fmt"
 
-// Rename renames the structure from to to. It does nothing if from does not exist. It returns a
-// *NameError if to is invalid, and a *NameTakenError if to already exists.
+// Rename renames the structure oldName to newName. It does nothing if oldName does not exist. It
+// returns a *NameError if newName is invalid, and a *NameTakenError if newName already exists.
 func (tx *WriteTx) Rename(from, to string) error {
 	if len(to) == 0 || len(to) > NameBytesMax {
 		return &NameError{Bytes: len(to)}

@@ -38,7 +38,7 @@ func TestRename(t *testing.T) {
 	}
 	err = env.Update(func(tx *storage.WriteTx) error {
 		if err := tx.Rename("new", "old"); !errors.As(err, new(*storage.NameTakenError)) {
-			t.Errorf("to a name that is taken: %v", err)
+			t.Errorf("Rename to an existing name = %v, want *NameTakenError", err)
 		}
 		if err := put(tx, "new", "3"); err != nil { // uncommitted changes are renamed with the tree
 			return err

@@ -26,11 +26,11 @@ func TestRenew_MovesToTheNewestState(t *testing.T) {
 	must(t, put(env, "a", "2"))
 	must(t, env.Flush())
 	if got := get(t, tx, "a"); got != "1" {
-		t.Errorf("before: %q, want 1", got)
+		t.Errorf("before Renew: %q, want 1", got)
 	}
 	must(t, tx.Renew())
 	if got := get(t, tx, "a"); got != "2" {
-		t.Errorf("after: %q, want 2", got)
+		t.Errorf("after Renew: %q, want 2", got)
 	}
 	must(t, env.Flush())
 	must(t, tx.Renew())
@@ -39,11 +39,11 @@ func TestRenew_MovesToTheNewestState(t *testing.T) {
 	}
 	must(t, put(env, "c", "1"))
 	if s := env.Stats(); s.Readers != 1 || s.HeldBytes != s.UnflushedBytes {
-		t.Errorf("%d readers, %d bytes held, %d in use: the old state is still there", s.Readers, s.HeldBytes, s.UnflushedBytes)
+		t.Errorf("Readers = %d, HeldBytes = %d, want 1 and UnflushedBytes (%d)", s.Readers, s.HeldBytes, s.UnflushedBytes)
 	}
 	must(t, env.Close())
 	if _, ok := errors.AsType[*storage.ClosedError](tx.Renew()); !ok {
-		t.Error("renewed after Close")
+		t.Error("Renew after Close did not return a *ClosedError")
 	}
 	if got := get(t, tx, "a"); got != "2" {
 		t.Errorf("after Close: %q, want 2", got)
@@ -137,7 +137,7 @@ func TestLongReaders_HoldOneVersionOfAPageEach(t *testing.T) {
 		}
 		must(t, env.Flush())
 		if s := env.Stats(); s.HeldBytes != s.UnflushedBytes || s.UnflushedBytes != 0 {
-			t.Errorf("%d bytes held when all readers are gone, %d not flushed", s.HeldBytes, s.UnflushedBytes)
+			t.Errorf("HeldBytes = %d, UnflushedBytes = %d after all readers closed, want 0 for both", s.HeldBytes, s.UnflushedBytes)
 		}
 	}
 	if used[1] != used[0] || used[5] != used[0] {
@@ -181,13 +181,13 @@ func TestOldReader_IsLoggedOnce(t *testing.T) {
 		}
 		wait(10 * time.Minute)
 		if count(half) != 1 || !strings.Contains(log.String(), "bound_bytes=1048576") {
-			t.Errorf("short memory was logged %d times, want once:\n%s", count(half), log.String())
+			t.Errorf("memory pressure was logged %d times, want once:\n%s", count(half), log.String())
 		}
 		must(t, tx.Renew())
 		must(t, put(env, "a", "3"))
 		wait(time.Minute)
 		if count(oldReader) != 2 {
-			t.Errorf("after it moved on the reader was logged %d times in all, want twice:\n%s", count(oldReader), log.String())
+			t.Errorf("after Renew the reader was logged %d times in all, want twice:\n%s", count(oldReader), log.String())
 		}
 		tx.Close()
 		must(t, env.Close())

@@ -18,7 +18,8 @@ import (
 type Report struct {
 	Tx        TxID
 	DataBytes int64 // size of the data file
-	// used pages past the end of the file; 0 unless a full disk keeps recovered pages in memory
+	// BeyondBytes is the size of the used pages past the end of the file. It is 0 unless a full
+	// disk keeps recovered pages in memory.
 	BeyondBytes       int64
 	ReservedBytes     int64             // pages before the first usable page
 	BitmapBytes       int64             // the free space bitmap
@@ -118,7 +119,7 @@ func (r *Report) addStructures(tx *ReadTx, details bool, stop func() error) (err
 	return err
 }
 
-// reportOf returns the part of a report that follows from the structure's state alone.
+// newStructureReport returns the part of a report that follows from the structure's state alone.
 func reportOf(name string, s structureState) StructureReport {
 	r := StructureReport{Name: name, Kind: s.kind.String(), Entries: s.entries()}
 	switch s.kind {

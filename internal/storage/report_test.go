@@ -57,7 +57,7 @@ func TestReport_TotalsMatchFileSizes(t *testing.T) {
 		}
 		for _, what := range []string{"preallocated", "free", "unflushed"} {
 			if !seen[what] {
-				t.Errorf("seed %d: never saw bytes %s", seed, what)
+				t.Errorf("seed %d: no report had %s bytes", seed, what)
 			}
 		}
 	}
@@ -124,13 +124,13 @@ func TestReport_Details(t *testing.T) {
 	}
 	u := rows.Rows
 	if u.RowBytes != 3*1000+100+9000 || u.DeadBytes != 500 || u.UnmadeBytes != 6*8192 || rows.SectionPages != 8 || rows.OverflowPages != 2 {
-		t.Errorf("rows: %+v", rows)
+		t.Errorf("rows = %+v, want 12100 row bytes, 500 dead bytes, 8 section pages (6 unused) and 2 overflow pages", rows)
 	}
 	if sum := u.RowBytes + u.DeadBytes + u.FreeBytes + u.UnmadeBytes + u.OtherBytes; sum != 10*8192 {
 		t.Errorf("rows: the parts have %d bytes of %d", sum, 10*8192)
 	}
 	if rows.Density <= 0 || rows.Density >= 1 || byName[""].Kind != "tree" || byName[""].Entries != 3 {
-		t.Errorf("density %f, catalog %+v", rows.Density, byName[""])
+		t.Errorf("density = %f, catalog = %+v, want a density between 0 and 1 and a tree with 3 entries", rows.Density, byName[""])
 	}
 }
 
@@ -146,11 +146,11 @@ func TestReport_CanBeStopped(t *testing.T) {
 		return nil
 	})
 	if !errors.Is(err, errStop) {
-		t.Errorf("got %v", err)
+		t.Errorf("Report = %v, want the error from stop", err)
 	}
 	must(t, env.Close())
 	_, err = env.Report(false, nil)
 	if _, ok := errors.AsType[*storage.ClosedError](err); !ok {
-		t.Errorf("after Close: %v", err)
+		t.Errorf("Report after Close = %v, want *ClosedError", err)
 	}
 }

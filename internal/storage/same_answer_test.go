@@ -154,7 +154,7 @@ func (r *variantRun) play(steps int) {
 		random := rand.New(rand.NewPCG(r.seed, uint64(r.step)))
 		r.runStep(random.IntN(1000), random)
 		if r.t.Failed() {
-			r.fail("the check")
+			r.fail("the consistency check failed")
 		}
 	}
 	r.closeAll()
@@ -235,7 +235,7 @@ func (r *variantRun) commit(random *rand.Rand) {
 	}
 }
 
-// write calls do, which needs a write transaction. If old readers block it, write closes them and
+// write calls op, which needs a write transaction. If old readers block it, write closes them and
 // retries.
 func (r *variantRun) write(do func() error) {
 	err := do()
@@ -301,7 +301,7 @@ func (r *variantRun) beginReader(random *rand.Rand) {
 func (r *variantRun) recheckReaders(random *rand.Rand) {
 	for _, old := range r.readers {
 		if r.digestIn(old.tx) != old.digest {
-			r.fail("an old state has changed")
+			r.fail("the snapshot of an open reader has changed")
 		}
 		if old.digest != r.digestAfter(r.w.Commits()) {
 			r.seen.oldRead.Add(1)

@@ -27,7 +27,7 @@ type slowDisk struct {
 	delay func(name string, bytes int) (time.Duration, error) // nil means no delay
 }
 
-// onSlowDisk runs a scenario. The flush and sync timers are set so that they never fire; the
+// runOnSlowDisk runs a scenario. The flush and sync timers are set so that they never fire; the
 // scenario calls Flush and Sync itself.
 func onSlowDisk(t *testing.T, scenario func(d *slowDisk)) {
 	t.Helper()
@@ -54,8 +54,8 @@ func (d *slowDisk) wait(name string, bytes int) error {
 	return err
 }
 
-// delayFiles makes the writes, or the syncs if syncs is set, of files whose names contain part take
-// latency and then return err.
+// delayFiles slows down the files whose names contain part: each write, or each sync if syncs is
+// set, takes latency and then returns err.
 func (d *slowDisk) delayFiles(part string, syncs bool, latency time.Duration, err error) {
 	d.setDelay(func(name string, bytes int) (time.Duration, error) {
 		if strings.Contains(name, part) && syncs == (bytes == 0) {
@@ -90,13 +90,13 @@ func (d *slowDisk) advance(t time.Duration) {
 	synctest.Wait()
 }
 
-// wantReads checks that reading cached pages takes no time.
+// wantInstantRead checks that reading cached pages takes no time.
 func (d *slowDisk) wantReads() {
 	d.t.Helper()
 	before := time.Now()
 	must(d.t, d.env.View(func(tx *storage.ReadTx) error {
 		if got := get(d.t, tx, "cached"); got != "value" {
-			d.t.Errorf("read %q", got)
+			d.t.Errorf("read %q, want value", got)
 		}
 		return nil
 	}))
@@ -161,7 +161,7 @@ func TestSlowDisk_HangingJournalWrite(t *testing.T) {
 		d.wantLogged(1, "disk operation hangs", "kind=JournalWrite", "file=journals/0000000000000000002.journal", "bytes=4096", "duration=")
 		d.wantSlow(1)
 		if running := d.env.IO().Running(); len(running) != 1 || !running[0].Slow || running[0].Kind != iometrics.JournalWrite {
-			t.Errorf("running: %+v", running)
+			t.Errorf("Running = %+v, want one slow journal write", running)
 		}
 		d.wantReads()
 		d.advance(26 * time.Second)
@@ -213,7 +213,7 @@ func TestSlowDisk_SlowFlush(t *testing.T) {
 		d.advance(2 * time.Minute)
 		slow := d.env.Stats().SlowIO
 		if slow < 2 {
-			t.Errorf("%d slow operations", slow)
+			t.Errorf("%d slow operations, want at least 2", slow)
 		}
 		d.wantLogged(int(slow), "disk operation hangs")
 		d.wantLogged(0, "kind=Flush")
@@ -263,11 +263,11 @@ func TestSlowDisk_HangsThenFails(t *testing.T) {
 		d.advance(16 * time.Second)
 		var failed *storage.FailedError
 		if err := <-sync; !errors.As(err, &failed) {
-			t.Errorf("sync: %v", err)
+			t.Errorf("Sync = %v, want *FailedError", err)
 		}
 		d.wantReads()
 		if slow := d.env.IO().Slow(); len(slow) != 1 || !slow[0].Failed || slow[0].Duration != 20*time.Second {
-			t.Errorf("slow: %+v", slow)
+			t.Errorf("Slow = %+v, want one failed operation of 20s", slow)
 		}
 	})
 }

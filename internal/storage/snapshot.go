@@ -24,7 +24,8 @@ type commitState struct {
 	end      journal.Position // the position after the commit's record
 	hash     uint64           // hash of the commit's record
 	time     int64            // commit time in Unix nanoseconds; 0 if written by an older release
-	// uncompressed bytes journaled since Open, a measure of recovery work; not stored in the header
+	// journalOffset is the number of uncompressed bytes journaled since Open, a measure of recovery
+	// work. It is not stored in the header.
 	journalOffset int64
 }
 
@@ -32,8 +33,8 @@ type commitState struct {
 // Apart from readers, catalogCache and the fields guarded by the chain, it is immutable.
 type snapshot struct {
 	commitState
-	// sequence number, which flushes also advance; assigned on creation, because
-	// buffer.firstSnapshot refers to it
+	// number is the snapshot's sequence number, which both commits and flushes advance. It is
+	// assigned on creation, because buffer.firstSnapshot refers to it.
 	number       uint64
 	table        pageTable
 	tableBytes   int64 // total size of the versions in table

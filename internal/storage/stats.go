@@ -16,7 +16,8 @@ type Stats struct {
 	UnflushedBytes int64 // current page versions that are not in the data file
 	HeldBytes      int64 // all page versions in memory, including versions retained for old readers
 	Readers        int64 // open read transactions
-	// time since the oldest snapshot with readers was superseded; 0 if it is the newest
+	// OldestReaderAge is the time since the oldest snapshot with readers was superseded. It is 0 if
+	// that snapshot is the newest.
 	OldestReaderAge time.Duration
 	UnsyncedBytes   int64 // uncompressed size of the journal records after the newest header
 
@@ -28,7 +29,8 @@ type Stats struct {
 	FilesGrown                 uint64
 	FramesRead                 int64 // pages and overflow runs read into memory because the file is not mapped
 	RecoveredRecords           int   // records replayed by Open
-	// writes and syncs, finished or not, that exceeded Options.SlowIOAfter; see Env.IO
+	// SlowIO counts the writes and syncs, finished or not, that exceeded Options.SlowIOAfter; see
+	// Env.IO.
 	SlowIO         uint64
 	RecoveredBytes int64
 	RecoverySpills int // times that recovery wrote pages to the data file to limit its memory

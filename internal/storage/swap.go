@@ -79,8 +79,8 @@ func finishSwapIfValid(opts *Options, m swapMarker) error {
 	return finishSwap(opts, m)
 }
 
-// readSwap reads the swap marker, if there is one. The error has type corruption if the marker is
-// invalid.
+// readSwapMarker reads the swap marker, if there is one. The error has type corruption if the
+// marker is invalid.
 func readSwap(opts *Options) (marker swapMarker, found bool, err error) {
 	b, err := vfs.ReadFile(opts.FS, opts.path(swapName))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -101,7 +101,7 @@ func isCorruption(err error) bool {
 	return ok
 }
 
-// markerIsValid reports whether the marker names the two environments that are present, and the old
+// isMarkerValid reports whether the marker names the two environments that are present, and the old
 // one is unchanged since it was copied. No file may have been moved yet. If the headers of either
 // are corrupt, it reports false, because keeping the old environment is then the safe choice.
 func markerIsValid(opts *Options, m swapMarker) (bool, error) {
@@ -115,7 +115,7 @@ func markerIsValid(opts *Options, m swapMarker) (bool, error) {
 	return oldErr == nil && newErr == nil && old.env == m.old && old.sequence == m.sequence && replacement.env == m.new, nil
 }
 
-// headerOf reads the newest header of the environment in dir.
+// readNewestHeader reads the newest header of the environment in dir.
 func headerOf(opts Options, dir string) (header, error) {
 	opts.Dir = dir
 	h, err := openHeaders(&opts, 0)
@@ -205,9 +205,9 @@ func dropCopy(opts *Options) error {
 	return fillHoles(opts)
 }
 
-// dropCompact removes the marker and the compact directory, if they exist. The directory is renamed
-// first. Otherwise a crash could leave the marker next to a half-deleted copy, which would look
-// like a half-moved one.
+// removeCompactionFiles removes the marker and the compact directory, if they exist. The directory
+// is renamed before it is deleted. Otherwise a crash could leave the marker next to a half-deleted
+// copy, which would look like a half-moved one.
 func dropCompact(opts *Options) error {
 	marked, err := fileExists(opts.FS, opts.path(swapName))
 	if err == nil && marked {
@@ -248,8 +248,8 @@ func removeCompactDir(opts *Options) error {
 	return opts.FS.SyncDir(opts.Dir)
 }
 
-// writeSwap durably writes the swap marker. After an error the marker may or may not exist;
-// recovery handles both cases with markerIsValid.
+// writeSwapMarker durably writes the swap marker. After an error the marker may or may not exist;
+// recovery handles both cases with isMarkerValid.
 func writeSwap(opts *Options, m swapMarker) error {
 	if mutation.Is(mutation.UnmarkedSwap) {
 		f, err := opts.FS.Open(opts.path(swapName), vfs.Write|vfs.Create)

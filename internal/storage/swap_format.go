@@ -43,7 +43,7 @@ type swapMarker struct {
 	sequence uint64
 }
 
-// appendSwap appends the encoding of m, which is swapBytes long, to dst.
+// appendSwapMarker appends the encoding of m, which is swapBytes long, to dst.
 func appendSwap(dst []byte, m swapMarker) []byte {
 	base := len(dst)
 	dst = append(dst, make([]byte, swapBytes)...)
@@ -57,8 +57,8 @@ func appendSwap(dst []byte, m swapMarker) []byte {
 	return dst
 }
 
-// decodeSwap is the inverse of appendSwap. It returns a corruption error, or a *NewerFormatError
-// whose Dir is not set.
+// decodeSwapMarker is the inverse of appendSwapMarker. It returns a corruption error, or a
+// *NewerFormatError whose Dir is not set.
 func decodeSwap(b []byte) (swapMarker, error) {
 	switch {
 	case len(b) != swapBytes:

@@ -24,14 +24,14 @@ func TestSwapMarker_FindsEveryFlippedBit(t *testing.T) {
 	for bit := range len(b) * 8 {
 		b[bit/8] ^= 1 << (bit % 8)
 		if _, err := decodeSwap(b); err == nil {
-			t.Fatalf("flipped bit %d was not found", bit)
+			t.Fatalf("flipped bit %d was not detected", bit)
 		}
 		b[bit/8] ^= 1 << (bit % 8)
 	}
 }
 
-// FuzzDecodeSwap checks that decodeSwap never panics, and that every marker it accepts survives a
-// round trip.
+// FuzzDecodeSwap checks that decodeSwapMarker never panics, and that every marker it accepts
+// survives a round trip.
 func FuzzDecodeSwap(f *testing.F) {
 	f.Add(appendSwap(nil, sampleMarker))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -40,7 +40,7 @@ func FuzzDecodeSwap(f *testing.F) {
 			return
 		}
 		if again, err := decodeSwap(appendSwap(nil, m)); err != nil || again != m {
-			t.Errorf("%+v became %+v, %v", m, again, err)
+			t.Errorf("round trip of %+v = %+v, %v, want it unchanged", m, again, err)
 		}
 	})
 }
@@ -67,6 +67,6 @@ func TestSwapMarker_AsDocumented(t *testing.T) {
 		}
 	}
 	if string(appendSwap(nil, sampleMarker)[:8]) != "rookswp1" {
-		t.Error("wrong magic")
+		t.Error("the encoded marker does not start with rookswp1")
 	}
 }

@@ -44,7 +44,7 @@ func TestTransactions_AreListedWhileOpen(t *testing.T) {
 	now = now.Add(time.Second)
 	list := env.Transactions()
 	if len(list) != 2 || list[0].PagesHeld < 1 {
-		t.Fatalf("%+v", list)
+		t.Fatalf("Transactions = %+v, want two, the first of which retains pages", list)
 	}
 	want(storage.Transaction{Kind: storage.Writing, ID: 3, Count: 1, OldestAge: time.Second, PagesHeld: list[0].PagesHeld},
 		storage.Transaction{ID: 2, Count: 2, OldestAge: 3 * time.Second})
@@ -59,7 +59,7 @@ func TestTransactions_AreListedWhileOpen(t *testing.T) {
 	newest := read()
 	list = env.Transactions()
 	if len(list) != 2 || list[0].PagesHeld < 1 || list[0].HeldBytes < 4096 { // one record
-		t.Fatalf("%+v", list)
+		t.Fatalf("Transactions = %+v, want two, the first of which retains pages", list)
 	}
 	want(storage.Transaction{ID: 2, Count: 2, OldestAge: 4 * time.Second, ReplacedAge: time.Second, PagesHeld: list[0].PagesHeld, HeldBytes: list[0].HeldBytes},
 		storage.Transaction{ID: 3, Count: 1, OldestAge: time.Second})

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// openInBubble opens an in-memory environment with its background goroutines. The caller must be in
-// a synctest bubble.
+// openWithBackground opens an in-memory environment with its background goroutines. The caller must
+// be in a synctest bubble.
 func openInBubble(t *testing.T, change func(o *storage.Options)) *storage.Env {
 	t.Helper()
 	o := storage.Options{FS: memfs.New(), Dir: "env", Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)), FlushEvery: time.Hour}
@@ -22,7 +22,7 @@ func openInBubble(t *testing.T, change func(o *storage.Options)) *storage.Env {
 	return env
 }
 
-// putPages writes the given number of 1,500-byte values in one transaction.
+// putValues writes the given number of 1,500-byte values in one transaction.
 func putPages(t *testing.T, env *storage.Env, keys int) {
 	t.Helper()
 	tx, err := env.Write()
@@ -40,17 +40,17 @@ func TestTrim_FlushesAndEmptiesPool(t *testing.T) {
 		env := openInBubble(t, func(*storage.Options) {})
 		putPages(t, env, 500)
 		if held := env.Stats().UnflushedBytes; held < 500*1500 {
-			t.Fatalf("%d bytes unflushed", held)
+			t.Fatalf("UnflushedBytes = %d, want at least the size of the values", held)
 		}
 		env.Trim()
 		synctest.Wait()
 		if s := env.Stats(); s.UnflushedBytes != 0 || s.HeldBytes != 0 {
-			t.Errorf("after Trim: %d bytes unflushed, %d held", s.UnflushedBytes, s.HeldBytes)
+			t.Errorf("after Trim: UnflushedBytes = %d, HeldBytes = %d, want 0 for both", s.UnflushedBytes, s.HeldBytes)
 		}
 		env.Trim()
 		synctest.Wait()
 		if kept := env.PooledBytes(); kept != 0 {
-			t.Errorf("%d bytes in the pool", kept)
+			t.Errorf("PooledBytes after Trim = %d, want 0", kept)
 		}
 		putPages(t, env, 500)
 	})
@@ -64,7 +64,7 @@ func TestPool_StaysWithinLimit(t *testing.T) {
 			must(t, env.Flush())
 		}
 		if kept := env.PooledBytes(); kept != 256<<10 {
-			t.Errorf("%d bytes in the pool, want its bound", kept)
+			t.Errorf("PooledBytes = %d, want PoolBytesMax", kept)
 		}
 	})
 }

@@ -34,8 +34,8 @@ func compareExchangeCommand(key string, index uint64, value int) object {
 	return object{"Type": "CompareExchangePUT", "Id": key, "Index": index, "Document": object{"Object": value}}
 }
 
-// transact runs a cluster-wide transaction, checks that the response has the status want, and
-// returns the transaction's index.
+// runClusterTx runs a cluster-wide transaction, checks that the response has the status wantStatus,
+// and returns the transaction's index.
 func (n *testNode) transact(want int, database string, commands ...object) uint64 {
 	n.t.Helper()
 	status, response, err := n.try("POST", "/databases/"+database+"/bulk_docs", object{"TransactionMode": "ClusterWide", "Commands": commands})
@@ -58,7 +58,8 @@ func (n *testNode) changeVector(database, query string) string {
 	return decode[struct{ Results []document }](n.t, response).Results[0].Metadata.ChangeVector
 }
 
-// createGuarded creates a database with the documents that wantGuarded needs.
+// createWithGuards creates a database with two documents that have atomic guards, as wantGuards
+// expects.
 func (n *testNode) createGuarded(database string) {
 	n.t.Helper()
 	n.create(database, 1, nil)
@@ -71,7 +72,7 @@ func (n *testNode) backUpOnce(database, kind, folder string) {
 	n.awaitCompleted(database, n.ok("POST", "/databases/"+database+"/admin/backup", request))
 }
 
-// wantGuarded checks that the documents from createGuarded have working atomic guards.
+// wantGuards checks that the documents from createWithGuards have working atomic guards.
 func (n *testNode) wantGuarded(database string) {
 	n.t.Helper()
 	wantContains(n.t, n.ok("GET", "/databases/"+database+"/cmpxchg?startsWith="+values.GuardPrefix, nil), "items/1", "items/2")
@@ -195,7 +196,7 @@ func TestRestore_ToAnyPointKeepsTransactionsAtomic(t *testing.T) {
 			for i, point := range points {
 				name := fmt.Sprint("At", i)
 				if got := n.restore(name, folder, merged(point, source)); strings.Contains(fmt.Sprint(got.Notes), "cluster-wide") {
-					t.Errorf("%s: notes %q", name, got.Notes)
+					t.Errorf("restore %s has the notes %q, want none about cluster-wide transactions", name, got.Notes)
 				}
 				backuptest.Equal(t, n.contents(name), wants[i])
 				n.transact(http.StatusConflict, name, putCommand(fmt.Sprint("users/", i), ""))

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// shopWithBackup creates the database Shop with two users, one of which has an attachment, a
+// createShopWithBackup creates the database Shop with two users, one of which has an attachment, a
 // counter and a time series, and backs it up. It returns the request properties that identify the
 // backup.
 func shopWithBackup(n *testNode, kind string, encrypted bool) (source object) {
@@ -58,7 +58,7 @@ func TestRestoreDocuments(t *testing.T) {
 					withProperties(source, object{"Ids": []string{"users/1", "users/2", "users/9"}, "Into": "Shop", "Preview": true})))
 				const want = `{"Total":2,"Documents":[{"Backup":{"Name":"Ada"},"Current":null},{"Backup":{"Name":"Grace"},"Current":{"Name":"Later"}},{"Backup":null,"Current":null}]}`
 				if got, _ := json.Marshal(preview); string(got) != want {
-					t.Errorf("preview %s", got)
+					t.Errorf("unexpected preview %s", got)
 				}
 				wantContains(t, n.ok("POST", documentsPath, withProperties(source, object{"Collection": "users", "Preview": true})),
 					`"Total":2`, "Ada", "Grace")
@@ -71,7 +71,7 @@ func TestRestoreDocuments(t *testing.T) {
 				wantContains(t, n.ok("GET", "/databases/Shop/counters?docId=users/1", nil), `"TotalValue":7`)
 				wantContains(t, n.ok("GET", "/databases/Shop/timeseries?docId=users/1&name=Pulse", nil), "61.5")
 				if notes := n.ok("GET", "/databases/Shop/attachments?id=users/1&name=notes", nil); notes != strings.Repeat("long notes ", 300_000) {
-					t.Errorf("the attachment has %d bytes", len(notes))
+					t.Errorf("the restored attachment has %d bytes, and differs from the original", len(notes))
 				}
 				wantContains(t, run(object{"Ids": []string{"users/1", "users/2", "users/9"}}), `"Restored":1`, `"Unchanged":1`, `"NotFound":["users/9"]`)
 				wantContains(t, n.ok("GET", "/databases/Shop/docs?id=users/2", nil), "Grace")
@@ -152,7 +152,7 @@ func TestRestore_ServesReadsByIDWhileCopying(t *testing.T) {
 		resume()
 		n.awaitCompleted("", started)
 		if late := n.ok("GET", "/databases/Copy/docs?id=users/1&id=users/9&id=users/2", nil); late != early {
-			t.Errorf("during the restore: %s\nafter it: %s", early, late)
+			t.Errorf("the responses differ; during the restore: %s\nafter it: %s", early, late)
 		}
 	}
 }

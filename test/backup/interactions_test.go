@@ -32,7 +32,7 @@ func TestRetention_KeepsBackupThatARestoreReads(t *testing.T) {
 			s.backUp(false)
 			if left := n.points(object{"BackupLocation": s.folder}).Databases[0].Backups; len(left) > 2 ||
 				left[0].FileName == decode[restoreResult](t, n.awaitCompleted("", started)).LastFileName {
-				t.Errorf("after the restore there are still %+v", left)
+				t.Errorf("backups after the restore = %+v, want the restored one removed by retention", left)
 			}
 		})
 	}
@@ -54,13 +54,13 @@ func TestSchedule_IsUnprotectedWhileOwnerIsDown(t *testing.T) {
 		d, _ := state.Database("shop")
 		return !a.Server.Backups().SavedStatus(state, d).Tasks[0].Status.LastBackup.IsZero()
 	})
-	b.kill() // A loses its majority, so B is never marked away, but A still accepts writes
+	b.kill() // A loses its majority, so B is never marked as offline, but A still accepts writes
 	a.ok("PUT", "/databases/shop/docs?id=a", "{}")
 	clockOffset.Store(int64(time.Hour))
 	status := a.ok("GET", "/databases/shop/admin/backups", nil)
 	wantContains(t, status, `"Kind":"Unprotected"`)
 	if sec := decode[struct{ Tasks []taskState }](t, status).Tasks[0].Targets[0].UnprotectedSec; *sec < 3600 {
-		t.Errorf("unprotected for %v seconds", *sec)
+		t.Errorf("UnprotectedSec = %v, want at least 3600", *sec)
 	}
 }
 
@@ -78,7 +78,7 @@ func TestSchedule_IsNotProvenByABackupThatNeverEnds(t *testing.T) {
 	for _, hours := range []time.Duration{2, 26} {
 		clockOffset.Store(int64(hours * time.Hour))
 		if status := n.ok("GET", "/databases/shop/admin/backups", nil); strings.Contains(status, `"NotProven"`) != (hours > 25) {
-			t.Errorf("after %d hours: %s", hours, status)
+			t.Errorf("status after %d hours = %s, want NotProven only after more than 25 hours", hours, status)
 		}
 	}
 }
@@ -146,11 +146,11 @@ func TestRetention_KeepsBackupThatAnotherNodeReads(t *testing.T) {
 	b.kill()
 	s.backUp(true)
 	wantBackups("while B does not respond", 2)
-	await(t, "B is away", func() bool {
+	await(t, "B is marked as offline", func() bool {
 		node, _ := a.Server.Cluster().State().Node(tag)
 		return node.IsAway()
 	})
 	clockOffset.Store(int64(2 * time.Hour))
 	s.backUp(true)
-	wantBackups("after B has been away for long", 1)
+	wantBackups("after B has been offline for two hours", 1)
 }

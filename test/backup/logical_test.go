@@ -36,7 +36,7 @@ func TestRestore_SubscriptionsResumeFromTheirPositions(t *testing.T) {
 				}
 			}](t, status).Results
 			if len(got) != 1 || got[0].Disabled || got[0].Lag.Documents != 4 {
-				t.Errorf("%s should have two writes and a delete of the original to deliver, and one of its own: %s", copied, status)
+				t.Errorf("%s: want an enabled subscription with a lag of 4 (two writes and a delete from the original, and one new write), got %s", copied, status)
 			}
 		}
 	}

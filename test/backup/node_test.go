@@ -37,7 +37,7 @@ type testNode struct {
 	dir  string // DataDir
 	http *http.Transport
 	log  func() string
-	kill func() // also called when the test ends
+	kill func() // stops the node; also called when the test ends
 }
 
 // startNode starts a node without TLS that allows encrypted databases. settings are command-line
@@ -112,7 +112,7 @@ func skipIfShort(t testing.TB) {
 	}
 }
 
-// try sends a request. body is nil, a string, or a value to encode as JSON.
+// request sends a request. body is nil, a string, or a value to encode as JSON.
 func (n *testNode) try(method, path string, body any) (status int, response string, err error) {
 	text, isString := body.(string)
 	if !isString && body != nil {
@@ -137,12 +137,12 @@ func (n *testNode) try(method, path string, body any) (status int, response stri
 	return resp.StatusCode, string(b), err
 }
 
-// ok sends a request that must succeed, and returns the response body.
+// mustRequest sends a request that must succeed, and returns the response body.
 func (n *testNode) ok(method, path string, body any) string {
 	n.t.Helper()
 	status, response, err := n.try(method, path, body)
 	if err != nil || status >= 300 {
-		n.t.Fatalf("%s %s: %d %s %v", method, path, status, response, err)
+		n.t.Fatalf("%s %s: got status %d, body %s, error %v; want success", method, path, status, response, err)
 	}
 	return response
 }
@@ -158,7 +158,8 @@ func (n *testNode) wantRefused(status int, method, path string, body any, parts 
 	wantContains(n.t, response, parts...)
 }
 
-// create creates a database. record holds additional properties of its record, and may be nil.
+// createDatabase creates a database. record holds additional properties of its record, and may be
+// nil.
 func (n *testNode) create(name string, replicas int, record object) {
 	n.t.Helper()
 	if record == nil {
@@ -203,7 +204,7 @@ func (n *testNode) awaitCompleted(database, response string) string {
 	n.t.Helper()
 	state := n.awaitOperation(database, response)
 	if state.Status != "Completed" {
-		n.t.Fatalf("the operation is %s: %s", state.Status, state.Result)
+		n.t.Fatalf("the operation is %s, want Completed: %s", state.Status, state.Result)
 	}
 	return string(state.Result)
 }
@@ -217,7 +218,7 @@ type restoreResult struct {
 	TasksOff, Notes                                          []string
 }
 
-// restore restores the backup in folder as the database name. more holds additional request
+// restore restores the backup in folder as the database name. extra holds additional request
 // properties, and may be nil.
 func (n *testNode) restore(name, folder string, more object) restoreResult {
 	n.t.Helper()
@@ -256,7 +257,7 @@ func intFromEnv(variable string, fallback int) int {
 func decode[T any](t testing.TB, text string) (v T) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(text), &v); err != nil {
-		t.Fatalf("%v in %s", err, text)
+		t.Fatalf("decode JSON: %v in %s", err, text)
 	}
 	return v
 }

@@ -22,8 +22,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
 )
 
-// restoreFails checks that a restore is rejected or fails, that its error contains all parts, and
-// that it leaves nothing behind.
+// wantRestoreFails checks that a restore is rejected or fails, that its error contains all parts,
+// and that it leaves nothing behind.
 func (n *testNode) restoreFails(name, folder string, more object, parts ...string) {
 	n.t.Helper()
 	status, response, err := n.try("POST", restoreRoute, restoreRequest(name, folder, more))
@@ -188,7 +188,7 @@ func TestRestore_IsCanceledOrDeleted(t *testing.T) {
 				}
 				proceed()
 				if state := n.awaitOperation("", started); state.Status == "Completed" || how == "cancel" && state.Status != "Canceled" {
-					t.Errorf("the restore is %s: %s", state.Status, state.Result)
+					t.Errorf("the interrupted restore is %s, want Canceled (or Faulted after a delete): %s", state.Status, state.Result)
 				}
 				n.wantNoTrace("Copy")
 				n.restore("Copy", s.folder, nil)
@@ -237,7 +237,7 @@ func TestRestore_PowerCuts(t *testing.T) {
 					return finished || !taken
 				})
 				if _, err := crashed.Stat(server.DatabaseDir("/data", "Copy")); !finished && (op == last || !errors.Is(err, fs.ErrNotExist)) {
-					t.Fatalf("cut at operation %d of %d: the database is gone, and Stat of its directory returns %v", op, last, err)
+					t.Fatalf("cut at operation %d of %d: the database was deleted, and Stat of its directory returns %v; want no directory, and a complete database after the last operation", op, last, err)
 				}
 				if finished {
 					completed++

@@ -29,10 +29,10 @@ const (
 
 var backupKinds = []string{"Snapshot", "Backup"}
 
-// keyOfByte returns a base64-encoded encryption key that consists of the byte b.
+// testKey returns a base64-encoded encryption key that consists of the byte b.
 func keyOfByte(b byte) string { return base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{b}, 32)) }
 
-// shop is a database with every kind of content, and a backup task that runs only on demand.
+// shop is a test database with every kind of content, and a backup task that runs only on demand.
 type shop struct {
 	*testNode
 	name, folder string
@@ -56,6 +56,8 @@ func newShop(n *testNode, name, folder, kind string, record, definition object) 
 	return s
 }
 
+// mergeInto copies the properties of extra into dst, and returns dst. A nil value removes the
+// property.
 func merged(to, more object) object {
 	for key, value := range more {
 		if to[key] = value; value == nil {
@@ -98,7 +100,7 @@ func (n *testNode) contents(name string) backuptest.Contents {
 func (n *testNode) wantNoTrace(name string) {
 	n.t.Helper()
 	if _, taken := n.Server.Cluster().State().DatabaseID(name); taken {
-		n.t.Fatalf("database %q is still there", name)
+		n.t.Fatalf("database %q still exists", name)
 	}
 	if left := listFiles(n.t, server.DatabaseDir(n.dir, name)); len(left) > 0 {
 		n.t.Fatalf("files are left: %v", left)
@@ -160,7 +162,7 @@ func TestRestore_EachKindAndEncryption(t *testing.T) {
 					more["BackupEncryptionSettings"] = object{"Key": source.key}
 					got := to.restore(name, s.folder, more)
 					if got.Encrypted != encrypted[name] || got.DatabaseID == from.db("Shop").GroupID() || got.SourceDatabase != "Shop" || got.Time.IsZero() {
-						t.Errorf("%s: %+v", name, got)
+						t.Errorf("restore %s returned %+v, want the requested encryption, a new database ID, the source Shop and a time", name, got)
 					}
 				}
 				// only decrypting the pages can detect a wrong key
@@ -175,7 +177,7 @@ func TestRestore_EachKindAndEncryption(t *testing.T) {
 					backuptest.Equal(t, to.contents(name), want)
 					backuptest.Equal(t, backuptest.IndexDigest(t, to.db(name)), indexed)
 					if plain := hasPlaintextMarker(t, server.DatabaseDir(to.dir, name)); plain == encrypted[name] {
-						t.Errorf("%s: clear text on the disk: %t", name, plain)
+						t.Errorf("%s: plaintext on disk = %t, want it only in unencrypted databases", name, plain)
 					}
 				}
 			})
@@ -212,7 +214,7 @@ func TestRestore_EachWayToNameABackup(t *testing.T) {
 			newShop(n, "Other", s.folder, kind, nil, nil).backUp(true)
 
 			if all := n.points(object{"BackupLocation": s.folder}); len(all.Databases) != 2 || len(all.List) != 3 {
-				t.Fatalf("points: %+v", all)
+				t.Fatalf("restore points = %+v, want 2 databases and 3 backups", all)
 			}
 			wantContains(t, n.ok("POST", "/admin/restore/points?type=Local", object{"FolderPath": s.folder}), `"DatabaseName":"Other"`)
 			n.wantRefused(http.StatusBadRequest, "POST", restoreRoute, restoreRequest("Copy", s.folder, nil), "several databases", "Shop", "Other")
@@ -234,7 +236,7 @@ func TestRestore_EachWayToNameABackup(t *testing.T) {
 			}
 			n.restore("Bare", full.Location, object{"SkipIndexes": true})
 			if all := n.db("Bare").Indexes().All(); len(all) > 0 {
-				t.Errorf("%d indexes were restored", len(all))
+				t.Errorf("%d indexes were restored despite SkipIndexes", len(all))
 			}
 		})
 	}
@@ -297,7 +299,7 @@ func TestRestore_ExportsWithoutManifests(t *testing.T) {
 	n.ok("DELETE", "/databases/Old/docs?id=gone", nil)
 	last := export("2030-01-02-00-00-00.ravendb-incremental-backup")
 	if got := n.restore("Copy", filepath.Dir(folder), nil); got.SourceDatabase != "Old" || got.LastFileName != filepath.Base(last) {
-		t.Errorf("got %+v", got)
+		t.Errorf("restore result = %+v, want the source Old and the incremental backup as the last file", got)
 	}
 	n.wantRefused(http.StatusNotFound, "GET", "/databases/Copy/docs?id=gone", nil)
 	wantContains(t, n.ok("PUT", "/databases/Copy/docs?id=users|", object{}), "users/2")
@@ -342,7 +344,7 @@ func TestRestore_StartsWithTasksDisabled(t *testing.T) {
 
 			wantOff := []string{"Expiration", "Refresh", "TimeSeriesPolicies", "on"}
 			if got := n.restore("Copy", s.folder, nil).TasksOff; !slices.Equal(slices.Sorted(slices.Values(got)), wantOff) {
-				t.Errorf("the tasks %v are off, want %v", got, wantOff)
+				t.Errorf("disabled tasks = %v, want %v", got, wantOff)
 			}
 			running := func() (names []string) {
 				for _, task := range decode[struct {
@@ -363,7 +365,7 @@ func TestRestore_StartsWithTasksDisabled(t *testing.T) {
 			}
 			n.Server.ClusterTx().ExpireValues(t.Context())
 			if on, kept := running(), revisions(); len(on) > 0 || kept != 5 || n.contents("Copy")["cluster value expired"] == "" {
-				t.Errorf("the tasks %v are on, %d of 5 revisions are left, or a value has expired", on, kept)
+				t.Errorf("before resuming: active tasks = %v, revisions = %d; want no active task, 5 revisions and no expired value", on, kept)
 			}
 			n.ok("GET", "/databases/Copy/docs?id=expired", nil)
 			wantContains(t, n.ok("GET", "/databases", nil), `"TasksOff":true`)
@@ -371,7 +373,7 @@ func TestRestore_StartsWithTasksDisabled(t *testing.T) {
 			wantContains(t, n.ok("POST", "/databases/Copy/admin/restore/resume-tasks", nil), `"Expiration"`)
 			n.Server.ClusterTx().ExpireValues(t.Context())
 			if on, kept := running(), revisions(); !slices.Equal(on, wantOff) || kept != 3 || n.contents("Copy")["cluster value expired"] != "" {
-				t.Errorf("the tasks %v are on, %d revisions are kept, or a value has not expired", on, kept)
+				t.Errorf("after resuming: active tasks = %v, revisions = %d; want all disabled tasks active, 3 revisions and the value expired", on, kept)
 			}
 			await(t, "the document has expired", func() bool {
 				status, _, _ := n.try("GET", "/databases/Copy/docs?id=expired", nil)
@@ -432,7 +434,7 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 				t.Fatalf("a cluster-wide transaction on node %d: %s", i, response)
 			}
 			if status, _ := putClusterWide(n, name, vector); status != http.StatusConflict {
-				t.Errorf("a stale cluster-wide transaction got %d", status)
+				t.Errorf("a stale cluster-wide transaction got status %d, want 409", status)
 			}
 			await(t, "the replicas are equal", equal)
 		}
@@ -472,6 +474,7 @@ func (n *testNode) catchUp(other *testNode) {
 	must(n.t, n.Server.AwaitIndex(n.t.Context(), other.Server.Cluster().State().Index))
 }
 
+// wantKnownReplica checks that the known vector of a database has an entry for replicaID.
 func wantKnown(t *testing.T, n *testNode, database, replicaID string) {
 	t.Helper()
 	must(t, n.db(database).View(func(tx *storage.ReadTx) error {

@@ -104,7 +104,8 @@ func wantNoSecret(t *testing.T, secret, dir string, texts ...string) {
 
 func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 	t.Parallel()
-	var clockOffset atomic.Int64 // makes a minute start soon after the kill, unless the machine is busy
+	// The clock offset makes a new minute start soon after the kill, unless the machine is busy.
+	var clockOffset atomic.Int64
 	clockOffset.Store(int64(time.Until(time.Now().Truncate(time.Minute).Add(2*time.Minute - 8*time.Second))))
 	a, first := startSecuredNode(t, &clockOffset, nil)
 	b, _ := startSecuredNode(t, &clockOffset, first)
@@ -185,11 +186,11 @@ func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
 	a.ok("POST", fmt.Sprintf("/admin/backup-task/delay?database=shop&taskId=%d&duration=01:00:00", second), nil)
 	for _, response := range []string{running, waiting} {
 		if state := a.awaitOperation("shop", response); state.Status != "Canceled" {
-			t.Errorf("the operation is %s: %s", state.Status, state.Result)
+			t.Errorf("the operation is %s, want Canceled: %s", state.Status, state.Result)
 		}
 	}
 	if next := time.Until(a.taskState("shop", second).NextFull); next < 50*time.Minute || next > time.Hour {
-		t.Errorf("the delayed backup is due in %v", next)
+		t.Errorf("the delayed backup is due in %v, want 50 to 60 minutes", next)
 	}
 }
 
@@ -222,7 +223,7 @@ func TestSchedule_ConfinesDatabaseAdministrators(t *testing.T) {
 			}
 		}
 		if _, err := os.Stat(folder); err == nil {
-			t.Errorf("%s was made", folder)
+			t.Errorf("the refused folder %s was created", folder)
 		}
 		secured.Want(admin, http.StatusForbidden, "GET", "/periodic-backup/status?name=other&taskId=1", "")
 		secured.Want(admin, http.StatusForbidden, "GET", "/periodic-backup?name=other&taskId=1", "")
@@ -260,7 +261,7 @@ func TestSchedule_EncryptsBackupOfEncryptedDatabaseByDefault(t *testing.T) {
 			"SftpSettings":  object{"Disabled": true, "Password": secret},
 		})
 		if result := n.awaitCompleted("vault", n.runNow("vault", id)); strings.Contains(result, "ravendb-encrypted") != (len(settings) == 0) {
-			t.Errorf("with %v the backup is %s", settings, result)
+			t.Errorf("with encryption settings %v the backup is %s, want it encrypted unless the mode is None", settings, result)
 		}
 		n.awaitCompleted("", n.ok("POST", "/admin/restore/database", object{
 			"DatabaseName": fmt.Sprint("copy", id), "FromTask": object{"Database": "vault", "TaskId": id},
@@ -290,7 +291,7 @@ func TestSchedule_WarnsAndReleasesLogHolds(t *testing.T) {
 	n.awaitText("/admin/cluster/events", "reports unprotected writes")
 	n.awaitText("/admin/cluster/events", "without a recent proven backup: bare")
 	if log := n.log(); strings.Count(log, `msg="backup problem"`) != 2 || strings.Count(log, "without a recent proven backup") != 1 {
-		t.Errorf("the log has:\n%s", log)
+		t.Errorf("want 2 backup problems in the log, one about a missing proven backup; got:\n%s", log)
 	}
 
 	definition["TaskId"], definition["LocalSettings"] = id, object{"FolderPath": t.TempDir()}

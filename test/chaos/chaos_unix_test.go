@@ -19,9 +19,9 @@ import (
 )
 
 var (
-	binaryFlag  = flag.String("binary", "", "the rookery to run")
+	binaryFlag  = flag.String("binary", "", "path of the rookery binary to run")
 	minutesFlag = flag.Float64("minutes", 1, "for how long faults happen; fractions are allowed")
-	seedFlag    = flag.Uint64("seed", 0, "decides the faults; 0 draws one")
+	seedFlag    = flag.Uint64("seed", 0, "seed that determines the faults; 0 picks a random seed")
 	outFlag     = flag.String("out", "", "folder for the logs of a failed run")
 )
 
@@ -37,8 +37,8 @@ var shortTimeouts = []string{
 	"--Cluster.TimeBeforeMovingToRehabInSec=3", "--Cluster.TimeBeforeAddingReplicaInSec=4",
 }
 
-// longFault is the minimum duration of every third fault. All faults last up to 4 s longer, so the
-// others end in the middle of an election or a demotion.
+// longFault is the minimum duration of every third fault. Every fault also lasts a random time of
+// up to 4 s, so the short faults end in the middle of an election or a demotion.
 const longFault = 6 * time.Second
 
 // clockLayout formats the time of a fault, so that it can be found in the nodes' logs.
@@ -88,8 +88,8 @@ func TestChaos(t *testing.T) {
 	logDecisions(t, c)
 }
 
-// prepare creates movingDB. It gives both databases an expiration task, and the document that holds
-// the counters.
+// prepareDatabases creates movingDB. It gives both databases an expiration task, and the document
+// that holds the counters.
 func prepare(t *testing.T, c *nodes.Cluster) {
 	t.Helper()
 	do := func(request string, body any) {
@@ -123,8 +123,8 @@ func forceReplacement(t *testing.T, c *nodes.Cluster) {
 	})
 }
 
-// injectFaults injects one fault after another for length, often before the cluster has recovered
-// from the previous one. All faults have ended when it returns.
+// injectFaults injects one fault after another for the duration total, often before the cluster has
+// recovered from the previous fault. All faults have ended when it returns.
 func injectFaults(t *testing.T, c *nodes.Cluster, random *rand.Rand, length time.Duration) {
 	t.Helper()
 	for n, began := 0, time.Now(); time.Since(began) < length; n++ {

@@ -53,18 +53,18 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 			counts[o]++
 		}
 		if db == nodes.Database && w.ackedIncrements == 0 {
-			t.Errorf("too little happened: node %s has acknowledged no increment", nodes.Tag(w.node))
+			t.Errorf("the run proves nothing: node %s has acknowledged no increment", nodes.Tag(w.node))
 		}
 	}
 	t.Logf("%s: digest %s on %v; %d acknowledged documents, %d acknowledged deletes, counters %v", db, got.digest,
 		members, counts[stored], counts[deleted], got.counters)
 	if counts[stored] == 0 || counts[deleted] == 0 {
-		t.Error("too little happened: no write or no delete was acknowledged")
+		t.Error("the run proves nothing: no write or no delete was acknowledged")
 	}
 }
 
-// completeGroup returns the members of a database. It returns an error unless the group has the
-// expected number of members, and no promotables or rehabs.
+// completeGroupMembers returns the members of a database. It returns an error unless the group has
+// the expected number of members, and no promotables or rehabs.
 func completeGroup(ctx context.Context, c *nodes.Cluster, node int, db string) ([]string, error) {
 	var record struct {
 		Topology struct{ Members, Promotables, Rehabs []string }
@@ -125,7 +125,7 @@ func (r replicaContents) check(writers []*writer) error {
 			case o == stored && !ok:
 				problems = append(problems, id+" is lost")
 			case o == deleted && ok:
-				problems = append(problems, id+" is back after its delete")
+				problems = append(problems, id+" was resurrected after its delete")
 			case ok && written != id:
 				problems = append(problems, id+" has the contents of "+written)
 			}
@@ -160,7 +160,7 @@ func checkOwners(ctx context.Context, c *nodes.Cluster) error {
 		owners := map[string]string{}
 		for _, task := range list.Tasks {
 			if task.State != "Active" || task.Owner == "" || task.Holder != task.Owner {
-				return fmt.Errorf("node %s knows %+v", nodes.Tag(node), task)
+				return fmt.Errorf("node %s reports the task %+v, want it active and claimed by its owner", nodes.Tag(node), task)
 			}
 			owners[task.Database+"/"+task.Name] = task.Owner
 		}
@@ -168,7 +168,7 @@ func checkOwners(ctx context.Context, c *nodes.Cluster) error {
 			first = owners
 		}
 		if len(owners) < len(databases) || !maps.Equal(owners, first) {
-			return fmt.Errorf("node A knows the owners %v, node %s knows %v", first, nodes.Tag(node), owners)
+			return fmt.Errorf("node A reports the owners %v, but node %s reports %v", first, nodes.Tag(node), owners)
 		}
 	}
 	return nil

@@ -36,8 +36,8 @@ func TestFailoverTimes(t *testing.T) {
 	measure("longest gap of 4 Go clients when their host vanishes", func() time.Duration { return longestGap(t, c) })
 }
 
-// replaceLeader stalls the leader's disk. It returns the time until both other nodes know a new
-// leader, and the old leader has stepped down.
+// measureLeaderChange stalls the leader's disk. It returns the time until both other nodes know a
+// new leader, and the old leader has stepped down.
 func replaceLeader(t *testing.T, c *nodes.Cluster) time.Duration {
 	t.Helper()
 	stalled := c.Leader()
@@ -58,8 +58,8 @@ func replaceLeader(t *testing.T, c *nodes.Cluster) time.Duration {
 
 type entry struct{ Number int }
 
-// longestGap returns the longest latency of a save while the node that receives the saves becomes
-// unreachable.
+// measureLongestSave returns the longest latency of a save while the node that receives the saves
+// becomes unreachable.
 func longestGap(t *testing.T, c *nodes.Cluster) time.Duration {
 	t.Helper()
 	store, err := client.Open(t.Context(), client.Config{URLs: c.PublicURLs(), Database: nodes.Database})

@@ -80,7 +80,7 @@ func TestSubscriptionKills(t *testing.T) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if missed := l.missed(); len(missed) > 0 {
-			return fmt.Errorf("it lacks %d, such as %s", len(missed), missed[0])
+			return fmt.Errorf("the worker lacks %d documents, such as %s", len(missed), missed[0])
 		}
 		return nil
 	})

@@ -105,7 +105,7 @@ func TestFits_LeavesAMargin(t *testing.T) {
 	f := func(p part, deadline time.Time, want bool) {
 		t.Helper()
 		if got := p.fits(now, deadline); got != want {
-			t.Errorf("%+v before %v: got %v, want %v", p, deadline, got, want)
+			t.Errorf("%+v: fitsBefore(%v) = %v, want %v", p, deadline, got, want)
 		}
 	}
 	f(part{duration: 4 * time.Minute}, now.Add(5*time.Minute), true)

@@ -3,6 +3,6 @@
 //
 // Start at parts (parts.go), the table of parts. With -within, as in CI, the command runs as many
 // parts as fit into the time: first the parts whose sources changed in the last day of commits,
-// then the others. The commit hash rotates the others, so that successive commits cover all of
-// them.
+// then the unchanged parts. The order of the unchanged parts is rotated by the commit hash, so that
+// successive commits cover all of them.
 package main

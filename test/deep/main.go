@@ -120,8 +120,8 @@ func runParts(ctx context.Context, out io.Writer, all []part, deadline time.Time
 	return nil
 }
 
-// fits reports whether p, started at now, finishes before the deadline even if it takes a quarter
-// longer than usual. The zero deadline means no limit.
+// fitsBefore reports whether p, started at now, finishes before the deadline even if it takes a
+// quarter longer than usual. The zero deadline means no limit.
 func (p part) fits(now, deadline time.Time) bool {
 	return deadline.IsZero() || !p.installs && !now.Add(p.duration+p.duration/4).After(deadline)
 }

@@ -5,7 +5,7 @@ import "time"
 // part is a group of tests that can be run alone.
 type part struct {
 	name     string
-	proves   string   // what a pass shows, for -list
+	proves   string   // what a successful run shows; printed by -list
 	packages []string // the part covers these packages and everything that they import
 	paths    []string // other files and directories that it covers
 	targets  []string // the arguments for make; the commands are in deep.mk
@@ -13,12 +13,12 @@ type part struct {
 	// duration is the usual time on two cores after "make test", including the builds that only
 	// this part needs.
 	duration time.Duration
-	// installs is set if the part downloads servers or needs root. -within never selects such a
+	// needsInstall is set if the part downloads servers or needs root. -within never selects such a
 	// part.
 	installs bool
 }
 
-// binary is the package that tests of the whole program cover.
+// binaryPackage is the package that tests of the whole program cover.
 const binary = "./cmd/rookery"
 
 // parts lists the parts in the order in which they run. The linter is first because every change

@@ -88,10 +88,10 @@ func (r *repository) hasChanged(ctx context.Context, p part) (bool, error) {
 	return slices.ContainsFunc(covered(r.files, packages, p.paths), func(name string) bool { return r.changed[name] }), nil
 }
 
-// covered returns the files that belong to paths or to packages. The value for a package says
-// whether its tests count. A package owns the files below it, such as testdata, down to the next
-// package. The root package and docs own only their Go files: the binary embeds the manual, but
-// editing a page does not call for long tests.
+// coveredFiles returns the files that belong to paths or to packages. The value for a package in
+// packages is true if its tests count. A package owns the files below it, such as testdata, down to
+// the next package. The root package and docs own only their Go files: the binary embeds the
+// manual, but editing a page does not call for long tests.
 func covered(files []string, packages map[string]bool, paths []string) []string {
 	packageDirs := map[string]bool{}
 	for _, name := range files {
@@ -115,7 +115,7 @@ func covered(files []string, packages map[string]bool, paths []string) []string 
 	})
 }
 
-// output runs a command in dir and returns its standard output.
+// runCommand runs a command in dir and returns its standard output.
 func output(ctx context.Context, dir, name string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	var stderr bytes.Buffer

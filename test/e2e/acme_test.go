@@ -27,7 +27,7 @@ func TestPebble_CommandWritesAFileForTheServer(t *testing.T) {
 		t.Helper()
 		code, out := runToEnd(t, append([]string{"cert", "acme", dir, "--acme-url", p.Directory, "--acme-ca", p.CAPath, "--resolver", p.Resolver}, more...)...)
 		if code != wantCode || !strings.Contains(out, want) {
-			t.Fatalf("got %d, want %d and %q: %s", code, wantCode, want, out)
+			t.Fatalf("cert acme: exit code %d, want %d and output with %q: %s", code, wantCode, want, out)
 		}
 	}
 	order(2, `_validation-persist.db.test. IN TXT "pebble.test; accounturi=`, "db.test")
@@ -56,7 +56,7 @@ func TestPebble_ServerOrdersOnce(t *testing.T) {
 		s := startServer(t, dir, args...)
 		awaitTrustedCertificate(t, p, s, "db.test")
 		if code, out := runToEnd(t, "cert", "server", s.url, "--cert", filepath.Join(dir, "certificates", "admin.pfx")); code != 0 || !strings.Contains(out, "Acme") {
-			t.Errorf("got %d: %s", code, out)
+			t.Errorf("cert server: exit code %d, want 0 and output that mentions Acme: %s", code, out)
 		}
 		_ = s.cmd.Process.Kill()
 		<-s.exited

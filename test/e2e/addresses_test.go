@@ -29,13 +29,13 @@ func TestCluster_MovesToNewAddresses(t *testing.T) {
 		}
 		if !seed {
 			if code, out := runToEnd(t, "cluster", "move", c.servers[0].url, "B", c.servers[1].url); code != 0 || !strings.Contains(out, "node B moved") {
-				t.Fatalf("exit code %d: %s", code, out)
+				t.Fatalf("cluster move: exit code %d, want 0: %s", code, out)
 			}
 			if code, out := runToEnd(t, "cluster", "move", c.servers[1].url, "C", c.servers[2].url); code != 0 {
-				t.Fatalf("exit code %d: %s", code, out)
+				t.Fatalf("cluster move: exit code %d, want 0: %s", code, out)
 			}
 		}
-		c.waitUntil("all know the new addresses", func(s *server) bool {
+		c.waitUntil("all nodes know the new addresses", func(s *server) bool {
 			nodes := string(s.must(t, "GET", "/cluster/topology", "").field(t, "Topology", "AllNodes"))
 			for i := range c.servers {
 				if !strings.Contains(nodes, c.servers[i].url) {
@@ -49,8 +49,8 @@ func TestCluster_MovesToNewAddresses(t *testing.T) {
 	}
 }
 
-// occupy listens on the former address of a node, and closes every connection, as an unrelated
-// process might.
+// occupyAddress listens on the former address of a node, and closes every connection, as an
+// unrelated process might.
 func occupy(t *testing.T, address string) {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", address)

@@ -65,14 +65,14 @@ func TestServer_WorksAs32BitProgram(t *testing.T) {
 func wantUserAndCount(t *testing.T, s *server, count int) {
 	t.Helper()
 	if got, _ := loadFrom(t, s, "Peak", "users/1"); got != "Ada" {
-		t.Errorf("users/1: got %q", got)
+		t.Errorf("users/1: got %q, want Ada", got)
 	}
 	rows := s.must(t, "POST", "/databases/Peak/queries", `{"Query":"from Users"}`)
 	if !strings.Contains(string(rows.body), `"V":"Ada"`) {
-		t.Errorf("query: %s", rows.body)
+		t.Errorf("the query returned %s, want the user Ada", rows.body)
 	}
 	stats := string(s.must(t, "GET", "/databases/Peak/stats", "").body)
 	if want := fmt.Sprintf(`"CountOfDocuments":%d,`, count); !strings.Contains(stats, want) {
-		t.Errorf("statistics do not say %s: %s", want, stats)
+		t.Errorf("the statistics do not contain %s: %s", want, stats)
 	}
 }

@@ -72,7 +72,7 @@ func TestCluster_StatusOnEveryNode(t *testing.T) {
 	c.waitUntil("each node reports a healthy cluster", func(s *server) bool { got := statusOf(t, s); return got.Leader != "" && got.isHealthy(10) })
 
 	if code, out := runToEnd(t, "cluster", "status", c.servers[2].url, "-o", "table"); code != 0 || !strings.Contains(out, "All replicas are up to date.") {
-		t.Errorf("status: exit code %d\n%s", code, out)
+		t.Errorf("cluster status: exit code %d, want 0 and all replicas up to date\n%s", code, out)
 	}
 
 	c.servers[0].kill()
@@ -92,14 +92,14 @@ func TestCluster_StatusOnEveryNode(t *testing.T) {
 
 	if code, out := runToEnd(t, "cluster", "status", others[1].url, "-o", "table"); code != 0 ||
 		!strings.Contains(out, "Away for ") || !strings.Contains(out, "10 changes, ") {
-		t.Errorf("status without A: exit code %d\n%s", code, out)
+		t.Errorf("cluster status while A is down: exit code %d, want 0 and a report of A's downtime and lag\n%s", code, out)
 	}
 
 	c.servers = append([]*server{startServer(t, c.dirs[0])}, others...)
 	c.waitUntil("A is back with all documents", func(s *server) bool { got := statusOf(t, s); return got.isHealthy(20) })
 	for _, s := range others {
 		if events := fmt.Sprint(statusOf(t, s).Events); !strings.Contains(events, "Node A restarted") {
-			t.Errorf("the events are %s", events)
+			t.Errorf("events = %s, want one about the restart of node A", events)
 		}
 	}
 }

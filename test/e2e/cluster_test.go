@@ -20,7 +20,7 @@ type testCluster struct {
 	servers []*server
 }
 
-// startNodes starts a cluster of n processes, with the database Kills on all of them.
+// startCluster starts a cluster of n processes, with the database Kills on all of them.
 func startNodes(t *testing.T, n int) *testCluster {
 	t.Helper()
 	c := &testCluster{t: t}
@@ -32,7 +32,7 @@ func startNodes(t *testing.T, n int) *testCluster {
 		}
 		c.servers = append(c.servers, startServer(t, c.dirs[i], "--join", c.servers[0].url))
 	}
-	c.waitUntil("all vote", func(s *server) bool {
+	c.waitUntil("all nodes are voters", func(s *server) bool {
 		return strings.Count(string(s.must(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == n
 	})
 	c.servers[n-1].must(t, "PUT", fmt.Sprintf("/admin/databases?name=Kills&replicationFactor=%d", n), `{"DatabaseName":"Kills"}`)
@@ -67,7 +67,7 @@ func (r httpResponse) field(t *testing.T, names ...string) json.RawMessage {
 	return text
 }
 
-// documents returns a node's documents as JSON text.
+// listDocuments returns a node's documents as JSON text.
 func documents(t *testing.T, s *server) string {
 	t.Helper()
 	return string(s.must(t, "GET", "/databases/Kills/docs?startsWith=docs/&pageSize=1000000", "").body)
@@ -98,7 +98,7 @@ func (c *testCluster) awaitConvergence() string {
 }
 
 // firstDifference quotes the surroundings of the first place where one of the texts differs from
-// all[0].
+// texts[0].
 func firstDifference(all []string) string {
 	for i, text := range all[1:] {
 		at := 0
@@ -188,7 +188,7 @@ func TestCluster_MovesADatabase(t *testing.T) {
 		a.must(t, "PUT", fmt.Sprint("/databases/One/docs?id=docs/", i), `{}`)
 	}
 	if got, err := b.request(t.Context(), "GET", "/databases/One/docs?id=docs/1", ""); err != nil || got.status != 410 {
-		t.Errorf("a node without the database responds with %d: %v", got.status, err)
+		t.Errorf("a node without the database responds with %d, %v; want 410", got.status, err)
 	}
 	tag := "B"
 	a.must(t, "PUT", "/admin/databases/node?name=One&node="+tag, "")
@@ -199,7 +199,7 @@ func TestCluster_MovesADatabase(t *testing.T) {
 		t.Errorf("the new member has %s documents, want 100", got)
 	}
 	a.must(t, "DELETE", "/admin/databases", `{"DatabaseNames":["One"],"HardDelete":true,"FromNodes":["A"]}`)
-	c.waitUntil("only B has it", func(s *server) bool {
+	c.waitUntil("only B has the database", func(s *server) bool {
 		return string(s.must(t, "GET", "/admin/databases?name=One", "").field(t, "Topology", "Members")) == `["B"]`
 	})
 	u, err := url.Parse(b.url)
@@ -207,18 +207,18 @@ func TestCluster_MovesADatabase(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := string(a.must(t, "GET", "/topology?name=One", "").body); !strings.Contains(got, u.Port()) || strings.Contains(got, `"ClusterTag":"A"`) {
-		t.Errorf("the topology is %s", got)
+		t.Errorf("topology = %s, want only node B", got)
 	}
 }
 
 // Only one node at a time deletes expired documents. When it fails, another one takes over.
 func TestCluster_OneNodeExpiresDocuments(t *testing.T) {
 	c := startNodes(t, 3)
-	c.waitUntil("all are linked", func(s *server) bool {
+	c.waitUntil("all replicas are connected", func(s *server) bool {
 		return strings.Count(string(s.must(t, "GET", "/databases/Kills/debug/replication", "").body), `"Connected":true`) == 2
 	})
 	c.servers[0].must(t, "POST", "/databases/Kills/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":1}`)
-	// workers returns the servers that have run the expiration job.
+	// expirationRunners returns the servers that have run the expiration job.
 	workers := func() (list []*server) {
 		for _, s := range c.servers {
 			jobs := string(s.must(t, "GET", "/databases/Kills/debug/jobs", "").body)
@@ -264,10 +264,10 @@ func TestCluster_RemovedReplicaHandsOverItsWrites(t *testing.T) {
 	deleted := c.servers[1].must(t, "DELETE", "/admin/databases",
 		`{"DatabaseNames":["Two"],"HardDelete":true,"FromNodes":["B"],"TimeToWaitForConfirmation":500}`)
 	if got := string(deleted.field(t, "PendingDeletes")); got != `["B"]` {
-		t.Errorf("pending deletes while no replica can receive B's writes: %s", got)
+		t.Errorf("pending deletes while no replica can receive B's writes = %s, want B", got)
 	}
 	if got, err := b.request(t.Context(), "PUT", "/databases/Two/docs?id=docs/late", `{}`); err != nil || got.status != 410 {
-		t.Errorf("a node that deletes its replica responds to a write with %d %s, %v", got.status, got.body, err)
+		t.Errorf("a node that deletes its replica responds to a write with %d %s, %v; want 410", got.status, got.body, err)
 	}
 	c.servers = append(c.servers, startServer(t, c.dirs[0]))
 	c.waitUntil("B has deleted its replica", func(s *server) bool {
@@ -284,9 +284,9 @@ func TestCluster_RemovedNodeRejoinsImmediately(t *testing.T) {
 	a, b := c.servers[0], c.servers[1]
 	a.must(t, "DELETE", "/admin/cluster/node?nodeTag=B", "")
 	if got := string(a.must(t, "PUT", "/admin/cluster/node?url="+url.QueryEscape(b.url), "").field(t, "NodeTag")); got != `"D"` {
-		t.Errorf("it is back as node %s, want D", got)
+		t.Errorf("the node rejoined with the tag %s, want D", got)
 	}
-	c.waitUntil("all vote", func(s *server) bool {
+	c.waitUntil("all nodes are voters", func(s *server) bool {
 		return strings.Count(string(s.must(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == 3
 	})
 }

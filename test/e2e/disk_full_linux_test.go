@@ -11,8 +11,9 @@ import (
 )
 
 const (
-	smallDiskSize      = "64m"
-	impossibleSize     = 128 << 20 // this many random letters compress to five eighths, which still exceeds the disk
+	smallDiskSize = "64m"
+	// this many random letters compress to five eighths, which still exceeds the disk
+	impossibleSize     = 128 << 20
 	fillWriters        = 4
 	fillTimeout        = 60 * time.Second // far longer than filling takes
 	resumeTimeout      = 5 * time.Second  // from freeing space until the first successful write
@@ -66,7 +67,7 @@ type diskFullTest struct {
 	longest map[string]time.Duration // longest time until writes resumed, by scenario
 }
 
-// round fills the disk, runs one of four scenarios, frees the disk, and verifies all documents.
+// runRound fills the disk, runs one of four scenarios, frees the disk, and verifies all documents.
 func (f *diskFullTest) round(t *testing.T, round int) {
 	t.Helper()
 	f.sizeBytes, f.refused, f.unknown = 0, nil, map[string]string{}
@@ -77,7 +78,7 @@ func (f *diskFullTest) round(t *testing.T, round int) {
 		f.fill(t, round, fillWriters)
 		f.wantAll(t)
 		f.disk.free(t)
-		f.resume(t, round, "the server that saw it full", resumeTimeout)
+		f.resume(t, round, "the server that saw the disk fill up", resumeTimeout)
 	case 1:
 		f.fill(t, round, fillWriters)
 		f.server.kill()
@@ -128,8 +129,8 @@ func (f *diskFullTest) startOnFullDisk(t *testing.T) {
 	f.disk.free(t)
 }
 
-// fill runs the writers until refused of them have had a write rejected. If refused is less than
-// the number of writers, it then kills the server.
+// writeUntilFull runs the writers until refusedWriters of them have had a write rejected. If that
+// is less than the number of writers, it then kills the server.
 func (f *diskFullTest) fill(t *testing.T, round, refused int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), fillTimeout)
@@ -208,7 +209,7 @@ func wantDiskFull(t *testing.T, what string, a httpResponse) {
 	}
 }
 
-// resume retries a write until it succeeds. The caller has just freed space on the disk.
+// awaitWritesResume retries a write until it succeeds. The caller has just freed space on the disk.
 func (f *diskFullTest) resume(t *testing.T, round int, what string, within time.Duration) {
 	t.Helper()
 	start := time.Now()
@@ -216,7 +217,7 @@ func (f *diskFullTest) resume(t *testing.T, round int, what string, within time.
 	for {
 		a, err := f.server.request(t.Context(), "PUT", "/databases/Full/docs?id="+id, `{"V":"here","@metadata":{"@collection":"Full"}}`)
 		if err != nil {
-			t.Fatalf("round %d, %s: the server is gone: %v\n%s", round, what, err, f.server.log())
+			t.Fatalf("round %d, %s: the server does not respond: %v\n%s", round, what, err, f.server.log())
 		}
 		if a.status == 201 {
 			break
@@ -248,7 +249,7 @@ func (f *diskFullTest) resolveUnacked(t *testing.T) {
 	}
 }
 
-// wantAll checks every acknowledged document.
+// wantAllAcked checks every acknowledged document.
 func (f *diskFullTest) wantAll(t *testing.T) {
 	t.Helper()
 	for id, value := range f.acked {
@@ -256,7 +257,7 @@ func (f *diskFullTest) wantAll(t *testing.T) {
 		if !found {
 			t.Errorf("%s was acknowledged and is lost", id)
 		} else if got != value {
-			t.Errorf("%s: got %d bytes, want %d others", id, len(got), len(value))
+			t.Errorf("%s has the wrong content: got %d bytes, want %d", id, len(got), len(value))
 		}
 	}
 }
@@ -278,8 +279,8 @@ func (f *diskFullTest) deleteRound(t *testing.T, round int) {
 	}
 }
 
-// On a full disk, deleting and compacting free space, even in a server that was started on the full
-// disk.
+// Deleting documents and compacting the database frees space on a full disk, even in a server that
+// was started on the full disk.
 func TestServer_FreesSpaceOnFullDisk(t *testing.T) {
 	disk := mountSmallDisk(t, "24m")
 	f := &diskFullTest{disk: disk, rng: rand.New(rand.NewPCG(12, 0)), acked: map[string]string{}, unknown: map[string]string{}}
@@ -316,7 +317,7 @@ func TestServer_FreesSpaceOnFullDisk(t *testing.T) {
 		time.Sleep(20 * time.Millisecond)
 	}
 	if free := disk.freeBytes(t); free < 8<<20 {
-		t.Errorf("%d bytes are free after compacting a database that was deleted", free)
+		t.Errorf("%d bytes are free after deleting the documents and compacting, want at least 8 MiB", free)
 	}
 	f.wantAll(t)
 	f.server.must(t, "PUT", "/databases/Full/docs?id=after", `{"V":"here"}`)

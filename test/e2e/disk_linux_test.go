@@ -32,7 +32,7 @@ func mountSmallDisk(t *testing.T, sizeBytes string) smallDisk {
 	return d
 }
 
-// data returns the server's data directory.
+// dataDir returns the server's data directory.
 func (d smallDisk) data() string { return filepath.Join(d.dir, "data") }
 
 func (d smallDisk) ballast() string { return filepath.Join(d.dir, "ballast") }

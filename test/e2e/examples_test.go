@@ -137,7 +137,7 @@ lines:
 		shell.Env = append(shell.Env, "ROOKERY_CERT=admin.pfx")
 	}
 	if out, err := shell.CombinedOutput(); err != nil {
-		t.Errorf("%v after:\n%s", err, out[max(0, len(out)-2000):])
+		t.Errorf("the examples failed with %v after:\n%s", err, out[max(0, len(out)-2000):])
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var update = flag.Bool("update", false, "write into README.md and docs/guides what the commands there print; read the difference as a reviewer")
+var update = flag.Bool("update", false, "rewrite the output in README.md and docs/guides with what the commands print; review the diff")
 
 // shellBlock matches a fenced block of shell commands, and the optional block after it that shows
 // their output.

@@ -37,7 +37,7 @@ func TestEncrypted_IdleServerHasNoKeyInMemory(t *testing.T) {
 		}
 		for form, word := range map[string]string{"raw": string(raw), "base64": text} {
 			if found := findInMemory(t, s.cmd.Process.Pid, word); found != "" {
-				t.Errorf("the %s, %s, is in %s", name, form, found)
+				t.Errorf("the %s (%s) is in the memory mapping %s", name, form, found)
 			}
 		}
 	}
@@ -47,7 +47,7 @@ func TestEncrypted_IdleServerHasNoKeyInMemory(t *testing.T) {
 	stop(t, s)
 }
 
-// findInMemory returns the mapping of process pid that contains word, or "" if there is none.
+// findInMemory returns the mapping of process pid that contains needle, or "" if there is none.
 func findInMemory(t *testing.T, pid int, word string) string {
 	t.Helper()
 	maps, err := os.Open(fmt.Sprintf("/proc/%d/maps", pid))

@@ -19,8 +19,8 @@ var encryptionArgs = []string{
 
 const marker = "Clark Kent is Superman"
 
-// runWith runs the binary with the given standard input and additional environment variables. It
-// returns the exit code, standard output and standard error.
+// runWithInput runs the binary with the given standard input and additional environment variables.
+// It returns the exit code, standard output and standard error.
 func runWith(t *testing.T, input string, env []string, args ...string) (code int, out, errors string) {
 	t.Helper()
 	cmd := command(t, args...)
@@ -37,7 +37,7 @@ func runWith(t *testing.T, input string, env []string, args ...string) (code int
 	return cmd.ProcessState.ExitCode(), stdout.String(), stderr.String()
 }
 
-// mustRun is like runWith, but requires success and returns only standard output.
+// mustRun is like runWithInput, but requires success and returns only standard output.
 func mustRun(t *testing.T, input string, env []string, args ...string) string {
 	t.Helper()
 	code, out, errors := runWith(t, input, env, args...)
@@ -47,7 +47,7 @@ func mustRun(t *testing.T, input string, env []string, args ...string) string {
 	return out
 }
 
-// createSecret creates an encrypted database with one document.
+// createEncryptedDatabase creates an encrypted database with one document.
 func createSecret(t *testing.T, s *server, name string) {
 	t.Helper()
 	s.must(t, "PUT", "/admin/databases?name="+name, `{"Encrypted":true}`)
@@ -57,18 +57,18 @@ func createSecret(t *testing.T, s *server, name string) {
 func wantSecret(t *testing.T, s *server, name string) {
 	t.Helper()
 	if a := s.must(t, "GET", "/databases/"+name+"/docs?id=a", ""); !bytes.Contains(a.body, []byte(marker)) {
-		t.Errorf("%s: got %s", name, a.body)
+		t.Errorf("document in database %s = %s, want it to contain the marker", name, a.body)
 	}
 }
 
 func stop(t *testing.T, s *server) {
 	t.Helper()
 	if code := s.terminate(t); code != 0 {
-		t.Errorf("exit code %d\n%s", code, s.log())
+		t.Errorf("exit code after an interrupt = %d, want 0\n%s", code, s.log())
 	}
 }
 
-// filesWith returns the files under dir that contain word.
+// findFilesContaining returns the files under dir that contain needle.
 func filesWith(t *testing.T, dir string, word []byte) (found []string) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(name string, entry fs.DirEntry, err error) error {
@@ -100,19 +100,19 @@ func TestKey_PrintAndStoreRoundTrip(t *testing.T) {
 	createSecret(t, s, "Secret")
 	data := "--DataDir=" + dir
 	if code, _, stderr := runWith(t, "", nil, "key", "print", "Secret", "--yes-show", data); code != 1 || !strings.Contains(stderr, "is in use by another server") {
-		t.Errorf("while a server runs: %d %s", code, stderr)
+		t.Errorf("key print while a server runs: exit code %d, want 1 and a message that the directory is in use: %s", code, stderr)
 	}
 	stop(t, s)
 	if found := filesWith(t, dir, []byte(marker)); found != nil {
-		t.Errorf("in the clear in %q", found)
+		t.Errorf("the document is in plaintext in %q", found)
 	}
 
 	if code, out, stderr := runWith(t, "", nil, "key", "print", "Secret", data); code != 2 || out != "" || !strings.Contains(stderr, "--yes-show") {
-		t.Errorf("without --yes-show: %d %s%s", code, out, stderr)
+		t.Errorf("key print without --yes-show: exit code %d, want 2 and no key: %s%s", code, out, stderr)
 	}
 	key := mustRun(t, "", nil, "key", "print", "Secret", "--yes-show", data)
 	if !isKey(key) {
-		t.Fatalf("printed %q", key)
+		t.Fatalf("key print wrote %q, want a key", key)
 	}
 	raw, _ := base64.StdEncoding.DecodeString(strings.TrimSpace(key))
 	for _, word := range [][]byte{raw, []byte(strings.TrimSpace(key))} {
@@ -127,17 +127,17 @@ func TestKey_PrintAndStoreRoundTrip(t *testing.T) {
 	mustRun(t, key, nil, "key", "store", "Secret", data)
 	other := mustRun(t, "", nil, "key", "generate")
 	if code, _, stderr := runWith(t, other, nil, "key", "store", "Secret", data); code != 1 || !strings.Contains(stderr, "already has a key") {
-		t.Errorf("overwriting with another key: %d %s", code, stderr)
+		t.Errorf("key store with a different key: exit code %d, want 1: %s", code, stderr)
 	}
 	s = startServer(t, dir)
 	wantSecret(t, s, "Secret")
 	stop(t, s)
 	if out := mustRun(t, "", nil, "check", dir); !strings.Contains(out, "0 problems") {
-		t.Errorf("check: %s", out)
+		t.Errorf("check printed %s, want 0 problems", out)
 	}
 	mustRun(t, "", nil, "compact", dir, "Secret")
 	if found := filesWith(t, dir, []byte(marker)); found != nil {
-		t.Errorf("after compacting, in the clear in %q", found)
+		t.Errorf("after compacting, the document is in plaintext in %q", found)
 	}
 	saved := filepath.Join(t.TempDir(), "out")
 	mustRun(t, key, nil, "salvage", "--key-file", "-", filepath.Join(dir, "Databases", "secret"), saved)
@@ -155,7 +155,7 @@ func TestKey_StoredBeforeItsDatabase(t *testing.T) {
 	data := "--DataDir=" + dir
 	key := mustRun(t, "", nil, "key", "generate")
 	if !isKey(key) || key == mustRun(t, "", nil, "key", "generate") {
-		t.Fatalf("generated %q", key)
+		t.Fatalf("key generate wrote %q, want a new valid key each time", key)
 	}
 	mustRun(t, key, nil, "key", "store", "Secret", data)
 	s := startServer(t, dir, encryptionArgs...)
@@ -175,12 +175,12 @@ func TestKey_Rotate(t *testing.T) {
 	master := filepath.Join(dir, "master.key")
 	before, err := os.ReadFile(master)
 	if err != nil || !isKey(string(before)) {
-		t.Fatalf("%q, %v", before, err)
+		t.Fatalf("master.key = %q, %v; want a key", before, err)
 	}
 	mustRun(t, "", nil, "key", "rotate", "--DataDir="+dir)
 	after, err := os.ReadFile(master)
 	if err != nil || !isKey(string(after)) || bytes.Equal(before, after) {
-		t.Fatalf("%v, or the same master key", err)
+		t.Fatalf("after the rotation, want a different valid master key; error: %v", err)
 	}
 	s = startServer(t, dir)
 	wantSecret(t, s, "One")
@@ -191,7 +191,7 @@ func TestKey_Rotate(t *testing.T) {
 		t.Fatal(err)
 	}
 	if code, out := runToEnd(t, "key", "print", "One", "--yes-show", "--DataDir="+dir); code == 0 || !strings.Contains(out, "wrapped under master key") {
-		t.Errorf("%d %s", code, out)
+		t.Errorf("exit code %d, want the command to be refused with an explanation: %s", code, out)
 	}
 }
 
@@ -212,7 +212,7 @@ func TestKey_RotateExternalMasterKey(t *testing.T) {
 	}
 	data := "--DataDir=" + dir
 	if code, out := runToEnd(t, "key", "rotate", data); code != 2 || !strings.Contains(out, "--to FILE") {
-		t.Errorf("%d %s", code, out)
+		t.Errorf("exit code %d, want the command to be refused with an explanation: %s", code, out)
 	}
 	mustRun(t, "", nil, "key", "rotate", "--to", file, data)
 	s = startServer(t, dir)
@@ -230,7 +230,7 @@ func TestKey_RotateExternalMasterKey(t *testing.T) {
 	stop(t, s)
 	if code, _, stderr := runWith(t, "", []string{"ROOKERY_MASTER_KEY=" + old}, "key", "print", "Secret", "--yes-show",
 		data); code == 0 || !strings.Contains(stderr, "wrapped under master key") {
-		t.Errorf("the old master key: %d %s", code, stderr)
+		t.Errorf("key print with the old master key: exit code %d, want an error about the master key: %s", code, stderr)
 	}
 }
 

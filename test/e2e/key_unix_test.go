@@ -44,11 +44,11 @@ func TestMasterKey_FromAProgram(t *testing.T) {
 		s.must(t, "GET", "/databases/Plain/stats", "")
 		a, err := s.request(t.Context(), "GET", "/databases/Secret/docs?id=a", "")
 		if err != nil || a.status != 503 {
-			t.Errorf("%s: status %d, %v", script, a.status, err)
+			t.Errorf("%s: status %d, %v; want 503", script, a.status, err)
 		}
 		for _, word := range words {
 			if !strings.Contains(string(a.body), word) {
-				t.Errorf("%s: does not say %q: %s", script, word, a.body)
+				t.Errorf("%s: the error does not contain %q: %s", script, word, a.body)
 			}
 		}
 		if strings.Contains(string(a.body)+s.log(), key) {
@@ -80,7 +80,7 @@ func TestMasterKey_RejectsReadableOrLostFile(t *testing.T) {
 		t.Helper()
 		s := startServer(t, dir)
 		if a, err := s.request(t.Context(), "GET", "/databases/Secret/stats", ""); err != nil || a.status != 503 || !strings.Contains(string(a.body), word) {
-			t.Errorf("%d %s, %v", a.status, a.body, err)
+			t.Errorf("got status %d, %s, %v; want 503 with advice about the master key file", a.status, a.body, err)
 		}
 		stop(t, s)
 	}

@@ -22,7 +22,7 @@ func TestCompact_KilledLeavesDatabaseIntact(t *testing.T) {
 	}
 	want := s.must(t, "GET", "/databases/Shop/stats", "").documentCount(t)
 	if code := s.terminate(t); code != 0 {
-		t.Fatalf("the server ended with %d", code)
+		t.Fatalf("exit code after an interrupt = %d, want 0", code)
 	}
 	left := map[string]int{}
 	for range killLoops(t) {
@@ -30,11 +30,11 @@ func TestCompact_KilledLeavesDatabaseIntact(t *testing.T) {
 		left[compactionState(filepath.Join(dir, "Databases", "shop"))]++
 		s = startServer(t, dir)
 		if got := s.must(t, "GET", "/databases/Shop/stats", "").documentCount(t); got != want {
-			t.Fatalf("%d documents, %d before (seed %d, %v)", got, want, seed, left)
+			t.Fatalf("%d documents after the killed compaction, want %d (seed %d, %v)", got, want, seed, left)
 		}
 		s.must(t, "PUT", "/databases/Shop/docs?id=users/0-0", `{"again":true}`)
 		if code := s.terminate(t); code != 0 {
-			t.Fatalf("the server ended with %d", code)
+			t.Fatalf("exit code after an interrupt = %d, want 0", code)
 		}
 	}
 	t.Logf("seed %d: kills left %v", seed, left)
@@ -46,7 +46,7 @@ func TestCompact_KilledLeavesDatabaseIntact(t *testing.T) {
 	}
 }
 
-// batchOf returns a batch request with 100 poorly compressible documents of about 2 KiB each.
+// newBatchBody returns a batch request with 100 poorly compressible documents of about 2 KiB each.
 func batchOf(batch int, rng *rand.Rand) string {
 	var commands []string
 	for i := range 100 {
@@ -80,9 +80,9 @@ func compactionState(dir string) string {
 	}
 	switch {
 	case has("swap"):
-		return "the marker"
+		return "the swap marker"
 	case has("compact"):
-		return "half a copy"
+		return "a partial copy"
 	}
 	return "nothing"
 }

@@ -20,7 +20,8 @@ func killLoops(t *testing.T) int {
 	return loops(t, "ROOKERY_KILL_LOOPS", 5)
 }
 
-// loops returns the number of iterations in an environment variable, or fallback if it is not set.
+// countFromEnv returns the positive number in an environment variable, or fallback if it is not
+// set.
 func loops(t *testing.T, variable string, fallback int) int {
 	t.Helper()
 	text := os.Getenv(variable)
@@ -67,7 +68,7 @@ func TestServer_KeepsAcknowledgedWritesWhenKilled(t *testing.T) {
 	}
 }
 
-// history records which writes were sent, and which were acknowledged.
+// writeHistory records which writes were sent, and which were acknowledged.
 type history struct {
 	mu        sync.Mutex        // guards the maps
 	acked     map[string]string // value of the field V, by document ID; each ID is written once
@@ -109,7 +110,7 @@ func (h *history) writeUntilKilled(t *testing.T, s *server, loop, writes int) {
 }
 
 // write performs one write, chosen by n: either a new document, or a batch that updates the
-// writer's pair of documents. It returns false once the server is gone.
+// writer's pair of documents. It returns false once the server has exited.
 func (h *history) write(ctx context.Context, t *testing.T, s *server, loop, w, n int) bool {
 	t.Helper()
 	if n%4 == 3 {
@@ -163,7 +164,8 @@ func (h *history) set(m map[string]string, id, value string) {
 	m[id] = value
 }
 
-// check verifies the documents of this iteration, all pairs, and a sample of older documents.
+// checkIteration verifies the documents of this iteration, all pairs, and a sample of older
+// documents.
 func (h *history) check(t *testing.T, s *server, loop int, rng *rand.Rand) {
 	t.Helper()
 	prefix := fmt.Sprintf("kills/%d-", loop)
@@ -218,19 +220,20 @@ func (h *history) checkPairs(t *testing.T, s *server) {
 		}
 		n, _ := strconv.Atoi(left)
 		if n < h.lastAcked[w] || n > sent {
-			t.Errorf("pair of writer %d: got %q (found: %v), acknowledged was %d, sent %d", w, left, found, h.lastAcked[w], sent)
+			t.Errorf("pair of writer %d: got %q (found: %v), want a number from %d (acknowledged) to %d (sent)", w, left, found, h.lastAcked[w], sent)
 		}
 		h.lastAcked[w] = n
 	}
 }
 
-// load returns the field V of a document in the database Kills, and whether the document exists.
+// loadValue returns the field V of a document in the database Kills, and whether the document
+// exists.
 func load(t *testing.T, s *server, id string) (string, bool) {
 	t.Helper()
 	return loadFrom(t, s, "Kills", id)
 }
 
-// loadFrom is like load, but for the given database.
+// loadValueFrom is like loadValue, but for the given database.
 func loadFrom(t *testing.T, s *server, database, id string) (string, bool) {
 	t.Helper()
 	a, err := s.request(t.Context(), "GET", "/databases/"+database+"/docs?id="+id, "")

@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// dozen is the number of servers that share the machine.
+// serverCount is the number of servers that share the machine.
 const dozen = 12
 
-// dozenMiB is the memory limit of each server.
+// serverLimitMiB is the memory limit of each server.
 const dozenMiB = 512
 
 // A dozen servers run on one machine, each with one CPU and little memory. All of them accept

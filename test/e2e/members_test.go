@@ -12,13 +12,13 @@ import (
 func TestCluster_FormsFromServerOfEarlierRelease(t *testing.T) {
 	dir := t.TempDir()
 	if out, err := exec.Command("tar", "-xzf", "../released/testdata/3894add/data.tar.gz", "-C", dir).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("unpack the data of the earlier release: %v: %s", err, out)
 	}
 	c := &testCluster{t: t, servers: []*server{startServer(t, filepath.Join(dir, "stopped"))}}
 	first := c.servers[0]
 	want := string(first.must(t, "GET", "/databases/small/stats", "").field(t, "CountOfDocuments"))
 	c.servers = append(c.servers, startServer(t, t.TempDir(), "--join", first.url))
-	c.waitUntil("both vote", func(s *server) bool {
+	c.waitUntil("both nodes are voters", func(s *server) bool {
 		return strings.Count(string(s.must(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == 2
 	})
 	first.must(t, "PUT", "/admin/databases/node?name=small&node=B", "")
@@ -39,7 +39,7 @@ func TestCluster_HandsOverWhenItsLeaderStops(t *testing.T) {
 	before := leader(c.servers[0])
 	i := int(before[0] - 'A')
 	if code := c.servers[i].terminate(t); code != 0 {
-		t.Fatalf("exit code %d", code)
+		t.Fatalf("exit code after an interrupt = %d, want 0", code)
 	}
 	var leaders []string
 	for n, s := range c.servers {

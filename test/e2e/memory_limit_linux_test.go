@@ -137,7 +137,7 @@ func (i *importLoad) run(t *testing.T, documents int, crash func()) {
 }
 
 // put writes the next batch of writer w. It returns false if the write fails, which also fails the
-// test unless the server is gone and crashExpected is set.
+// test unless the connection failed and crashExpected is set.
 func (i *importLoad) put(ctx context.Context, t *testing.T, w int, crashExpected bool) bool {
 	t.Helper()
 	number := i.acked[w].Load()
@@ -220,7 +220,7 @@ func (i *importLoad) wantCount(t *testing.T) {
 		for n := 0; n < importBatch && last >= 0; n += importBatch / 5 {
 			id := fmt.Sprintf("import/%d-%d-%d", w, last, n)
 			if got, found := loadFrom(t, i.server, "Import", id); !found || got != strconv.FormatInt(last, 10) {
-				t.Errorf("%s was acknowledged: got %q (found: %v)", id, got, found)
+				t.Errorf("%s was acknowledged, but is missing or wrong: got %q (found: %v)", id, got, found)
 			}
 		}
 	}

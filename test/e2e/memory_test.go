@@ -70,7 +70,7 @@ func TestServer_ReleasesMemoryAfterPeak(t *testing.T) {
 	before := s.memory(t)
 	peak := s.putLarge(t, 4, 5)
 	if peak < before.Anonymous+64<<20 {
-		t.Fatalf("the peak was %d bytes, %d before: no peak to fall from", peak, before.Anonymous)
+		t.Fatalf("anonymous memory was %d bytes at the peak and %d before, want a rise of at least 64 MiB for a meaningful test", peak, before.Anonymous)
 	}
 	var after memoryStats
 	for deadline := time.Now().Add(45 * time.Second); time.Now().Before(deadline); time.Sleep(time.Second) {
@@ -79,11 +79,11 @@ func TestServer_ReleasesMemoryAfterPeak(t *testing.T) {
 		}
 	}
 	if after.Anonymous >= before.Anonymous+24<<20 || after.TimesGivenBack == 0 {
-		t.Errorf("anonymous memory: %d before, %d at the peak, %d after it, given back %d times",
+		t.Errorf("anonymous memory: %d before, %d at the peak, %d after it, released %d times; want it back within 24 MiB of the start",
 			before.Anonymous, peak, after.Anonymous, after.TimesGivenBack)
 	}
 	if off := after.Explained - after.Resident; off > after.Resident/10 || off < -after.Resident/10 {
-		t.Errorf("%d of %d resident bytes are explained", after.Explained, after.Resident)
+		t.Errorf("the statistics account for %d of %d resident bytes, want them within a tenth", after.Explained, after.Resident)
 	}
 	if len(after.DataFiles) == 0 {
 		t.Error("no data file is mapped")
@@ -96,11 +96,12 @@ func TestServer_DerivesProfileFromMemoryLimit(t *testing.T) {
 	s := startServer(t, t.TempDir(), "--Memory.LimitInMb=128")
 	got := s.memory(t)
 	if got.Limit.Bytes != 128<<20 || got.Limit.Source != "setting" || got.Profile.FlushAbove != 4<<20 || got.Profile.MaxUnflushed != 32<<20 {
-		t.Errorf("%+v", got)
+		t.Errorf("memory statistics = %+v, want a limit of 128 MiB from the setting, FlushAbove 4 MiB and MaxUnflushed 32 MiB", got)
 	}
 }
 
-// smallBytes returns the memory limit for the low-memory tests: ROOKERY_SMALL_MIB, or 256 MiB.
+// smallMemoryBytes returns the memory limit for the low-memory tests: ROOKERY_SMALL_MIB, or 256
+// MiB.
 func smallBytes(t *testing.T) int64 {
 	t.Helper()
 	text := os.Getenv("ROOKERY_SMALL_MIB")

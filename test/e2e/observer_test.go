@@ -56,7 +56,7 @@ func TestObserver_ReplacesAKilledNode(t *testing.T) {
 		if err := c.Do(t.Context(), b, "GET /admin/databases?name=db", nil, &record); err != nil || len(record.DeletionInProgress) == 0 {
 			return err
 		}
-		return fmt.Errorf("it is in progress: %v", record.DeletionInProgress)
+		return fmt.Errorf("the deletion is still in progress: %v", record.DeletionInProgress)
 	})
 	for _, node := range []int{b, spare} {
 		do(node, "GET docs?id=on/a", nil)

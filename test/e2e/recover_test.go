@@ -27,18 +27,18 @@ func TestCluster_RecoversFromTheLossOfItsMajority(t *testing.T) {
 	} {
 		if code != 0 || !strings.Contains(strings.ReplaceAll(strings.ReplaceAll(out, "which are lost", "are lost"), "the other nodes only", "others only"),
 			want) {
-			t.Errorf("exit code %d, no %q in\n%s", code, want, out)
+			t.Errorf("cluster recover: exit code %d, want 0 and %q in\n%s", code, want, out)
 		}
 	}
 	if code, out = runToEnd(t, "cluster", "recover", c.dirs[2], "--yes"); code != 0 || !strings.Contains(out, "node C is now the only node") {
-		t.Fatalf("exit code %d:\n%s", code, out)
+		t.Fatalf("cluster recover --yes: exit code %d, want 0:\n%s", code, out)
 	}
 	if code, out = runToEnd(t, "cluster", "recover", c.dirs[2], "--yes"); code == 0 || !strings.Contains(out, "the cluster has no other node") {
-		t.Errorf("a second time: exit code %d:\n%s", code, out)
+		t.Errorf("second cluster recover --yes: exit code %d, want an error:\n%s", code, out)
 	}
 	last := startServer(t, c.dirs[2])
 	if got := documents(t, last); got != before {
-		t.Errorf("it has %s\nwant %s", got, before)
+		t.Errorf("the recovered node has %s\nwant %s", got, before)
 	}
 	last.must(t, "PUT", "/databases/Kills/docs?id=docs/alone", `{"V":"alone","@metadata":{"@collection":"Kills"}}`)
 	last.must(t, "DELETE", "/databases/Kills/docs?id=docs/1", "")
@@ -48,7 +48,7 @@ func TestCluster_RecoversFromTheLossOfItsMajority(t *testing.T) {
 	for i := range 2 {
 		c.servers[i] = startServer(t, c.dirs[i], "--join", last.url)
 	}
-	c.waitUntil("all vote", func(s *server) bool {
+	c.waitUntil("all nodes are voters", func(s *server) bool {
 		return strings.Count(string(s.must(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == 3
 	})
 	for range 2 {
@@ -58,13 +58,13 @@ func TestCluster_RecoversFromTheLossOfItsMajority(t *testing.T) {
 		return strings.Count(string(s.must(t, "GET", "/admin/databases?name=Kills", "").field(t, "Topology", "Members")), `"`) == 6
 	})
 	if got := c.awaitConvergence(); !strings.Contains(got, `"alone"`) || strings.Contains(got, `"docs/1"`) {
-		t.Errorf("in the end all have %s", got)
+		t.Errorf("after the nodes rejoined, documents = %s; want the write and the delete made on the recovered node", got)
 	}
 	for i := range 2 {
 		former, err := filepath.Glob(filepath.Join(c.dirs[i], "Former", "*", "kills", "data"))
 		if err != nil || len(former) != 1 {
 			entries, _ := os.ReadDir(c.dirs[i])
-			t.Errorf("the old files are not in %v: %v", entries, err)
+			t.Errorf("the old database files are not under Former; the directory has %v: %v", entries, err)
 		}
 	}
 }

@@ -66,7 +66,7 @@ func fillAndKillServer(t *testing.T, dir string) map[string]string {
 	}
 	code, out := runToEnd(t, "salvage", filepath.Join(dir, "Databases", "wreck"), filepath.Join(t.TempDir(), "busy"))
 	if code != 2 || !strings.Contains(out, "a server has") {
-		t.Errorf("salvage of a database in use: got exit code %d\n%s", code, out)
+		t.Errorf("salvage of a database in use: got exit code %d, want 2\n%s", code, out)
 	}
 	s.kill()
 	return want
@@ -99,9 +99,9 @@ func TestSalvage_RecoversFromDamagedFiles(t *testing.T) {
 		}
 	}
 	one := filepath.Join(out, "one")
-	f("what the crash left", []string{env, one}, one, 0, 0)
+	f("after the crash", []string{env, one}, one, 0, 0)
 	if code, text := runToEnd(t, "salvage", env, one); code != 2 || !strings.Contains(text, "--force") {
-		t.Errorf("into a directory with files: got exit code %d\n%s", code, text)
+		t.Errorf("salvage into a nonempty directory: got exit code %d, want 2 and a hint about --force\n%s", code, text)
 	}
 	for _, name := range []string{"header.one", "header.two"} {
 		if err := os.WriteFile(filepath.Join(env, name), []byte("garbage"), 0o600); err != nil {
@@ -109,11 +109,11 @@ func TestSalvage_RecoversFromDamagedFiles(t *testing.T) {
 		}
 	}
 	if code, _ := runToEnd(t, "check", dir); code == 0 {
-		t.Error("the database opens: nothing is destroyed")
+		t.Error("check succeeds although the headers were destroyed")
 	}
 	f("without headers", []string{"--force", env, one}, one, 1, 0)
 	destroyPages(t, filepath.Join(env, "data"))
-	// pass the server's data directory, as a user who does not know its layout would
+	// Pass the server's data directory, as a user would without knowing its layout.
 	all := filepath.Join(out, "all")
 	f("with pages destroyed", []string{dir, all}, filepath.Join(all, "Databases", "wreck"), 1, 250)
 }

@@ -49,10 +49,10 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// smokeTests holds the names of the top-level tests that have called smokeTest.
+// smokeTests holds the names of the top-level tests that have called markSmokeTest.
 var smokeTests sync.Map
 
-// smokeTest lets t run under -short if ROOKERY_BIN names a binary, as it does in "make test".
+// markSmokeTest lets t run under -short if ROOKERY_BIN names a binary, as it does in "make test".
 func smokeTest(t *testing.T) {
 	t.Helper()
 	if os.Getenv("ROOKERY_BIN") != "" {
@@ -60,7 +60,7 @@ func smokeTest(t *testing.T) {
 	}
 }
 
-// command returns a command that runs the binary with args.
+// binaryCommand returns a command that runs the binary with args.
 func command(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
 	name, _, _ := strings.Cut(t.Name(), "/")
@@ -74,7 +74,7 @@ func command(t *testing.T, args ...string) *exec.Cmd {
 	return exec.Command(bin, args...)
 }
 
-// runToEnd runs the binary, and returns its exit code and combined output.
+// runBinary runs the binary, and returns its exit code and combined output.
 func runToEnd(t *testing.T, args ...string) (int, string) {
 	t.Helper()
 	cmd := command(t, args...)
@@ -198,7 +198,7 @@ type httpResponse struct {
 	body   []byte
 }
 
-// decode unmarshals the JSON body into to.
+// decode unmarshals the JSON body into dst.
 func (r httpResponse) decode(t *testing.T, to any) {
 	t.Helper()
 	if err := json.Unmarshal(r.body, to); err != nil {
@@ -222,7 +222,7 @@ func (s *server) request(ctx context.Context, method, path, body string) (httpRe
 	return httpResponse{response.StatusCode, response.Header, text}, err
 }
 
-// must sends one request, and fails the test unless the response status is 2xx.
+// mustRequest sends one request, and fails the test unless the response status is 2xx.
 func (s *server) must(t *testing.T, method, path, body string) httpResponse {
 	t.Helper()
 	a, err := s.request(t.Context(), method, path, body)

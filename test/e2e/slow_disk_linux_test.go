@@ -97,7 +97,7 @@ func TestServer_ServesReadsAndWarnsOnSlowDisk(t *testing.T) {
 	s.kill()
 	s = startServer(t, dir)
 	if got, _ := loadFrom(t, s, "Peak", "stalling"); got != text {
-		t.Errorf("what was written slowly: got %d bytes, want %d", len(got), len(text))
+		t.Errorf("the document written on the slow disk differs after a restart: got %d bytes, want %d", len(got), len(text))
 	}
 }
 

@@ -58,8 +58,9 @@ func buildSuite(t *testing.T, name, root string) string {
 	return suite
 }
 
-// runWithin runs a program with GOMEMLIMIT derived from limit, and returns its peak resident size.
-// The kernel includes this process's size at the time of the fork, so this process must stay small.
+// runWithMemoryLimit runs a program with GOMEMLIMIT derived from limit, and returns its peak
+// resident size. The kernel includes this process's size at the time of the fork, so this process
+// must stay small.
 func runWithin(t *testing.T, limit int64, dir string, args ...string) (peak int64) {
 	t.Helper()
 	args = append(strings.Fields(os.Getenv("ROOKERY_SMALL_RUN")), args...)

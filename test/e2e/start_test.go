@@ -27,7 +27,7 @@ func wantRefusal(t *testing.T, args []string, words ...string) {
 	}
 	for _, word := range words {
 		if !strings.Contains(strings.ToLower(out), strings.ToLower(word)) {
-			t.Errorf("%s: the error does not say %q:\n%s", args, word, out)
+			t.Errorf("%s: the error does not contain %q:\n%s", args, word, out)
 		}
 	}
 	if strings.Contains(out, "Server available on") || strings.Contains(out, "goroutine 1") {
@@ -43,7 +43,7 @@ func TestStart_RefusesASecondServerOnTheSameData(t *testing.T) {
 	wantRefusal(t, serveArgs(dir), filepath.Base(dir))
 	s.must(t, "GET", "/databases/One/stats", "") // the first server is unaffected
 	if code := s.terminate(t); code != 0 {
-		t.Errorf("exit code: got %d", code)
+		t.Errorf("exit code: got %d, want 0", code)
 	}
 	startServer(t, dir) // the directory is free again
 }
@@ -76,7 +76,7 @@ func TestStart_RequiresOptInForUnsecuredPublicAddress(t *testing.T) {
 
 	s := startServer(t, t.TempDir(), "--ServerUrl=http://0.0.0.0:0", "--Security.UnsecuredAccessAllowed=PublicNetwork")
 	if !strings.HasPrefix(s.url, "http://") {
-		t.Errorf("address: got %s", s.url)
+		t.Errorf("address: got %s, want an http URL", s.url)
 	}
 }
 
@@ -87,7 +87,7 @@ func TestStart_RefusesDataOfANewerFormat(t *testing.T) {
 	s := startServer(t, dir)
 	s.createDatabase(t, "One")
 	if code := s.terminate(t); code != 0 {
-		t.Fatalf("exit code: got %d\n%s", code, s.log())
+		t.Fatalf("exit code: got %d, want 0\n%s", code, s.log())
 	}
 	if n := raiseFormat(t, dir); n < 2 {
 		t.Fatalf("found %d header files below %s, want at least 2", n, dir)
@@ -99,9 +99,9 @@ func TestStart_RefusesDataOfANewerFormat(t *testing.T) {
 	}
 }
 
-// raiseFormat writes a later format version, with a matching checksum, into every header file. It
-// returns the number of files. The offsets of version and checksum are the same in all versions;
-// see docs/format.
+// raiseFormatVersion writes a later format version, with a matching checksum, into every header
+// file. It returns the number of files. The offsets of version and checksum are the same in all
+// versions; see docs/format.
 func raiseFormat(t *testing.T, dir string) int {
 	t.Helper()
 	const versionOff, checkOff, headerBytes = 8, 4088, 4096
@@ -124,7 +124,7 @@ func raiseFormat(t *testing.T, dir string) int {
 	return count
 }
 
-// fingerprint returns a hash of each file under dir, except for lock files, which hold no data.
+// hashFiles returns a hash of each file under dir, except for lock files, which hold no data.
 func fingerprint(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	found := map[string]string{}
@@ -159,7 +159,7 @@ func TestVersion_PrintsNameAndGoVersion(t *testing.T) {
 	smokeTest(t)
 	code, out := runToEnd(t, "version")
 	if code != 0 || !regexp.MustCompile(`(?i)rookery.*go1\.`).MatchString(strings.ReplaceAll(out, "\n", " ")) {
-		t.Errorf("got exit code %d and %q", code, out)
+		t.Errorf("version: got exit code %d and %q, want 0 and the product name with the Go version", code, out)
 	}
 }
 
@@ -171,7 +171,7 @@ func TestHealthcheck_ReportsWhetherServerResponds(t *testing.T) {
 	}
 	s.kill()
 	if code, out := runToEnd(t, "healthcheck", "--url", s.url); code == 0 {
-		t.Errorf("healthcheck of no server: got exit code 0\n%s", out)
+		t.Errorf("healthcheck of a stopped server: got exit code 0, want an error\n%s", out)
 	}
 }
 
@@ -183,10 +183,10 @@ func TestCheck_FindsADamagedPage(t *testing.T) {
 		s.must(t, "PUT", fmt.Sprintf("/databases/One/docs?id=docs/%d", i), `{"Text":"`+strings.Repeat("words ", 40)+`"}`)
 	}
 	if code := s.terminate(t); code != 0 {
-		t.Fatalf("exit code: got %d", code)
+		t.Fatalf("exit code: got %d, want 0", code)
 	}
 	if code, out := runToEnd(t, "check", dir); code != 0 {
-		t.Fatalf("check of sound data: got exit code %d\n%s", code, out)
+		t.Fatalf("check of intact data: got exit code %d, want 0\n%s", code, out)
 	}
 	flipped := 0
 	walk(t, dir, func(name string) {
@@ -208,6 +208,6 @@ func TestCheck_FindsADamagedPage(t *testing.T) {
 		t.Fatal("no data file holds the text of the documents: the test has nothing to damage")
 	}
 	if code, out := runToEnd(t, "check", dir); code == 0 || !strings.Contains(out, "page") {
-		t.Errorf("check of a damaged page: got exit code %d\n%s", code, out)
+		t.Errorf("check of a damaged page: got exit code %d, want an error that names the page\n%s", code, out)
 	}
 }

@@ -40,10 +40,10 @@ func TestSubscribe_EndsCleanly(t *testing.T) {
 					out.Close()
 				}
 				if err := cmd.Wait(); err != nil || stderr.Len() > 0 || !strings.Contains(line, `s/1"`) {
-					t.Errorf("got %q, then %v: %s", line, err, &stderr)
+					t.Errorf("subscribe printed %q and exited with %v; want a document, a clean exit and no error output: %s", line, err, &stderr)
 				}
 				if _, list := runToEnd(t, "subscription", "list", s.url+"/shop"); !strings.HasPrefix(list, "No subscriptions") {
-					t.Errorf("left: %s", list)
+					t.Errorf("the temporary subscription was not deleted: %s", list)
 				}
 			})
 		}

@@ -70,7 +70,7 @@ func receiveUntil(t *testing.T, c consume.Consumer, last string) (all []consume.
 	for len(all) == 0 || all[len(all)-1].ID != last {
 		b, err := c.Receive(ctx)
 		if err != nil {
-			t.Fatalf("after %s: %v", messageIDs(all), err)
+			t.Fatalf("Receive failed after the messages %s: %v", messageIDs(all), err)
 		}
 		all = append(all, slices.DeleteFunc(b.Messages, func(m consume.Message) bool { return m.Marker })...)
 	}
@@ -119,13 +119,15 @@ func taskStatus(t *testing.T, c *nodes.Cluster, node int, name string) (brokerTa
 	return brokerTask{}, fmt.Errorf("no owner of %s in %+v", name, got.Tasks)
 }
 
+// awaitValue waits until the field Value of a document on a node is at least atLeast, and returns
+// it.
 func awaitValue(t *testing.T, c *nodes.Cluster, node int, id string, atLeast int) (value int) {
 	t.Helper()
 	outside.Await(t, fmt.Sprint(id, " is ", atLeast), func() error {
 		docs, err := c.Load(t.Context(), node, id)
 		if err == nil && docs[0].Value < atLeast {
 			status, _ := taskStatus(t, c, node, "in")
-			return fmt.Errorf("it is %d, and the sink %+v", docs[0].Value, status)
+			return fmt.Errorf("the value is %d, and the status of the sink is %+v", docs[0].Value, status)
 		}
 		if err == nil {
 			value = docs[0].Value
@@ -136,7 +138,8 @@ func awaitValue(t *testing.T, c *nodes.Cluster, node int, id string, atLeast int
 }
 
 // testSinkCountsAcrossKills checks that a sink counts every message once, while first its owner is
-// killed, and then all nodes. publish sends the messages numbered from to to, inclusive.
+// killed, then all nodes, and then the owner again. publish sends the messages with the numbers in
+// the range [from, to].
 func testSinkCountsAcrossKills(t *testing.T, connectionString nodes.Object, queue string, publish func(from, to int)) {
 	t.Helper()
 	const round = 6000

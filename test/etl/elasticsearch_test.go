@@ -79,7 +79,8 @@ func (x searchIndex) request(method, path, body string, into any) error {
 	return json.NewDecoder(response.Body).Decode(&into)
 }
 
-// owner returns a destination on which Begin has been called.
+// newDestination returns a destination on which Begin has been called, as a new owner of the task
+// would.
 func (x searchIndex) owner() load.Destination {
 	x.t.Helper()
 	o := load.Options{Targets: []string{x.name}, Node: testNode()}
@@ -92,6 +93,7 @@ func (x searchIndex) owner() load.Destination {
 	return d
 }
 
+// change returns a change with one row for each total. Without totals, it is a delete.
 func (x searchIndex) change(id string, totals ...string) load.Change {
 	c := load.Change{ID: id, Replaces: true, Deleted: len(totals) == 0}
 	for _, total := range totals {
@@ -133,7 +135,7 @@ func TestElasticsearch_ReplacesAndRepeats(t *testing.T) {
 			}
 			d := x.owner()
 			if report := d.Check(t.Context()); !strings.HasPrefix(report.Server, "OpenSearch") || report.Missing != nil {
-				t.Errorf("got %+v, want a server that lacks nothing", report)
+				t.Errorf("got %+v, want OpenSearch and no missing objects", report)
 			}
 			must(t, send(t, d, load.Checkpoint{}, x.change("Orders/1", "1", "2", "3"), x.change("orders/2", "4", "5"), x.change("orders/1 2", "6")))
 			for range 2 {
@@ -185,7 +187,7 @@ func TestElasticsearch_ResumesAfterLostResponseAndOutage(t *testing.T) {
 
 func TestElasticsearch_SurvivesKilledOwner(t *testing.T) {
 	x, c := newSearchIndex(t), startNodes(t)
-	c.WaitUntil("the connection string is put", func() error {
+	c.WaitUntil("the connection string is stored", func() error {
 		return c.Do(t.Context(), 0, "PUT admin/connection-strings",
 			nodes.Object{"Name": "dw", "Type": "ElasticSearch", "Nodes": []string{"http://" + x.proxy.Address}}, nil)
 	})

@@ -22,7 +22,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// needServers skips a test unless tools/etl.sh has run.
+// skipWithoutServers skips a test unless tools/etl.sh has run.
 func needServers(t *testing.T) {
 	t.Helper()
 	if os.Getenv("ROOKERY_ETL") == "" || testing.Short() {
@@ -30,7 +30,7 @@ func needServers(t *testing.T) {
 	}
 }
 
-// program returns a command that runs one of the programs that tools/etl.sh has linked. Its
+// serverCommand returns a command that runs one of the programs that tools/etl.sh has linked. Its
 // environment consists only of env and PATH.
 func program(t *testing.T, name string, env []string, args ...string) *exec.Cmd {
 	t.Helper()
@@ -42,7 +42,7 @@ func program(t *testing.T, name string, env []string, args ...string) *exec.Cmd 
 	return cmd
 }
 
-// runToEnd runs a setup command, and fails the test if it fails.
+// mustRun runs a setup command, and fails the test if it fails.
 func runToEnd(t *testing.T, cmd *exec.Cmd) {
 	t.Helper()
 	if output, err := cmd.CombinedOutput(); err != nil {
@@ -70,7 +70,7 @@ func startNodes(t *testing.T, settings ...string) *nodes.Cluster {
 // newName returns a unique name for a database, an index or a queue.
 func newName() string { return "t" + strings.ToLower(rand.Text()[:12]) }
 
-// rowOf returns the row that loadTo(target, body) produces.
+// newRow returns the row that loadTo(target, body) produces.
 func rowOf(t *testing.T, target, body string) load.Row {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(body))
@@ -78,7 +78,7 @@ func rowOf(t *testing.T, target, body string) load.Row {
 	return load.Row{Target: target, Body: doc}
 }
 
-// send renders changes and loads them.
+// renderAndLoad renders changes and loads them.
 func send(t *testing.T, d load.Destination, at load.Checkpoint, changes ...load.Change) error {
 	t.Helper()
 	r, err := d.Render(&load.Batch{Changes: changes})

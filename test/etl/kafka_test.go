@@ -71,11 +71,11 @@ func TestKafka_InteroperatesWithKcat(t *testing.T) {
 orders/2 NULL ce_specversion=1.0,ce_id=A:2,ce_source=/databases/db/etl/out,ce_type=ravendb.etl.delete,ce_partitionkey=orders/2
 `
 	if got := kcat(t, broker, "", "-C", "-e", "-Z", "-f", `%k %s %h\n`); got != want {
-		t.Errorf("kcat has read:\n%s", got)
+		t.Errorf("kcat read unexpected records:\n%s", got)
 	}
 	kcat(t, broker, "k:{}\n", "-P", "-K:", "-H", "message-id=own")
 	if got := wantMessages(t, openConsumer(t, kafka.NewConsumer, o, nil, "t"), "A:1 A:2 own"); !got[1].Tombstone || got[2].Key != "k" {
-		t.Errorf("got %+v", got)
+		t.Errorf("unexpected messages or refused changes: %+v", got)
 	}
 }
 
@@ -109,7 +109,7 @@ func TestKafka_RefusedBatchIsInvisible(t *testing.T) {
 		"max.message.bytes")
 	if r := wantRefused(t, send(t, d, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`), brokerChange(t, 4, "computed", `{}`)),
 		"does not exist"); len(r.Changes) != 1 || r.Changes[1] == nil {
-		t.Errorf("got %+v", r)
+		t.Errorf("unexpected messages or refused changes: %+v", r)
 	}
 	wantUnavailable(t, send(t, d, load.Checkpoint{}, brokerChange(t, 5, "absent", `{}`)), `topic "absent" does not exist`)
 	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 6, "t", `{}`)))
@@ -141,9 +141,9 @@ func TestKafka_ReportsOutage(t *testing.T) {
 	wantUnavailable(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`)), "")
 	_, err := d.Begin(t.Context(), 1)
 	wantUnavailable(t, err, "connect to Kafka")
-	outside.Await(t, "the consumer notices", func() error {
+	outside.Await(t, "the consumer reports the outage", func() error {
 		if _, err := c.Receive(t.Context()); err == nil {
-			return errors.New("it waits for messages")
+			return errors.New("Receive still returns no error")
 		}
 		return nil
 	})
@@ -218,7 +218,7 @@ func TestKafka_Check(t *testing.T) {
 		got := fmt.Sprintf("%+v", d.Check(t.Context()))
 		for _, part := range want {
 			if !strings.Contains(got, part) || strings.Contains(got, "hunter") {
-				t.Errorf("got %s, want %s", got, part)
+				t.Errorf("Check() = %s, want it to contain %s and no password", got, part)
 			}
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-// currentSales runs the query from the manual in DuckDB.
+// queryCurrentSales runs the query from the manual in DuckDB.
 func currentSales(t *testing.T, dir string) (string, error) {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/etl-parquet.md")
@@ -50,14 +50,14 @@ func TestParquet_DuckDBFindsTheCurrentRows(t *testing.T) {
 	must(t, send(t, d, load.Checkpoint{}, order("b", 2, "1997", "2", "3"), order("a", 5, "19/98", "1.5"), order("c", 6, ""), order("d", 7, "")))
 	must(t, send(t, d, load.Checkpoint{}, order("d", 8, "1998", "6")))
 	if got, err := currentSales(t, dir); got != `a,"é",1.5 b,"é",2.0 b,"é",3.0 d,"é",6.0` || err != nil {
-		t.Errorf("got %s, %v", got, err)
+		t.Errorf("DuckDB returned %s, %v; want only the latest rows of a, b and d", got, err)
 	}
 }
 
 func TestParquet_ThroughNodes(t *testing.T) {
 	t.Parallel()
 	c, dir := startNodes(t), t.TempDir()
-	c.WaitUntil("the connection string is put", func() error {
+	c.WaitUntil("the connection string is stored", func() error {
 		return c.Do(t.Context(), 0, "PUT admin/connection-strings",
 			nodes.Object{"Name": "lake", "Type": "Olap", "LocalSettings": nodes.Object{"FolderPath": dir}}, nil)
 	})
@@ -83,5 +83,5 @@ func TestParquet_ThroughNodes(t *testing.T) {
 	}
 	await("orders/1,a,1.0 orders/1,a,2.0 orders/2,a,3.0")
 	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 1999, 4), nodes.Object{"Type": "DELETE", "Id": "orders/2"}), nil))
-	await("orders/1,a,4.0") // within a minute
+	await("orders/1,a,4.0") // the task runs once a minute
 }

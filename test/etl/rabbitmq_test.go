@@ -55,7 +55,7 @@ var rabbitServer = outside.Server{Name: "RabbitMQ", Signal: syscall.SIGTERM, Com
 	}))
 }}
 
-// rabbitChannel waits for the server, and opens a channel as an independent client.
+// openRabbitChannel waits for the server, and opens a channel as an independent client.
 func rabbitChannel(t *testing.T) (ch *amqp.Channel, address string) {
 	t.Helper()
 	needServers(t)
@@ -97,7 +97,7 @@ func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
 	got, ok, err := ch.Get(name, true)
 	if must(t, err); !ok || string(got.Body) != `{"a":1}` || got.DeliveryMode != amqp.Persistent ||
 		got.MessageId != "A:1" || got.Headers["cloudEvents_partitionkey"] != "orders/1" {
-		t.Fatalf("got %+v", got)
+		t.Fatalf("unexpected message or refusal: %+v", got)
 	}
 	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{}`)))
 
@@ -107,7 +107,7 @@ func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
 	c.Close()
 	must(t, c.Open(t.Context(), nil))
 	if m := wantMessages(t, c, "A:1 A:2")[0]; m.Source != o.Source || m.Headers["content-type"] != "application/json" {
-		t.Errorf("got %+v", m)
+		t.Errorf("unexpected message or refusal: %+v", m)
 	}
 	must(t, c.Acknowledge(t.Context()))
 	c.Close()
@@ -200,21 +200,21 @@ func TestRabbitMQ_RefusesUndeliverableMessages(t *testing.T) {
 	d := beginDestination(t, rabbitmq.NewDestination, o)
 
 	changes := []load.Change{routed(1, exchange, "good", `{}`)}
-	for n := range 2500 { // more than can await their confirms at once
+	for n := range 2500 { // more messages than may wait for publisher confirms at the same time
 		changes = append(changes, routed(100+n, exchange, "bad", `{}`))
 	}
 	if r := wantRefused(t, send(t, d, load.Checkpoint{}, changes...), `no queue for the routing key "bad"`); !r.Loaded || len(r.Changes) != 2500 || r.Changes[0] != nil {
-		t.Errorf("%d are refused, loaded: %t", len(r.Changes), r.Loaded)
+		t.Errorf("%d changes are refused, and Loaded = %t; want all 2500 unroutable changes and true", len(r.Changes), r.Loaded)
 	}
 	large := `{"a":"` + strings.Repeat("x", 100_000) + `"}`
 	if r := wantRefused(t, send(t, d, load.Checkpoint{}, routed(2, exchange, "good", large), routed(3, exchange, "good", `{}`)),
 		"takes 100000"); r.Loaded || len(r.Changes) != 1 || r.Changes[0] == nil {
-		t.Errorf("got %+v", r)
+		t.Errorf("unexpected message or refusal: %+v", r)
 	}
 	_ = wantRefused(t, send(t, d, load.Checkpoint{}, routed(4, "computed", "", `{}`)), `exchange "computed" does not exist`)
 	wantUnavailable(t, send(t, d, load.Checkpoint{}, routed(5, "absent", "", `{}`)), `exchange "absent" does not exist`)
 	if _, busy := errors.AsType[*load.BusyError](send(t, d, load.Checkpoint{}, routed(6, "", full, `{}`), routed(7, "", full, `{}`))); !busy {
-		t.Error("a full queue is not busy")
+		t.Error("publishing to a full queue did not return a *load.BusyError")
 	}
 	must(t, send(t, d, load.Checkpoint{}, routed(8, exchange, "good", `{}`)))
 	wantMessages(t, openConsumer(t, rabbitmq.NewConsumer, o, nil, queue), "A:1 A:8")
@@ -234,7 +234,7 @@ func TestRabbitMQ_ResumesAfterLostConfirmsAndOutages(t *testing.T) {
 	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{}`), brokerChange(t, 3, name, `{}`)))
 	c := openConsumer(t, rabbitmq.NewConsumer, rabbitOptions("amqp://all:hunter2@"+address), nil, name)
 	if got := messageIDs(receiveUntil(t, c, "A:3")); got != "A:1 A:2 A:2 A:3" && got != "A:1 A:2 A:3" {
-		t.Errorf("got %s", got)
+		t.Errorf("received the messages %s, want A:1, A:2 once or twice, and A:3", got)
 	}
 }
 
@@ -248,7 +248,7 @@ func TestRabbitMQ_Check(t *testing.T) {
 		d, err := rabbitmq.NewDestination(o)
 		must(t, err)
 		if got := fmt.Sprintf("%+v", d.Check(t.Context())); !strings.Contains(got, want) || strings.Contains(got, "hunter") {
-			t.Errorf("got %s, want %s", got, want)
+			t.Errorf("Check() = %s, want it to contain %s and no password", got, want)
 		}
 	}
 	f(rabbitOptions("amqp://all:hunter2@"+address, name, "new", ""), "Error: Missing:[] Guarantee:AtLeastOnce")

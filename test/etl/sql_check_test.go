@@ -22,7 +22,7 @@ func TestSQL_CheckNamesWhatIsMissing(t *testing.T) {
 			r := db.open(o).Check(t.Context())
 			if !r.Reachable || !regexp.MustCompile(`^\w+ [\d.]+$`).MatchString(r.Server) || r.Guarantee != guarantee || len(r.Missing) != len(missing) ||
 				!strings.Contains(r.Note, note) || note == "" && r.Note != "" {
-				t.Fatalf("got %+v, want %s, %q and %q", r, guarantee, note, missing)
+				t.Fatalf("Check() = %+v, want guarantee %s, note %q and missing %q", r, guarantee, note, missing)
 			}
 			for i, text := range missing {
 				if !strings.Contains(r.Missing[i], text) {
@@ -45,7 +45,7 @@ func TestSQL_CheckNamesWhatIsMissing(t *testing.T) {
 
 		without := db.owner(1, o)
 		if must(t, without.send("1", sqlChange(t, "1", "orders {}"))); without.resume.Guarantee != load.AtLeastOnce || without.begin() != "" {
-			t.Errorf("without the table, the task begins with %+v", without.resume)
+			t.Errorf("without the position table, Begin() = %+v, want AtLeastOnce and no position", without.resume)
 		}
 		runSuggested(r.Note)
 		db.run("GRANT SELECT ON rookery_position TO NAME")

@@ -41,7 +41,7 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 				before := count()
 				outside.Await(t, "rows arrive", func() error {
 					if n := count(); n < before+200 {
-						return fmt.Errorf("there are %d", n)
+						return fmt.Errorf("there are only %d rows", n)
 					}
 					return nil
 				})
@@ -52,7 +52,7 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 				c.Kill(owner)
 				outside.Await(t, "another node takes over", func() error {
 					if slices.Equal(db.run("SELECT term FROM rookery_position"), term) {
-						return fmt.Errorf("the term is %s", term)
+						return fmt.Errorf("the term is still %s", term)
 					}
 					return nil
 				})
@@ -80,7 +80,7 @@ func sqlOrderPut(id string, value int, values ...int) nodes.Object {
 func defineSQLTask(t *testing.T, c *nodes.Cluster, db *sqlDatabase) {
 	t.Helper()
 	// retried, because the request needs the newest cluster version
-	c.WaitUntil("the connection string is put", func() error {
+	c.WaitUntil("the connection string is stored", func() error {
 		return c.Do(t.Context(), 0, "PUT admin/connection-strings",
 			nodes.Object{"Name": "dw", "Type": "Sql", "FactoryName": db.factory, "ConnectionString": db.connectionString()},
 			nil)
@@ -173,7 +173,7 @@ func compareSQLRows(ctx context.Context, c *nodes.Cluster, db *sqlDatabase) erro
 			for i < min(len(got), len(want)) && got[i] == want[i] {
 				i++
 			}
-			return fmt.Errorf("%d rows, and node %s wants %d; they first differ at %q and %q", len(got), nodes.Tag(node),
+			return fmt.Errorf("the tables have %d rows, but the documents of node %s give %d; they first differ at %q and %q", len(got), nodes.Tag(node),
 				len(want), got[i:min(i+3, len(got))], want[i:min(i+3, len(want))])
 		}
 	}

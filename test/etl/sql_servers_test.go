@@ -40,8 +40,8 @@ type sqlServer struct {
 	// admin connects as the superuser. The function that it returns runs statements, and returns
 	// the rows of the last one, with values separated by "|".
 	admin func(t *testing.T, address, database string) func(text string) ([]string, error)
-	// a database that always exists, and the format string that creates a user from a name and a
-	// password
+	// systemDatabase is a database that always exists. createUserSQL is the format string that
+	// creates a user from a name and a password.
 	systemDatabase, createUserSQL string
 }
 
@@ -201,7 +201,7 @@ func (s *sqlServer) newDatabase(t *testing.T) *sqlDatabase {
 	return db
 }
 
-// withTables creates a database with the given schema, whose user has all privileges.
+// newDatabaseWithTables creates a database with the given schema, whose user has all privileges.
 func (s *sqlServer) withTables(t *testing.T, schema string) *sqlDatabase {
 	t.Helper()
 	db := s.newDatabase(t)
@@ -228,8 +228,8 @@ func (s *sqlServer) either(forPostgres, forMaria string) string {
 	return forMaria
 }
 
-// run executes statements as the superuser. It replaces NAME with the name of the database and its
-// user.
+// mustExec executes statements as the superuser. It replaces NAME with the name of the database and
+// its user.
 func (db *sqlDatabase) run(text string) []string {
 	db.t.Helper()
 	rows, err := db.query(strings.ReplaceAll(text, " NAME", " "+db.name))

@@ -42,7 +42,7 @@ func TestSQL_ReplacesRows(t *testing.T) {
 		db, o := s.shop(t)
 		a := db.owner(1, o)
 		if a.resume != (load.Resume{Guarantee: load.ExactlyOnce}) {
-			t.Errorf("a new task begins with %+v", a.resume)
+			t.Errorf("Begin() of a new task = %+v, want ExactlyOnce and no position", a.resume)
 		}
 		must(t, a.send("1", sqlOrder(t, "o/1", 1), sqlOrder(t, "o/2", 2), sqlChange(t, `o/'3"\`, `Orders {"Note":null}`)))
 		db.want("SELECT * FROM orders ORDER BY total", "o/1|1|NULL", "o/2|2|NULL", `o/'3"\|7|NULL`)
@@ -64,7 +64,7 @@ func TestSQL_ReplacesRows(t *testing.T) {
 		must(t, errors.Join(a.send("4", many...), a.send("5", many...), a.send("é 😀")))
 		db.want("SELECT count(*) FROM orders", "20002")
 		if got := db.owner(2, o).resume.Position; got != "é 😀" {
-			t.Errorf("the next owner gets the position %q", got)
+			t.Errorf("the next owner gets the position %q, want the last one sent", got)
 		}
 	})
 }
@@ -74,13 +74,14 @@ func TestSQL_FencesFormerOwners(t *testing.T) {
 		db, o := s.shop(t)
 		a := db.owner(1, o)
 		must(t, a.send("1", sqlOrder(t, "o/1", 1)))
-		wantRetryable(t, send(t, a, a.checkpoint, sqlOrder(t, "o/1", 1)), "rookery_position") // the same batch again
+		// the same batch again
+		wantRetryable(t, send(t, a, a.checkpoint, sqlOrder(t, "o/1", 1)), "rookery_position")
 		must(t, db.owner(2, o).send("2", sqlOrder(t, "o/1", 2)))
 		if err := a.send("old", sqlOrder(t, "o/1", 1)); !errors.Is(err, load.ErrFenced) {
-			t.Errorf("the former owner loads: %v", err)
+			t.Errorf("Load by the former owner = %v, want ErrFenced", err)
 		}
 		if _, err := a.Begin(t.Context(), 1); !errors.Is(err, load.ErrFenced) {
-			t.Errorf("the former owner begins: %v", err)
+			t.Errorf("Begin by the former owner = %v, want ErrFenced", err)
 		}
 		db.want("SELECT total FROM log ORDER BY n", "1", "2")
 		db.want("SELECT term, position FROM rookery_position", "2|2")
@@ -97,7 +98,7 @@ func TestSQL_TransformsBeginConcurrently(t *testing.T) {
 			d := db.open(o)
 			all.Go(func() {
 				if resume, err := d.Begin(t.Context(), 1); err != nil || resume.Guarantee != load.ExactlyOnce {
-					t.Errorf("%+v, %v", resume, err)
+					t.Errorf("Begin() = %+v, %v; want ExactlyOnce", resume, err)
 				}
 			})
 		}
@@ -138,7 +139,7 @@ func TestSQL_LoadsOnceWhereverAConnectionIsCut(t *testing.T) {
 		turns, _ := db.proxy.SetCut(outside.Cut{After: s.commitMarker})
 		wantRetryable(t, a.send("1", sqlOrder(t, "o/1", 1)), "commit")
 		if got := a.begin(); got != "1" {
-			t.Fatalf("after a commit whose response was lost, the position is %q", got)
+			t.Fatalf("after a commit whose response was lost, the position is %q, want 1", got)
 		}
 		want := []string{"0", "1"}
 		for turn := range turns {
@@ -193,11 +194,11 @@ func TestSQL_RetriesErrorsNotCausedByDocuments(t *testing.T) {
 		})
 		db.run(s.either("BEGIN; LOCK TABLE log", "LOCK TABLES log WRITE"))
 		if err := send(t, shortTimeout, load.Checkpoint{Term: 1, Number: 1}, order); !errors.As(err, new(*load.BusyError)) {
-			t.Errorf("blocked by a lock: %v", err)
+			t.Errorf("Load blocked by a lock = %v, want a BusyError", err)
 		}
 		db.run(s.either("ROLLBACK", "UNLOCK TABLES"))
 		if a.begin() != "1" {
-			t.Errorf("the position has moved to %q", a.resume.Position)
+			t.Errorf("the position has moved to %q, want 1", a.resume.Position)
 		}
 		must(t, a.send("2", order))
 		db.want("SELECT total FROM log", "1")
@@ -208,7 +209,7 @@ func TestSQL_RefusesDocuments(t *testing.T) {
 	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db, o := s.shop(t)
 		a := db.owner(1, o)
-		// named is true if the error must identify the document.
+		// wantsDocumentNamed is true if the error must identify the document.
 		f := func(named bool, text string, rows ...string) {
 			t.Helper()
 			err := a.send("bad", sqlChange(t, "o/1", `Orders {"Total":1,"Note":"a\nb"}`), sqlChange(t, "o/2", rows...), sqlOrder(t, "o/3", 3))
@@ -217,7 +218,7 @@ func TestSQL_RefusesDocuments(t *testing.T) {
 				t.Fatalf("%s: got %v, want a refusal with %q", rows, err, text)
 			}
 			if got := slices.Collect(maps.Keys(refused.Changes)); (named || got != nil) && !slices.Equal(got, []int{1}) {
-				t.Errorf("%s: the changes %v are refused", rows, got)
+				t.Errorf("%s: the changes %v are refused, want only change 1", rows, got)
 			}
 		}
 		byLine := s == postgresServer
@@ -298,11 +299,11 @@ func TestSQL_SendsAttachments(t *testing.T) {
 		db.want("SELECT length(content) FROM files", "0")
 		must(t, f(strings.Repeat("\x00\xff\\\n", 750_000), nil))
 		if err := f("x", load.ErrChanged); !errors.Is(err, load.ErrChanged) {
-			t.Errorf("an attachment that is gone: %v", err)
+			t.Errorf("Load with a deleted attachment = %v, want ErrChanged", err)
 		}
 		db.want("SELECT id FROM files WHERE content = "+s.either("decode(repeat('00ff5c0a', 750000), 'hex')", "repeat(x'00ff5c0a', 750000)"), "1")
 		if err := f(strings.Repeat("x", 5<<20), nil); (s == mariaServer) != errors.As(err, new(*load.RefusedError)) {
-			t.Errorf("more than max_allowed_packet: %v", err)
+			t.Errorf("Load of more than max_allowed_packet = %v, want a refusal only from MariaDB", err)
 		}
 	})
 }

@@ -25,7 +25,7 @@ import (
 
 var hosts = []string{"a", "b", "c"}
 
-// fault is the way in which a node fails the client's requests.
+// fault is the manner in which a node fails the client's requests.
 type fault int
 
 const (
@@ -33,7 +33,7 @@ const (
 	down          // refuses connections
 	silent        // neither runs requests nor responds
 	crashes       // runs the next write and has time to replicate it, but goes down before it responds
-	resets        // like crashes, but only that connection breaks
+	resets        // like faultCrash, but only that connection breaks
 )
 
 // testCluster is a cluster with the database "shop" on the nodes a, b and c, in that order of
@@ -161,7 +161,7 @@ func (c *testCluster) mustDo(host, method, path, body string) string {
 	w := httptest.NewRecorder()
 	c.handlers[host].ServeHTTP(w, httptest.NewRequestWithContext(c.t.Context(), method, "http://"+host+path, strings.NewReader(body)))
 	if w.Code >= 300 {
-		c.t.Fatalf("%s %s on %s: %d %s", method, path, host, w.Code, w.Body)
+		c.t.Fatalf("%s %s on %s: status %d, want success: %s", method, path, host, w.Code, w.Body)
 	}
 	return w.Body.String()
 }

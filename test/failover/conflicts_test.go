@@ -54,7 +54,7 @@ func TestConflict_OverruledDeleteKeepsAttachments(t *testing.T) {
 
 func TestConflict_RevisionsAreBounded(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it takes more than a thousand conflicts")
+		t.Skip("slow: creates more than a thousand conflicts")
 	}
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -59,7 +59,7 @@ func TestCutOff_RefusesRequestsThatNeedAQuorum(t *testing.T) {
 			began := time.Now()
 			c.wantResponse("a", request, body, http.StatusServiceUnavailable, "nodes B, C are unreachable")
 			if took := time.Since(began); took > 4*time.Second {
-				t.Errorf("%s was refused after %v", request, took)
+				t.Errorf("%s was refused after %v, want at most 4s", request, took)
 			}
 		}
 		f("PUT /admin/databases?name=other", `{"DatabaseName":"other"}`)
@@ -88,7 +88,7 @@ func TestCutOff_CachedQueriesDoNotMatchOnAnotherNode(t *testing.T) {
 			return result.ResultEtag
 		}
 		if first, again, other := etag("a"), etag("a"), etag("b"); first != again || first == other {
-			t.Errorf("ETags %d and %d on A, %d on B; want one for each result", first, again, other)
+			t.Errorf("ETags %d and %d on A, %d on B; want the same ETag twice on A, and a different one on B", first, again, other)
 		}
 	})
 }

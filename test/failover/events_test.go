@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
 
-// logged returns the texts of a node's events that contain part, oldest first.
+// eventTexts returns the texts of a node's events that contain part, oldest first.
 func (c *testCluster) logged(host, part string) (texts []string) {
 	list, _ := c.nodes[host].Monitor().Events(eventlog.Query{Text: part, OldestFirst: true})
 	for _, e := range list {
@@ -27,7 +27,7 @@ func (c *testCluster) wantLogged(host, part string, times int) {
 	}
 }
 
-// wantCuts checks which links a node reports as cut, each written as in "B>C".
+// wantBrokenLinks checks which links a node reports as broken, each written as in "B>C".
 func (c *testCluster) wantCuts(host string, want ...string) {
 	c.t.Helper()
 	var got []string
@@ -37,7 +37,7 @@ func (c *testCluster) wantCuts(host string, want ...string) {
 		}
 	}
 	if !slices.Equal(got, want) {
-		c.t.Errorf("node %s shows the cuts %v, want %v", host, got, want)
+		c.t.Errorf("node %s shows the broken links %v, want %v", host, got, want)
 	}
 }
 
@@ -60,7 +60,7 @@ func TestEvents_AreLoggedOnEveryNode(t *testing.T) {
 			c.wantLogged(host, "Node B can connect to node C again", 1)
 		}
 
-		// A stopped node is reported as away, not as a cut link. After its restart, it logs what
+		// A stopped node is reported as away, not as a broken link. After its restart, it logs what
 		// was committed meanwhile, exactly once.
 		c.nodes["c"].stop()
 		<-time.After(10 * time.Second)
@@ -98,7 +98,7 @@ func TestEvents_AreLoggedOnEveryNode(t *testing.T) {
 		c.healAndSettle()
 		c.wantLogged("a", "Node C left the cluster", 1)
 		if len(c.logged("a", "was refused: node C was removed"))+len(c.logged("b", "was refused: node C was removed")) == 0 {
-			t.Errorf("no refusal is among %q", c.logged("a", ""))
+			t.Errorf("no node logged that the removed node was refused; A logged %q", c.logged("a", ""))
 		}
 	})
 }

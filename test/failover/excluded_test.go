@@ -50,7 +50,7 @@ func TestExcludedNode_RefusesWritesUntilItRejoins(t *testing.T) {
 			db, err := c.nodes["a"].Database(t.Context(), "shop")
 			must(t, err)
 			if err := db.Do(t.Context(), &database.Delete{}); !is[*cluster.ExcludedError](err) {
-				t.Errorf("a write that bypasses HTTP returns %v", err)
+				t.Errorf("a write that bypasses HTTP returns %v, want an ExcludedError", err)
 			}
 			c.mustDo("a", "GET", "/databases/shop/docs?id=early", "")
 			c.wantResponse("a", "GET /databases/shop/smuggler/export", "", http.StatusOK, "")

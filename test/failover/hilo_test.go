@@ -16,7 +16,8 @@ type hiLoRange struct {
 // issuedIDs is the set of all IDs that the nodes have issued.
 type issuedIDs map[string]bool
 
-// next requests a range from a node, and fails the test if any of its IDs was issued before.
+// requestRange requests a range from a node, and fails the test if any of its IDs was issued
+// before.
 func (ids issuedIDs) next(c *testCluster, host string) hiLoRange {
 	c.t.Helper()
 	var r hiLoRange

@@ -127,7 +127,7 @@ func TestReplace_RefillsRebuiltNodeRepeatedly(t *testing.T) {
 			join := c.rebuild("a")
 			<-time.After(5 * time.Second)
 			if err := join(); err == nil || !strings.Contains(err.Error(), "rookery node replace URL A") {
-				t.Fatalf("an empty node at the URL of A got %v", err)
+				t.Fatalf("joining an empty node at the URL of A returned %v, want advice to use node replace", err)
 			}
 			c.wantResponse("c", "POST /admin/cluster/replace?nodeTag=A", "", http.StatusOK, wantRemoved)
 			c.wantResponse("c", "POST /admin/cluster/replace?nodeTag=A", "", http.StatusOK, `"NodeTag":"A"`)
@@ -140,7 +140,7 @@ func TestReplace_RefillsRebuiltNodeRepeatedly(t *testing.T) {
 		c.wantEverywhere("/collections/stats", fmt.Sprintf(`"CountOfDocuments":%d`, written))
 		c.wantEverywhere("/docs?id=accounts/1", fmt.Sprintf(`"Balance":%d`, written-1))
 		if got := c.nodes["a"].Cluster().State(); got.Voters() != 3 || len(got.Nodes) != 3 || len(c.members("shop")) != 3 {
-			t.Errorf("the nodes are %+v, and the members %v", got.Nodes, c.members("shop"))
+			t.Errorf("the nodes are %+v, and the members %v; want 3 voters and 3 members", got.Nodes, c.members("shop"))
 		}
 	})
 }

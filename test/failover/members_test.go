@@ -72,7 +72,7 @@ func TestStatus_ShowsDatabasesWithOneReplica(t *testing.T) {
 			}
 			must(t, json.Unmarshal([]byte(c.mustDo("a", "GET", path, "")), &got))
 			if got, want := fmt.Sprint(got.Databases), "[{true} {false} {true}]"; got != want {
-				t.Errorf("%s: shop, single and two survive: %s, want %s", path, got, want)
+				t.Errorf("%s: SurvivesNodeLoss of shop, single and two = %s, want %s", path, got, want)
 			}
 		}
 	})

@@ -67,8 +67,8 @@ func (c *testCluster) revive(host string) {
 	c.setFault(host, healthy)
 }
 
-// group formats the database group as node A sees it: the members, followed by promotables (+),
-// rehabs (~) and leaving replicas (-).
+// formatGroup formats the database group as node A sees it: the members, followed by promotables
+// (+), rehabs (~) and leaving replicas (-).
 func (c *testCluster) group() string {
 	d, _ := c.nodes["a"].Cluster().State().Database("shop")
 	text := strings.Join(d.Topology.Members, "")
@@ -134,7 +134,7 @@ func (c *testCluster) hasFiles(host string) bool {
 	return err == nil
 }
 
-// keepWriting starts a client that creates five accounts per second. stop stops it, and returns the
+// startWriter starts a client that creates five accounts per second. stop stops it, and returns the
 // total number of accounts.
 func (c *testCluster) keepWriting() (stop func() int) {
 	store, err := client.Open(c.t.Context(), client.Config{URLs: []string{"http://a"}, Database: "shop", HTTPClient: &http.Client{Transport: c}})
@@ -244,7 +244,7 @@ func TestObserver_TheReplacementWins(t *testing.T) {
 		c.awaitGroup("CA")
 		c.wantContains("a", "/databases/shop/queries?query=from+index+I", `"IsStale":false`, `"TotalResults":4,`)
 		if _, err := c.nodes["b"].disk.Stat("data/Former"); err != nil || c.hasFiles("b") {
-			c.t.Errorf("the files of B were not put aside: %v", err)
+			c.t.Errorf("the files of B were not moved to data/Former: %v", err)
 		}
 	})
 }
@@ -261,7 +261,7 @@ func TestObserver_KeepsFilesOfUnreadableReplica(t *testing.T) {
 		c.wantContains("a", "/admin/cluster/observer/decisions", "it has accepted no writes for ")
 		c.awaitGroup("CA")
 		if _, err := c.nodes["b"].disk.Stat("data/Former"); err != nil {
-			c.t.Errorf("the files of B were not put aside: %v", err)
+			c.t.Errorf("the files of B were not moved to data/Former: %v", err)
 		}
 	})
 }
@@ -297,7 +297,7 @@ func TestObserver_PromotesUnderLoad(t *testing.T) {
 				c.mustDo("a", "PUT", "/admin/databases/node?name=shop&node=A&mentor=C", "")
 				c.wantContains("a", "/admin/databases?name=shop", `"PredefinedMentors":{"A":"C"}`)
 			case 420:
-				c.t.Fatalf("the group is %q", c.group())
+				c.t.Fatalf("the group is still %q, want A promoted", c.group())
 			}
 			c.putOn(hosts[1+i%2], fmt.Sprint("load/", i))
 			<-time.After(20 * time.Millisecond)
@@ -316,12 +316,13 @@ func TestObserver_RehabsCountForAMajority(t *testing.T) {
 			"http://c/databases/shop/bulk_docs?numberOfReplicasToWaitFor=majority&waitForReplicasTimeout=00:00:01",
 			strings.NewReader(`{"Commands":[{"Type":"PUT","Id":"a","Document":{}}]}`)))
 		if !strings.Contains(w.Body.String(), "0 confirmed it") {
-			c.t.Errorf("one of two replicas is a majority: %d %s", w.Code, w.Body)
+			c.t.Errorf("a majority write on one of two replicas returned %d %s, want a timeout", w.Code, w.Body)
 		}
 	})
 }
 
-// The same sequence of steps happens with the default timeouts.
+// With the default timeouts, longer and longer outages of B lead to no change, rotation, rehab and
+// replacement. Each case gives the length of the outage, and the group during and after it.
 func TestObserver_DefaultTimes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("twenty virtual minutes take some seconds")

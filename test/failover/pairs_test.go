@@ -44,7 +44,7 @@ var features = []feature{
 // change.
 func TestReplication_OfEachPairOfFeatures(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it takes a cluster for each pair")
+		t.Skip("slow: starts a cluster for each pair")
 	}
 	for i, one := range features {
 		for _, other := range features[:i] {

@@ -17,7 +17,7 @@ func TestReplica_HandsOverAttachments(t *testing.T) {
 		c.mustDo("a", "DELETE", "/admin/databases", dropC)
 		c.healAndSettle()
 		if got := c.mustDo("a", "GET", "/databases/shop/attachments?id=accounts/1&name=note", ""); got != "only on C" {
-			t.Errorf("the attachment is %q", got)
+			t.Errorf("the attachment on A is %q, want the content written on C", got)
 		}
 		// would be refused if the old replica still existed
 		c.mustDo("a", "PUT", "/admin/databases/node?name=shop&node=C", "")

@@ -36,8 +36,8 @@ func like(_ context.Context, s *client.Session) error {
 	return s.Counters("accounts/1").Increment("likes", 1)
 }
 
-// writes lists kinds of change, each with the response that a node gives if the change was applied
-// exactly once.
+// writeCases lists kinds of change, each with the response that a node gives if the change was
+// applied exactly once.
 var writes = map[string]struct {
 	change     func(context.Context, *client.Session) error
 	path, want string
@@ -64,7 +64,7 @@ func TestRetry_OfAReplicatedWriteGetsItsResponse(t *testing.T) {
 				c.setFault("a", crashes)
 				must(t, s.SaveChanges(t.Context()))
 				if !strings.HasPrefix(s.Position(), "A:") {
-					t.Errorf("position %q, want that of the first attempt", s.Position())
+					t.Errorf("position %q, want the position of the first attempt, on node A", s.Position())
 				}
 				c.wantEverywhere(w.path, w.want)
 			})

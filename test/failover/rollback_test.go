@@ -37,7 +37,7 @@ func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 			must(c.t, disk.RemoveAll("data/Databases"))
 			return disk
 		}},
-		{name: "disk snapshot without the latest decision", snapshot: func(c *testCluster) *memfs.FS {
+		{name: "disk snapshot without the latest Raft entry", snapshot: func(c *testCluster) *memfs.FS {
 			disk := copyDisk(c.t, c.nodes["c"].disk)
 			c.mustDo("a", "PUT", "/databases/shop/cmpxchg?index=0&key=later", `{"Object":1}`)
 			// node C has to accept this start of B without being able to store it
@@ -93,7 +93,7 @@ func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 						t.Errorf("node %s has %d orders, want %d and no deleted document: %.300s", host, n, 20+afterRollback, got)
 					}
 					if got := c.mustDo(host, "GET", "/databases/shop/attachments?id=album&name=photo", ""); got != "content" {
-						t.Errorf("node %s has the attachment %q", host, got)
+						t.Errorf("node %s has the attachment %q, want the content written after the rollback", host, got)
 					}
 				}
 			})
@@ -149,7 +149,9 @@ func TestRolledBackReplica_SubscriptionMissesNoNewWrite(t *testing.T) {
 	})
 }
 
-// The destination of an ETL task stores its own position, and cannot be asked before a write.
+// The destination of an ETL task stores its own position, and the node cannot consult it before a
+// write. A rollback could therefore go unnoticed, so a database with ETL starts an epoch at each
+// restart.
 func TestRestart_StartsEpochOnlyWithETL(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// count returns the number of accounts that a session sees, and the node that served the query.
+// countAccounts returns the number of accounts that a session sees, and the node that served the
+// query.
 func count(t *testing.T, s *client.Session) (int, string, error) {
 	t.Helper()
 	var stats client.QueryStats

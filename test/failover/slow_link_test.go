@@ -69,7 +69,7 @@ func bulkInsertBody(count int) string {
 
 func TestSlowLink_LoadKeepsTheMajority(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it writes many documents")
+		t.Skip("slow: writes many documents")
 	}
 	f := func(name, request, body string, prepare func(*testCluster)) {
 		t.Run(name, func(t *testing.T) {
@@ -80,7 +80,7 @@ func TestSlowLink_LoadKeepsTheMajority(t *testing.T) {
 				c.limitLink("a", "c", 400_000)
 				longest, groups := c.majorityWritesDuring(request, body)
 				if longest > 5*time.Second || groups != "[ABC]" {
-					t.Errorf("a majority write took %v, and the group was %s", longest, groups)
+					t.Errorf("the slowest majority write took %v, and the group was %s; want at most 5s and always ABC", longest, groups)
 				}
 			})
 		})
@@ -96,7 +96,7 @@ func TestSlowLink_LoadKeepsTheMajority(t *testing.T) {
 
 func TestSlowLink_KeepsReplicaThatHasAnIndirectPath(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it writes many documents")
+		t.Skip("slow: writes many documents")
 	}
 	f := func(from, to string) {
 		t.Run(from+to, func(t *testing.T) {
@@ -107,7 +107,7 @@ func TestSlowLink_KeepsReplicaThatHasAnIndirectPath(t *testing.T) {
 				c.limitLink(from, to, 20_000)
 				longest, groups := c.majorityWritesDuring("POST /databases/shop/bulk_insert", bulkInsertBody(loadCount))
 				if longest > 5*time.Second || groups != "[ABC]" {
-					t.Errorf("a majority write took %v, and the group was %s", longest, groups)
+					t.Errorf("the slowest majority write took %v, and the group was %s; want at most 5s and always ABC", longest, groups)
 				}
 			})
 		})
@@ -120,7 +120,7 @@ func TestSlowLink_KeepsReplicaThatHasAnIndirectPath(t *testing.T) {
 // replicas that are stalled.
 func TestSlowLink_LoadProceedsWithoutReplicas(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it writes many documents")
+		t.Skip("slow: writes many documents")
 	}
 	f := func(name string, limit time.Duration, fail func(*testCluster) (heal func())) {
 		t.Run(name, func(t *testing.T) {
@@ -130,7 +130,7 @@ func TestSlowLink_LoadProceedsWithoutReplicas(t *testing.T) {
 				began := time.Now()
 				c.mustDo("a", "POST", "/databases/shop/bulk_insert", bulkInsertBody(20_000))
 				if took := time.Since(began); took > limit {
-					t.Errorf("the load took %v", took)
+					t.Errorf("the load took %v, which exceeds the limit of this case", took)
 				}
 			})
 		})
@@ -144,7 +144,7 @@ func TestSlowLink_LoadProceedsWithoutReplicas(t *testing.T) {
 
 func TestSlowLink_LargeAttachmentDoesNotBlockWrites(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it copies a large attachment")
+		t.Skip("slow: copies a large attachment")
 	}
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -154,11 +154,11 @@ func TestSlowLink_LargeAttachmentDoesNotBlockWrites(t *testing.T) {
 		_, _ = rand.NewChaCha8([32]byte{}).Read(content) // never fails
 		const path = "/databases/shop/attachments?id=accounts/1&name=large"
 		if longest, _ := c.majorityWritesDuring("PUT "+path, string(content)); longest > 100*time.Millisecond {
-			t.Errorf("a majority write took %v", longest)
+			t.Errorf("the slowest majority write took %v, want at most 100ms", longest)
 		}
 		for _, host := range hosts {
 			if c.mustDo(host, "GET", path, "") != string(content) {
-				t.Errorf("node %s has another content", host)
+				t.Errorf("the attachment on node %s differs from the uploaded content", host)
 			}
 		}
 	})

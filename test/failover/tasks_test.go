@@ -34,7 +34,7 @@ func (c *testCluster) wantSameTasks(want string) {
 	_, first, _ := strings.Cut(c.mustDo("a", "GET", "/admin/cluster/tasks", ""), `"HasLeader"`)
 	for _, host := range hosts {
 		if got := c.mustDo(host, "GET", "/admin/cluster/tasks", ""); !strings.HasSuffix(got, first) || !strings.Contains(got, want) {
-			c.t.Errorf("node %s lists\n%s\nand a\n%s\nwant %s in both", host, got, first, want)
+			c.t.Errorf("node %s lists\n%s\nand node a lists\n%s\nwant %s in both", host, got, first, want)
 		}
 	}
 }
@@ -61,10 +61,10 @@ func TestTask_MovesWhenOwnerIsLost(t *testing.T) {
 			c.mustDo(other, "PUT", shop+"/docs?id=sessions/3", expired)
 			<-time.After(10 * time.Second)
 			if task := c.task(other, "shop", "Expiration"); task.State != job.Active || task.Task.Term <= before.Task.Term || task.Progress.Processed != 2 {
-				t.Errorf("without %s, the task is %+v", tag, task)
+				t.Errorf("without node %s, the task is %+v; want it active in a later term, with 2 documents processed", tag, task)
 			}
 			if lag := c.task(lost, "shop", "Expiration").Lag; lag.Items != 1 {
-				t.Errorf("the node that is cut off has %d expired documents, want its own one", lag.Items)
+				t.Errorf("the node that is cut off has %d expired documents, want 1", lag.Items)
 			}
 
 			c.healAndSettle()
@@ -97,7 +97,7 @@ func TestTask_TwoOwnersDoNoHarm(t *testing.T) {
 			rolled, err3 := rollup.Apply(t.Context(), db, policies, time.Now())
 			must(t, errors.Join(err1, err2, err3))
 			if deleted != 1 || refreshed != 1 || rolled != 1 {
-				t.Fatalf("node %s has done %d, %d and %d, want one of each", host, deleted, refreshed, rolled)
+				t.Fatalf("node %s has expired %d, refreshed %d and rolled up %d, want 1 of each", host, deleted, refreshed, rolled)
 			}
 			<-time.After(time.Second)
 		}
@@ -153,12 +153,12 @@ func TestTask_OnASingleNode(t *testing.T) {
 		}
 		expire(1)
 		if got := s.Cluster().State().ClusterVersion(); got != state.FirstVersion {
-			t.Errorf("the version was raised to %d", got)
+			t.Errorf("the cluster version was raised to %d, want it unchanged", got)
 		}
 		c.mustDo("a", "POST", shop+"/admin/tasks/restart?name=Expiration", "")
 		expire(2)
 		if saved := c.task("a", "shop", "Expiration").Task.Progress; len(saved) == 0 || json.Valid(saved) {
-			t.Errorf("the cluster has the progress %q", saved)
+			t.Errorf("saved progress = %q, want it encrypted", saved)
 		}
 		c.nodes["a"].faults.Fail(func(op errorfs.Op) error {
 			if op.In(errorfs.MutatingKinds()...) && strings.Contains(op.Name, "System") && !op.In(errorfs.Sync) {

@@ -57,12 +57,12 @@ func (c *testCluster) leaders() string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return c.leadership(host).Role != raft.Leader }), "")
 }
 
-// wantReason checks that the latest leader change that a node has seen contains want.
+// wantLeaderChangeReason checks that the latest leader change that a node has seen contains want.
 func (c *testCluster) wantReason(host, want string) {
 	c.t.Helper()
 	changes := c.nodes[host].Cluster().LeaderChanges(0)
 	if len(changes) == 0 || !strings.Contains(changes[len(changes)-1].String(), want) {
-		c.t.Errorf("node %s has seen %q, want the last to say %q", host, changes, want)
+		c.t.Errorf("node %s has seen %q, want the last to contain %q", host, changes, want)
 	}
 }
 
@@ -99,13 +99,13 @@ func TestDiskStall_LeaderIsReplacedWithinTwoSeconds(t *testing.T) {
 				<-time.After(2 * time.Second)
 				leader := c.leaders()
 				if leader != "b" && leader != "c" {
-					t.Fatalf("after 2 s, %q call themselves the leader", leader)
+					t.Fatalf("after 2 s, the leaders are %q, want b or c", leader)
 				}
 				c.wantReason("b", reason)
 				c.wantReason("c", reason)
 				must(t, c.propose(leader, time.Second))
 				if got := c.mustDo("a", "GET", "/cluster/topology", ""); strings.Contains(got, `"Leader":"A"`) {
-					t.Errorf("the stalled node reports %s", got)
+					t.Errorf("the stalled node still reports itself as the leader: %s", got)
 				}
 				for range 3 {
 					ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
@@ -157,7 +157,7 @@ func TestDiskStall_MakesClientFailOver(t *testing.T) {
 		for i := range 20 {
 			took, err := c.save(fmt.Sprint("accounts/new/", i), &account{Balance: i})
 			if must(t, err); took > 2*time.Second || i > 0 && took > 100*time.Millisecond {
-				t.Errorf("save %d took %v", i, took)
+				t.Errorf("save %d took %v, want at most 2s for the first and 100ms for later ones", i, took)
 			}
 			<-time.After(time.Second)
 		}
@@ -245,7 +245,7 @@ func TestVanishedHost_CostsAtMostASecond(t *testing.T) {
 				must(t, do())
 			}
 			if took := time.Since(began); took > time.Second {
-				t.Errorf("%s took %v", what, took)
+				t.Errorf("%s took %v, want at most 1s", what, took)
 			}
 			c.healAndSettle()
 		}
@@ -282,7 +282,7 @@ func TestLeaderChanges_IncludeReason(t *testing.T) {
 		}
 		all := c.nodes["a"].Cluster().LeaderChanges(0)
 		if got := c.nodes["a"].Cluster().LeaderChanges(all[len(all)-2].Seq); !slices.Equal(got, all[len(all)-1:]) {
-			t.Errorf("after the last but one: got %v of %v", got, all)
+			t.Errorf("LeaderChanges after the second to last = %v, want only the last of %v", got, all)
 		}
 	})
 }

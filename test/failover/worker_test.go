@@ -28,7 +28,7 @@ type pipeCluster struct {
 	conns   map[string][]net.Conn
 }
 
-// faultyConn is a connection that drops all data while its node has the fault silent.
+// faultyConn is a connection that drops all data while its node has faultSilent.
 type faultyConn struct {
 	net.Conn
 	isSilent func() bool
@@ -149,7 +149,7 @@ func TestWorker_FailsOverWhenOwnerIsLost(t *testing.T) {
 				if took := time.Since(lost); !lost.IsZero() {
 					t.Logf("%s %s: the next batch came after %v", test.owner, test.what, took)
 					if took > test.within {
-						t.Errorf("want %v at most", test.within)
+						t.Errorf("the failover took too long, want at most %v", test.within)
 					}
 				}
 				return nil
@@ -161,8 +161,8 @@ func TestWorker_FailsOverWhenOwnerIsLost(t *testing.T) {
 	}
 }
 
-// This checks what docs/guides/queues.md says about failover. The owner is cut off while a worker
-// books a payment, and the next owner delivers the payment again.
+// This test checks what docs/guides/queues.md says about failover. The owner is cut off while a
+// worker books a payment, and the next owner delivers the payment again.
 func TestQueue_BooksOnceAcrossAFailoverOnlyIfClusterWide(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs four clusters")
@@ -201,7 +201,7 @@ func TestQueue_BooksOnceAcrossAFailoverOnlyIfClusterWide(t *testing.T) {
 				return nil
 			})
 			if !errors.Is(err, context.DeadlineExceeded) || deliveries[0] != "C" {
-				t.Fatalf("got batches from %v, and %v", deliveries, err)
+				t.Fatalf("got batches from %v and the error %v, want the first from C and a timeout", deliveries, err)
 			}
 			booked := 0
 			for _, host := range []string{"b", "c"} { // one node on each side of the partition

@@ -56,7 +56,7 @@ func (c *testCluster) wantAcknowledged(host, request, body string, header ...str
 	}
 }
 
-// wantUnknown checks that a write times out with an unknown outcome. The status must be 500,
+// wantUnknownOutcome checks that a write times out with an unknown outcome. The status must be 500,
 // because after a 503 clients would send the write to the next node.
 func (c *testCluster) wantUnknown(host, request, body string, header ...string) {
 	c.t.Helper()
@@ -107,7 +107,7 @@ func writeSamples() []writeSample {
 	}
 }
 
-// path returns the route's path in the route table.
+// path returns the sample's method, and its path as written in the route table.
 func (s writeSample) path() (method, path string) {
 	method, path, _ = strings.Cut(s.route, " ")
 	if path == "/admin/restore/documents" {
@@ -194,8 +194,8 @@ func TestWriteConcern_EveryRouteIsClassified(t *testing.T) {
 	})
 }
 
-// preparePair creates two databases on A and B: one with everything that writeSamples needs, and an
-// empty one. It returns a replacer for the placeholders in the samples.
+// prepareSampleDatabases creates two databases on A and B: one with everything that writeSamples
+// needs, and an empty one. It returns a replacer for the placeholders in the samples.
 func (c *testCluster) preparePair(name string) *strings.Replacer {
 	c.t.Helper()
 	for _, name := range []string{name, name + "-empty"} {
@@ -217,7 +217,7 @@ func (c *testCluster) preparePair(name string) *strings.Replacer {
 
 func TestWriteConcern_EveryWriteWaitsForTheMajority(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it loads the sample data twice")
+		t.Skip("slow: loads the sample data twice")
 	}
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

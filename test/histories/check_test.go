@@ -9,10 +9,10 @@ import (
 	"github.com/rookerydb/rookery/test/histories"
 )
 
-// parse parses a history of operations that are separated by ";". For example, "x=1 y:1,2 x<3"
-// reads 1 from x, reads the list y, and writes 3 to x. Each operation starts after the previous one
-// has ended, unless it contains "&", which makes the two concurrent. "!" marks a conflict, "?" an
-// unknown outcome, and "." a final read.
+// parseHistory parses a history of operations that are separated by ";". For example, "x=1 y:1,2
+// x<3" reads 1 from x, reads the list y, and writes 3 to x. Each operation starts after the
+// previous one has ended, unless it contains "&", which makes the two concurrent. "!" marks a
+// conflict, "?" an unknown outcome, and "." a final read.
 func parse(text string) (history []histories.Op) {
 	var now time.Duration
 	number := func(s string) int { n, _ := strconv.Atoi(s); return n }
@@ -45,6 +45,8 @@ func parse(text string) (history []histories.Op) {
 	return history
 }
 
+// newAnomalyCheck returns a function that runs check on a history, and compares the kinds of the
+// anomalies with the comma-separated list want.
 func expect(t *testing.T, check func([]histories.Op) []histories.Anomaly) func(want, history string) {
 	t.Helper()
 	return func(want, history string) {

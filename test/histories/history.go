@@ -16,7 +16,8 @@ type Outcome string
 // The possible outcomes.
 const (
 	OK Outcome = "ok"
-	// nothing was written; for a conditional write, because a value had changed since it was read
+	// Conflict means that nothing was written. For a conditional write, the cause is that a value
+	// had changed since it was read.
 	Conflict Outcome = "conflict"
 	Unknown  Outcome = "unknown" // the operation may take effect at any time after it began, or never
 )
@@ -35,7 +36,7 @@ type Op struct {
 	Reads      map[string]int   `json:",omitempty"`
 	Lists      map[string][]int `json:",omitempty"` // lists that were read
 	Writes     map[string]int   `json:",omitempty"`
-	// a read of the whole group, after all other clients have stopped
+	// Final marks a read of the whole group, after all other clients have stopped.
 	Final bool `json:",omitempty"`
 }
 

@@ -23,8 +23,8 @@ import (
 )
 
 var (
-	binaryFlag = flag.String("binary", "", "the rookery to run")
-	seedFlag   = flag.Uint64("seed", 0, "decides the faults and the choices of clients; 0 draws one")
+	binaryFlag = flag.String("binary", "", "path of the rookery binary to run")
+	seedFlag   = flag.Uint64("seed", 0, "seed that determines the faults and the choices of clients; 0 picks a random seed")
 	roundsFlag = flag.Int("rounds", 1, "how often each fault happens")
 	outFlag    = flag.String("out", "", "folder for the history and the logs of a failed run")
 )
@@ -99,7 +99,7 @@ func TestHistories(t *testing.T) {
 
 	t.Logf("%d requests were retried on another node, and %d more were repeated there to compare the responses", r.retried.Load(), r.repeats.Load())
 	if r.retried.Load() == 0 || r.repeats.Load() == 0 {
-		t.Error("too little happened: retries were not tested")
+		t.Error("the run proves nothing: retries were not tested")
 	}
 }
 
@@ -160,7 +160,7 @@ func (r *testRun) awaitProgress() {
 	r.WaitUntil("all workloads make progress", func() error {
 		for _, w := range r.active {
 			if n := w.written.Load() - before[w]; n < writesMin {
-				return fmt.Errorf("too little happened: %s has %d new writes, want %d", w.name, n, writesMin)
+				return fmt.Errorf("too little progress: %s has %d new writes, want %d", w.name, n, writesMin)
 			}
 		}
 		return nil

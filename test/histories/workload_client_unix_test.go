@@ -65,7 +65,7 @@ func (c *workloadClient) uniqueNumber() int { return int(c.numbers.Add(1)) }
 
 func (c *workloadClient) id(key string) string { return c.group + "/" + key }
 
-// pick returns n distinct random keys.
+// pickKeys returns n distinct random keys.
 func (c *workloadClient) pick(n int) (picked []string) {
 	for _, i := range c.random.Perm(len(keys))[:n] {
 		picked = append(picked, keys[i])

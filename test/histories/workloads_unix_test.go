@@ -39,7 +39,7 @@ var workloads = []workload{
 	},
 }
 
-// keys are the keys of each group. There are few of them, so that clients contend.
+// groupKeys are the keys of each group. There are few of them, so that clients contend.
 var keys = []string{"a", "b", "c", "d"}
 
 func mix(actions ...action) action {

@@ -35,7 +35,8 @@ type checker struct {
 	found  []Anomaly
 }
 
-// edge is a dependency: its source transaction must precede the transaction to.
+// edge is a dependency: the transaction that owns the edge must precede the transaction with the
+// index to.
 type edge struct {
 	to   int
 	kind edgeKind

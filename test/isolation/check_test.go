@@ -10,9 +10,9 @@ import (
 	"github.com/rookerydb/rookery/test/isolation"
 )
 
-// txn parses a transaction. For example, "x=1,2 y= x+3" reads [1 2] from x, reads an empty y, and
-// appends 3 to x. A leading "!" marks it as aborted. The key s is a set. from and to are its start
-// and end times.
+// parseTxn parses a transaction. For example, "x=1,2 y= x+3" reads [1 2] from x, reads an empty y,
+// and appends 3 to x. A leading "!" marks it as aborted. The key s is a set. begin and end are its
+// start and end times.
 func txn(name, text string, from, to int) isolation.Txn {
 	text, aborted := strings.CutPrefix(text, "!")
 	t := isolation.Txn{Name: name, Aborted: aborted, Begin: from, End: to}

@@ -25,7 +25,7 @@ func (h *harness) newClusterWideSession() *clusterWideSession {
 	return &clusterWideSession{w: h, documents: map[string]*clusterWideDocument{}}
 }
 
-// do sends a request and returns the response status.
+// request sends a request and returns the response status.
 func (s *clusterWideSession) do(method, path string, in, out any) int {
 	s.w.t.Helper()
 	body, err := json.Marshal(in)

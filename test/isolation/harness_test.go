@@ -39,7 +39,7 @@ const (
 	snapshotSession   mode = "snapshot session"
 )
 
-// list is a document that holds a list; item is an element of a set.
+// list is a document that holds a list; item is a document that holds one element of a set.
 type (
 	list struct{ Values []int }
 	item struct{ Value int }
@@ -150,8 +150,8 @@ func (o *openTxn) readAtOnce(keys []string) {
 	o.w.record(txn)
 }
 
-// values returns the elements of a set in the order of their writes, which is the order of their
-// etags.
+// valuesInWriteOrder returns the elements of a set in the order of their writes, which is the order
+// of their etags.
 func (o *openTxn) values(s *client.Session, rows []*item) (values []int) {
 	o.w.t.Helper()
 	etags := map[int]int{}

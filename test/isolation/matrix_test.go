@@ -118,7 +118,7 @@ func (h *harness) check() []isolation.Anomaly {
 	return isolation.Check(h.history)
 }
 
-// readMatrix parses the table under a heading of docs/isolation.md. The result says, for each mode
+// readMatrix parses the table under a heading of docs/isolation.md. The result holds, for each mode
 // and anomaly, whether the anomaly is possible.
 func readMatrix(t *testing.T, heading string) map[mode]map[isolation.Kind]bool {
 	t.Helper()
@@ -144,14 +144,14 @@ func readMatrix(t *testing.T, heading string) map[mode]map[isolation.Kind]bool {
 		case len(cells) == len(modes)+1 && scenarios[isolation.Kind(cells[0])] != nil:
 			for i, m := range modes {
 				if cells[i+1] != "possible" && cells[i+1] != "prevented" {
-					t.Errorf("%s, %s: %q", cells[0], m, cells[i+1])
+					t.Errorf("the cell for %s, %s is %q, want possible or prevented", cells[0], m, cells[i+1])
 				}
 				table[mode(m)][isolation.Kind(cells[0])] = cells[i+1] == "possible"
 			}
 		}
 	}
 	if len(table) != 5 {
-		t.Fatalf("the table has %d modes", len(table))
+		t.Fatalf("the table has %d modes, want 5", len(table))
 	}
 	for m, row := range table {
 		if len(row) != len(scenarios) {
@@ -161,9 +161,9 @@ func readMatrix(t *testing.T, heading string) map[mode]map[isolation.Kind]bool {
 	return table
 }
 
-// This checks every cell of the single-node table in docs/isolation.md. If an anomaly is listed as
-// possible, its scenario must cause it. No scenario may cause an anomaly that is listed as
-// prevented.
+// This test checks every cell of the single-node table in docs/isolation.md. If an anomaly is
+// listed as possible, its scenario must cause it. No scenario may cause an anomaly that is listed
+// as prevented.
 func TestMatrix(t *testing.T) {
 	table := readMatrix(t, "One node")
 	for m, row := range table {
@@ -173,7 +173,7 @@ func TestMatrix(t *testing.T) {
 				scenarios[kind](w)
 				found := w.check()
 				if possible && !slices.Contains(kinds(found), kind) {
-					t.Errorf("did not happen, although the page calls it possible; found %v", found)
+					t.Errorf("the anomaly did not happen, although docs/isolation.md lists it as possible; found %v", found)
 				}
 				wantOnlyPossible(t, found, row)
 			})
@@ -185,7 +185,7 @@ func wantOnlyPossible(t *testing.T, found []isolation.Anomaly, possible map[isol
 	t.Helper()
 	for _, a := range found {
 		if !possible[a.Kind] {
-			t.Errorf("the page calls it prevented: %v", a)
+			t.Errorf("found an anomaly that docs/isolation.md lists as prevented: %v", a)
 		}
 	}
 }
@@ -216,7 +216,7 @@ func TestMatrix_ManyClients(t *testing.T) {
 	}
 }
 
-// runRandomTxns runs random transactions of one to four steps, as client c.
+// runRandomTxns runs random transactions of one to four steps, as the client clientID.
 func (h *harness) runRandomTxns(c, transactions int) {
 	random := rand.New(rand.NewPCG(7, uint64(c)))
 	keys := []string{"x", "y", set, isolation.SetPrefix + "r"}

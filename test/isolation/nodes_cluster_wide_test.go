@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
-// transact creates a document with a cluster-wide transaction.
+// createClusterWide creates a document with a cluster-wide transaction.
 func transact(t *testing.T, c *nodes.Cluster, node int, id string) {
 	t.Helper()
 	c.WaitUntil(id+" is saved", func() error {
@@ -54,7 +54,7 @@ func TestClusterWide_ReadsNeedAMajority(t *testing.T) {
 	}
 	waiting.Wait()
 	if _, err := c.Load(t.Context(), nodeC, "x"); err != nil {
-		t.Errorf("an ordinary load: %v", err)
+		t.Errorf("an ordinary load on the isolated node failed: %v", err)
 	}
 	c.Cut(nodes.Between(nodeC, nodes.Any, nodes.Replication)...)
 	for _, r := range reads {
@@ -106,7 +106,7 @@ func TestClusterWide_RetryOnAnotherNode(t *testing.T) {
 		first := do(nodeA, request, body)
 		for _, node := range []int{nodeB, nodeC} {
 			if again := do(node, request, body); again != first {
-				t.Errorf("%s:\nfirst %s\nagain %s", request, first, again)
+				t.Errorf("%s: the responses differ:\nfirst %s\nretry %s", request, first, again)
 			}
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
-// This checks every cell of the multi-node table in docs/isolation.md. The attempt to cause an
+// This test checks every cell of the multi-node table in docs/isolation.md. The attempt to cause an
 // anomaly must succeed if and only if the page lists it as possible.
 func TestMatrix_SeveralNodes(t *testing.T) {
 	table := readMatrix(t, "Several nodes")
@@ -98,7 +98,8 @@ func (c *cell) reset() {
 	c.converge()
 }
 
-// race commits two transactions while replication is cut, and returns the final values of x and y.
+// commitConcurrently commits two transactions while replication is cut, and returns the final
+// values of x and y.
 func (c *cell) race(first, second *transaction) [2]int {
 	c.cutReplication()
 	first.mustCommit()
@@ -115,7 +116,7 @@ func (c *cell) resolveToHighest() {
 	}
 }
 
-// seesOne reports whether a reader on B sees x = 1, during or after the commit of tx.
+// seesXEqualOne reports whether a reader on B sees x = 1, during or after the commit of tx.
 func (c *cell) seesOne(tx *transaction, wantSaved bool) (seen bool) {
 	saved := make(chan bool, 1)
 	go func() { saved <- tx.commit() }()

@@ -14,7 +14,8 @@ import (
 
 const nodeA, nodeB, nodeC = 0, 1, 2
 
-// cell is one cell of the multi-node table. It has its own documents x and y, which start at 0.
+// cell is the fixture for one cell of the multi-node table: one anomaly in one mode. It has its own
+// documents x and y, which start at 0.
 type cell struct {
 	*nodes.Cluster
 	t          *testing.T
@@ -23,7 +24,7 @@ type cell struct {
 	collection string
 }
 
-// storeAt returns a client whose connections all go to one node.
+// openNodeClient returns a client whose connections all go to one node.
 func storeAt(t *testing.T, url string) *client.Store {
 	t.Helper()
 	transport := &http.Transport{DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
@@ -64,7 +65,7 @@ func (c *cell) converge() {
 	}
 }
 
-// outcome returns x and y once A and B agree on them.
+// convergedValues heals the network, and returns x and y once A and B agree on them.
 func (c *cell) outcome() (xy [2]int) {
 	c.converge()
 	c.WaitUntil("the nodes agree", func() error {
@@ -151,7 +152,7 @@ func (tx *transaction) set(key string, value int) *transaction {
 	return tx
 }
 
-// setAbove sets the document key to the value of the document other, plus one.
+// setToOtherPlusOne sets the document key to the value of the document other, plus one.
 func (tx *transaction) setAbove(key, other string) *transaction {
 	if tx.s != nil {
 		return tx.set(key, tx.get(other).Value+1)
@@ -172,6 +173,7 @@ func (tx *transaction) claim() *transaction {
 	return tx.set("claims/"+nodes.Tag(tx.node), claimed)
 }
 
+// claimValue is the value that marks a document as a claim.
 const claimed = 7
 
 func (c *cell) claims(s *client.Session) (n int) {
@@ -215,6 +217,6 @@ func (tx *transaction) commit() bool {
 
 func (tx *transaction) mustCommit() {
 	if !tx.commit() {
-		tx.t.Fatal("a transaction without a conflict was refused")
+		tx.t.Fatal("the commit failed, want success because nothing conflicts")
 	}
 }

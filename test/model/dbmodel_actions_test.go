@@ -29,7 +29,7 @@ type rapidSource struct{ *rapid.T }
 func (r rapidSource) IntN(n int) int { return rapid.IntRange(0, n-1).Draw(r.T, "chance") }
 
 // action is a command together with its effect on the model. apply is called after the command has
-// run, and may inspect its result. It returns errRefused if the command must have been rejected,
+// run, and may inspect its result. It returns errMustFail if the command must have been rejected,
 // and another error if the result is wrong. In both cases its changes to the model are discarded.
 type action struct {
 	what    string
@@ -43,10 +43,10 @@ type upload struct {
 	content string
 }
 
-var errRefused = errors.New("this must be refused")
+var errRefused = errors.New("the command must be rejected")
 
-// generator draws actions. They do not depend on the database's state, so it uses few IDs to make
-// them interact.
+// generator draws random actions. The actions do not depend on the database's state, so the
+// generator uses few document IDs to make them interact.
 type generator struct {
 	randomSource
 	scripts bool // the database has a script engine; set by harness.open
@@ -98,6 +98,8 @@ func (g *generator) next() action {
 	return g.single()
 }
 
+// single draws an action that is not a batch. The width of each range of n is the weight of its
+// action.
 func (g *generator) single() action {
 	switch n := g.IntN(118); {
 	case n >= 116:
@@ -164,7 +166,7 @@ func (g *generator) delete() action {
 	cmd := &database.Delete{ID: strings.ToUpper(id)}
 	return action{what: "delete " + id, cmd: cmd, apply: func(e *dbModel) error {
 		if existed := e.delete(id); existed != cmd.Out.Existed {
-			return fmt.Errorf("got result %+v", cmd.Out)
+			return fmt.Errorf("Delete = %+v, want the opposite value of Existed", cmd.Out)
 		}
 		return nil
 	}}
@@ -172,7 +174,7 @@ func (g *generator) delete() action {
 
 func (g *generator) deletePrefix() action {
 	cmd := &database.DeletePrefix{Prefix: pick(g, "users/1", "ORDERS/")}
-	return action{what: "delete all of " + cmd.Prefix, cmd: cmd, apply: func(e *dbModel) error {
+	return action{what: "delete by prefix " + cmd.Prefix, cmd: cmd, apply: func(e *dbModel) error {
 		n := 0
 		for _, key := range sorted(e.documents) {
 			if strings.HasPrefix(key, strings.ToLower(cmd.Prefix)) {
@@ -181,7 +183,7 @@ func (g *generator) deletePrefix() action {
 			}
 		}
 		if n != cmd.Count {
-			return fmt.Errorf("it counted %d, not %d", cmd.Count, n)
+			return fmt.Errorf("DeletePrefix deleted %d documents, want %d", cmd.Count, n)
 		}
 		return nil
 	}}
@@ -193,7 +195,7 @@ func (g *generator) purgeTombstones() action {
 	cmd := &database.PurgeTombstones{Limits: bundle.PurgeLimitsAt(math.MaxInt64), BatchMax: math.MaxInt}
 	return action{what: "purge tombstones", cmd: cmd, apply: func(e *dbModel) error {
 		if n := len(e.tombstones); n != cmd.Out.Tombstones {
-			return fmt.Errorf("%d tombstones were removed, not %d", cmd.Out.Tombstones, n)
+			return fmt.Errorf("PurgeTombstones removed %d tombstones, want %d", cmd.Out.Tombstones, n)
 		}
 		e.purged = e.purged || cmd.Out.PurgeCounts != docstore.PurgeCounts{}
 		maps.DeleteFunc(e.remoteSeen, func(from remoteKey, _ int) bool { return e.tombstones[from.key] != "" })
@@ -218,7 +220,7 @@ func refusedUnless(done bool) error {
 
 func (g *generator) hiLo() action {
 	cmd := &database.NextHiLo{In: docstore.HiLoRequest{Tag: "users"}}
-	return action{what: "take a range", cmd: cmd, apply: func(e *dbModel) error {
+	return action{what: "reserve a HiLo range", cmd: cmd, apply: func(e *dbModel) error {
 		if cmd.Out.Low != e.hiLo+1 {
 			return fmt.Errorf("the range is %+v, want one after %d", cmd.Out, e.hiLo)
 		}
@@ -267,8 +269,8 @@ func collectionOf(id string) string {
 
 func (g *generator) name() string { return pick(g, "a.png", "A.png", "b", "ß ünï") }
 
-// content draws from a small set of contents, so that they often repeat. One is too long to be
-// buffered until its command runs.
+// attachmentContent draws from a small set of contents, so that they often repeat. One of them is
+// too long to be buffered until its command runs.
 func (g *generator) content() string {
 	length := pick(g, 0, 9, 9, 9, 3000, bundle.ChunkBytes+1)
 	if g.IntN(20) == 0 {
@@ -317,7 +319,7 @@ func (g *generator) detach() action {
 	}}
 }
 
-// transfer copies or moves an attachment.
+// transferAttachment draws a copy or move of an attachment.
 func (g *generator) transfer() action {
 	from, _ := g.id()
 	to, _ := g.id()
@@ -327,7 +329,7 @@ func (g *generator) transfer() action {
 	if moves {
 		cmd = &database.MoveAttachment{In: in}
 	}
-	return action{what: fmt.Sprintf("take %+v, move %v", in, moves), cmd: cmd, apply: func(e *dbModel) error { return e.transfer(in, moves) }}
+	return action{what: fmt.Sprintf("copy or move attachment %+v, move %v", in, moves), cmd: cmd, apply: func(e *dbModel) error { return e.transfer(in, moves) }}
 }
 
 func (m *dbModel) transfer(in bundle.AttachmentTransfer, moves bool) error {
@@ -403,7 +405,7 @@ func applyCounterOp(counters map[string]int64, op counter.Op) {
 
 const minute = timeseries.Instant(60_000)
 
-// seriesBegin is a full hour, several hours before the first action, so that policies see both
+// seriesStart is a full hour, several hours before the first action, so that policies see both
 // expired entries and incomplete intervals.
 const seriesBegin = timeseries.Instant(1_699_984_800_000)
 
@@ -600,8 +602,8 @@ func (g *generator) batch() action {
 }
 
 // readSetChanged reports whether a batch's read set is violated. The batch claims to have seen
-// nothing under a document ID (reads 0), a prefix (1) or a collection (2). For the last two,
-// deleted documents count too.
+// nothing under a document ID (readKind 0), a prefix (1) or a collection (2). For the last two,
+// deleted documents count too. Other kinds mean that the batch has no read set.
 func (m *dbModel) readSetChanged(reads int, id string) bool {
 	key := strings.ToLower(id)
 	if reads == 0 {

@@ -16,8 +16,8 @@ import (
 // remoteKey identifies the writes of one other replica to one document.
 type remoteKey struct{ key, replica string }
 
-// modelConflict is a document in conflict. Its document has the extensions, and the text of the
-// version that was local.
+// modelConflict is a document in conflict. Its document field holds the extensions and the text of
+// the local version.
 type modelConflict struct {
 	document *modelDocument
 	versions []modelVersion
@@ -25,9 +25,11 @@ type modelConflict struct {
 
 // modelVersion is one conflicting version of a document.
 type modelVersion struct {
-	replica string // the replica that wrote it; empty for this one
+	replica string // the replica that wrote the version; empty for the local replica
 	text    string // empty for a delete
-	version int    // identifies the write, as in revisions; negative for the number of a remote write
+	// identifies the write, as modelRevision.version does; for a remote write, its negated sequence
+	// number
+	version int
 }
 
 func (m *dbModel) inConflict(id string) bool { return m.conflicts[strings.ToLower(id)] != nil }
@@ -60,7 +62,7 @@ func (g *generator) addConflict() action {
 	cmd := &database.AddConflict{In: v}
 	return action{what: fmt.Sprintf("remote write of %s, deleted %v, from %s", remote.id, v.Deleted, v.ChangeVector), cmd: cmd, apply: func(e *dbModel) error {
 		if added := e.addConflict(remote); added != cmd.Added {
-			return fmt.Errorf("it was added: %v, want %v", cmd.Added, added)
+			return fmt.Errorf("AddConflict.Added = %v, want %v", cmd.Added, added)
 		}
 		return nil
 	}}
@@ -149,7 +151,7 @@ func (du *dumper) conflicts() error {
 	}
 	for _, key := range slices.Sorted(maps.Keys(versions)) {
 		if _, _, err := du.store.Get(du.tx, key); err == nil {
-			return fmt.Errorf("%s is in conflict, and can be read", key)
+			return fmt.Errorf("Get(%s) succeeded, want an error because the document is in conflict", key)
 		}
 		first := &versions[key][0]
 		fmt.Fprintf(&du.text, "conflict about %s in %s\n", first.ID, first.Collection)

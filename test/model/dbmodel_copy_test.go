@@ -16,8 +16,8 @@ import (
 
 // This file continues a history in a new database, into which everything was imported.
 
-// imported returns the model of an imported copy. It has no record of deletes, remote writes or
-// cluster-wide transactions.
+// cloneAsImported returns the model of an imported copy. It has no record of deletes, remote writes
+// or cluster-wide transactions.
 func (m *dbModel) imported() *dbModel {
 	c := m.clone()
 	c.tombstones, c.remoteSeen, c.clusterTx, c.purged = map[string]string{}, map[remoteKey]int{}, 0, false
@@ -28,7 +28,8 @@ func (m *dbModel) imported() *dbModel {
 // compression settings. The history continues in the new database.
 func (h *harness) migrate() {
 	h.t.Helper()
-	// deletes reach the rollup series with the next pass, and a dump does not carry them
+	// Deletes reach the rollup series only in the next background pass, and an export does not
+	// carry the pending ones.
 	h.runBackgroundJobs()
 	for _, key := range sorted(h.want.conflicts) { // an import would give the versions new change vectors
 		h.must("resolve a conflict", h.db.Do(context.Background(), &database.Delete{ID: key}))

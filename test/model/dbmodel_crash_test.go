@@ -18,13 +18,14 @@ import (
 
 // recordedRun is a history of actions on all extensions, on a disk that records its operations.
 type recordedRun struct {
-	name         string
-	options      database.Options // without a disk
-	disk         *memfs.FS
-	states       []*dbModel // the expected state after each number of actions
-	texts        []string   // the dumps of states
-	began, acked []int      // disk operations, as in history
-	end          generator  // the generator after the last action
+	name    string
+	options database.Options // without a disk
+	disk    *memfs.FS
+	states  []*dbModel // the expected state after each number of actions
+	texts   []string   // the dump of each element of states
+	// for each action, the number of disk operations when it started and when it was acknowledged
+	began, acked []int
+	end          generator // the generator after the last action
 }
 
 // recordRun runs actions drawn from seed. Every third seed uses encryption, and every second one
@@ -88,7 +89,8 @@ func TestDatabase_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-// recover opens the disk image after a power cut, and continues the history on it.
+// checkRecovery opens the disk image after a power cut at operation op, checks that it holds an
+// allowed state, and continues the history on it.
 func (r *recordedRun) recover(t *testing.T, op int, mode memfs.CrashMode, random *rand.Rand) {
 	t.Helper()
 	crashSeed := random.Uint64()
@@ -105,7 +107,7 @@ func (r *recordedRun) recover(t *testing.T, op int, mode memfs.CrashMode, random
 		}
 		at := slices.Index(r.texts[answered:begun+1], found)
 		if at < 0 {
-			t.Fatalf("%s: %d states are allowed; found another one (-found +acknowledged):\n%s", name, begun+1-answered,
+			t.Fatalf("%s: the recovered state is none of the %d allowed states (-found +acknowledged):\n%s", name, begun+1-answered,
 				clip(cmp.Diff(found, r.texts[answered])))
 		}
 		l.want = r.states[answered+at]

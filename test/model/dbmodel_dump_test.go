@@ -28,8 +28,9 @@ type dumper struct {
 	contents map[blob.Hash]bool // the contents that have been verified
 }
 
-// dumpDatabase returns the contents in the same form as dbModel.text. If vectors is true, the dump
-// also distinguishes databases that were written differently.
+// dumpDatabase returns the contents in the same form as dbModel.dump. If withVersions is true, the
+// dump also has etags and change vectors, so it distinguishes databases that were written
+// differently.
 func dumpDatabase(tx *storage.ReadTx, store *bundle.Store, vectors bool) (string, error) {
 	s := &dumper{store: store, tx: tx, vectors: vectors, contents: map[blob.Hash]bool{}}
 	ids := map[string]string{}
@@ -67,7 +68,7 @@ func (du *dumper) stamp(what string, etag int64, vector string) {
 func (du *dumper) document(id string) error {
 	d, ok, err := du.store.Get(du.tx, strings.ToUpper(id))
 	if err != nil || !ok {
-		return fmt.Errorf("it is there: %v, %w", ok, err)
+		return fmt.Errorf("Get: found = %v, want true; error: %w", ok, err)
 	}
 	saved := false
 	for r, err := range du.store.Revisions(du.tx, id) {
@@ -91,7 +92,7 @@ func (du *dumper) extensions(id string, attachments []byte) error {
 	for _, listed := range list {
 		a, ok, err := du.store.Attachment(du.tx, id, listed.Name)
 		if err != nil || !ok || a.Hash != listed.Hash {
-			return fmt.Errorf("attachment %s is there: %v, with hash %s, %w", listed.Name, ok, a.Hash, err)
+			return fmt.Errorf("attachment %s: found = %v, hash = %s, want it found with the listed hash; error: %w", listed.Name, ok, a.Hash, err)
 		}
 		if err := du.verifyContent(a.Hash); err != nil {
 			return err
@@ -128,7 +129,7 @@ func (du *dumper) verifyContent(h blob.Hash) error {
 		return err
 	}
 	if blob.Hash(hash.Sum(nil)) != h {
-		return fmt.Errorf("content %s has another hash", h)
+		return fmt.Errorf("content %s does not match its hash", h)
 	}
 	return nil
 }
@@ -140,7 +141,7 @@ func (du *dumper) series(id string) error {
 		}
 		view, record, ok, err := du.store.Series(du.tx, id, strings.ToUpper(r.Name))
 		if err != nil || !ok || record.Entries != r.Entries {
-			return fmt.Errorf("series %s is there: %v, with %d entries, not %d, %w", r.Name, ok, record.Entries, r.Entries, err)
+			return fmt.Errorf("series %s: found = %v with %d entries, want it found with %d; error: %w", r.Name, ok, record.Entries, r.Entries, err)
 		}
 		fmt.Fprintf(&du.text, "  series %s:", r.Name)
 		// Page sums the increments of all replicas
@@ -186,7 +187,7 @@ func (du *dumper) revision(key string, r *docstore.Document) error {
 	for _, listed := range list {
 		a, ok, err := du.store.AttachmentOfRevision(du.tx, key, listed.Name, r.ChangeVector)
 		if err != nil || !ok || a.Hash != listed.Hash {
-			return fmt.Errorf("attachment %s is there: %v, with hash %s, %w", listed.Name, ok, a.Hash, err)
+			return fmt.Errorf("attachment %s: found = %v, hash = %s, want it found with the listed hash; error: %w", listed.Name, ok, a.Hash, err)
 		}
 		if err := du.verifyContent(a.Hash); err != nil {
 			return err
@@ -229,7 +230,7 @@ func (du *dumper) counts(documents int64, deleted map[string]string) error {
 		documents -= name.Documents
 	}
 	if documents != 0 {
-		return fmt.Errorf("there are %d documents more than collections count", documents)
+		return fmt.Errorf("the number of documents exceeds the sum of the collection counts by %d, want 0", documents)
 	}
 	du.text.WriteString(c.line())
 	du.stamp("database", stats.LastEtag, stats.ChangeVector)
@@ -275,7 +276,7 @@ func wantNothingLeft(t rapid.TB, db *database.DB) {
 				stays = stays || strings.Contains(name, part)
 			}
 			if n > 0 && !stays {
-				t.Fatalf("all documents and revisions are gone, and %q has %d entries", name, n)
+				t.Fatalf("after deleting all documents and revisions, %q has %d entries, want 0", name, n)
 			}
 		}
 		return nil

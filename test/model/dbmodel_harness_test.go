@@ -112,7 +112,7 @@ func (h *harness) applyToModel(a action, err error) {
 			h.must(a.what, err)
 		}
 	case wanted != nil || err != nil:
-		h.must(a.what, fmt.Errorf("got %w, but the model says: %w", err, wanted))
+		h.must(a.what, fmt.Errorf("the database returned %w, but the model returned %w", err, wanted))
 	default:
 		h.want = after
 	}
@@ -151,7 +151,7 @@ func (h *harness) runMerged(actions []action) {
 	}
 	close(b.release)
 	all.Wait()
-	h.must("hold the writer", <-held)
+	h.must("block the writer", <-held)
 	for i, a := range actions {
 		if a.cmd != nil {
 			h.applyToModel(a, errs[i])
@@ -170,7 +170,7 @@ func (h *harness) waitQueued(n int, refused *atomic.Int64) {
 			return
 		}
 		if time.Now().After(deadline) {
-			h.t.Fatalf("%d commands wait, want %d", s.WritesQueued, n)
+			h.t.Fatalf("%d commands are queued, want %d", s.WritesQueued, n)
 		}
 	}
 }
@@ -216,7 +216,7 @@ func (h *harness) setPolicy() {
 		}
 	}
 	h.want.noConflictRevisions = h.gen.IntN(4) == 0
-	h.actions = append(h.actions, fmt.Sprintf("revisions %+v, none of conflicts %v", h.want.policy, h.want.noConflictRevisions))
+	h.actions = append(h.actions, fmt.Sprintf("revision policy %+v, conflict revisions disabled %v", h.want.policy, h.want.noConflictRevisions))
 	h.applyPolicies()
 }
 
@@ -325,11 +325,11 @@ func TestDatabase_IsReplayed(t *testing.T) {
 	}
 }
 
-// revisedOrSaved matches the revision state in a dump, which depends on the policies at the time of
-// the replay.
+// revisionStatePattern matches the revision state in a dump, which depends on the policies at the
+// time of the replay.
 var revisedOrSaved = regexp.MustCompile(`revised \w+, saved \w+`)
 
-// replayable returns the lines of a dump that a replay must reproduce.
+// replayableLines returns the lines of a dump that a replay must reproduce.
 func replayable(text string) (lines []string) {
 	for line := range strings.Lines(text) {
 		for _, kind := range []string{"document ", "  counter ", "  series "} {

@@ -65,7 +65,7 @@ func (g *generator) rollUp() action {
 	cmd := &database.ApplySeriesPolicies{ID: id, Name: pick(g, "HR", "HRV", "INC:Likes"), Policies: seriesPolicies(), Now: timeseries.InstantOf(g.now)}
 	return action{what: fmt.Sprintf("roll up %s of %s at %s", cmd.Name, id, cmd.Now), cmd: cmd, apply: func(e *dbModel) error {
 		if e.rollUp(strings.ToLower(id), cmd.Name, cmd.Now); cmd.More {
-			return errors.New("there is more to do")
+			return errors.New("ApplySeriesPolicies.More = true, want false")
 		}
 		return nil
 	}}
@@ -108,9 +108,10 @@ func (m *dbModel) rollUp(key, series string, now timeseries.Instant) {
 	}
 }
 
-// rolledUp returns the expected rollup entries for all complete frames. It aggregates the entries
-// in from, but keeps the known result for a frame that starts before cutoff, whose entries may be
-// partly removed.
+// expectedRollup returns the expected rollup entries for all complete frames. It aggregates the
+// entries in source, but keeps the existing result for a frame that starts before cutoff, whose
+// entries may be partly removed. The six values of an entry are first, last, min, max, sum and
+// count.
 func rolledUp(from, known entries, frame, cutoff, now timeseries.Instant) entries {
 	sums := entries{}
 	for at, sum := range known {

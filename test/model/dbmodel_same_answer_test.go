@@ -68,7 +68,7 @@ func TestDatabase_GivesTheSameAnswerUnderAllOptions(t *testing.T) {
 				if checkpoint := step / 10; number == 0 {
 					answers = append(answers, answer)
 				} else if answer != answers[checkpoint] {
-					t.Fatalf("ROOKERY_SAME_ANSWER_SEED=%d, %+v, step %d (-plain +this one):\n%s", seed, variant, step,
+					t.Fatalf("ROOKERY_SAME_ANSWER_SEED=%d, %+v, step %d (-plain +variant):\n%s", seed, variant, step,
 						clip(cmp.Diff(strings.Split(answers[checkpoint], "\n"), strings.Split(answer, "\n"))))
 				}
 			}

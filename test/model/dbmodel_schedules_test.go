@@ -24,7 +24,7 @@ func (g *generator) advanceClock() {
 	g.now = g.now.Add(time.Duration(pick(g, 0, 0, 1, 20, 150)) * time.Second)
 }
 
-// date draws a metadata property with a time, or returns "".
+// scheduleProperty draws a metadata property with a time, or returns "".
 func (g *generator) date(schedule docstore.Schedule) string {
 	if g.IntN(4) > 0 {
 		return ""
@@ -37,7 +37,7 @@ func dateProperty(schedule docstore.Schedule, at string) string {
 	return fmt.Sprintf(`,%q:%q`, scheduleKeys[schedule], at)
 }
 
-// dateOf returns the text of a document's time for a schedule, or "" if it has none.
+// scheduledTime returns the text of a document's time for a schedule, or "" if it has none.
 func dateOf(text string, schedule docstore.Schedule) string {
 	_, rest, _ := strings.Cut(text, dateProperty(schedule, "")[:len(scheduleKeys[schedule])+5])
 	at, _, _ := strings.Cut(rest, `"`)
@@ -49,7 +49,7 @@ func (g *generator) applySchedule() action {
 	cmd := &database.ApplySchedule{Schedule: pick(g, docstore.Expiration, docstore.Refresh), Now: g.now, Limit: pick(g, 1, 2, 256)}
 	return action{what: fmt.Sprintf("apply %s at %s, at most %d", scheduleKeys[cmd.Schedule], cmd.Now, cmd.Limit), cmd: cmd, apply: func(e *dbModel) error {
 		if n := e.applySchedule(cmd.Schedule, cmd.Now, cmd.Limit); n != cmd.Done {
-			return fmt.Errorf("it was done for %d documents, not %d", cmd.Done, n)
+			return fmt.Errorf("ApplySchedule processed %d documents, want %d", cmd.Done, n)
 		}
 		return nil
 	}}
@@ -83,7 +83,7 @@ func (m *dbModel) applySchedule(schedule docstore.Schedule, now time.Time, limit
 // once, whatever ran before.
 func (h *harness) runBackgroundJobs() {
 	h.t.Helper()
-	h.actions = append(h.actions, fmt.Sprint("pass at ", h.gen.now))
+	h.actions = append(h.actions, fmt.Sprint("background jobs at ", h.gen.now))
 	h.want = h.want.clone()
 	for _, schedule := range []docstore.Schedule{docstore.Refresh, docstore.Expiration} {
 		want := int64(h.want.applySchedule(schedule, h.gen.now, len(h.want.documents)))

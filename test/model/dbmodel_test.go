@@ -12,12 +12,13 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// dbModel is the simplest form of what a whole database should hold: documents with their
-// extensions, revisions and tombstones. It does not model etags or change vectors, only which
-// writes create revisions.
+// dbModel is a minimal model of a database's expected contents: documents with their extensions,
+// revisions and tombstones. It does not model etags or change vectors, only which writes create
+// revisions.
 type dbModel struct {
-	documents           map[string]*modelDocument  // by lower-case ID
-	conflicts           map[string]*modelConflict  // by lower-case ID; such an ID has neither a document nor a tombstone
+	documents map[string]*modelDocument // by lower-case ID
+	// by lower-case ID; such an ID has neither a document nor a tombstone
+	conflicts           map[string]*modelConflict
 	revisions           map[string][]modelRevision // by lower-case ID, oldest first
 	tombstones          map[string]string          // the original ID, by lower-case ID
 	remoteSeen          map[remoteKey]int          // the number of the last write seen from each other replica
@@ -136,7 +137,7 @@ func (m *dbModel) hasRevision(key string, version int) bool {
 	return slices.ContainsFunc(m.revisions[key], func(r modelRevision) bool { return r.version == version })
 }
 
-// isSaved reports whether the newest revision is the document's current state.
+// isCurrentSaved reports whether the newest revision is the document's current state.
 func (m *dbModel) isSaved(key string) bool {
 	list := m.revisions[key]
 	return len(list) > 0 && list[len(list)-1].version == m.documents[key].version
@@ -215,15 +216,15 @@ func (m *dbModel) saveRevision(id string) bool {
 	return true
 }
 
-// sorted returns the keys of a map in the case-insensitive order that the database uses.
+// sortedKeys returns the keys of a map in the case-insensitive order that the database uses.
 func sorted[V any](m map[string]V) []string {
 	return slices.SortedFunc(maps.Keys(m), func(a, b string) int { return cmp.Compare(strings.ToLower(a), strings.ToLower(b)) })
 }
 
-// Texts. The same are made of a database (dbmodel_dump_test.go), line by line, so that a difference tells
-// what it is.
+// The methods below dump the model as text. dbmodel_dump_test.go dumps a database in the same
+// format, one item per line, so that a diff shows which item differs.
 
-// text returns the dump of the whole model.
+// dump returns the contents of the model as text.
 func (m *dbModel) text() string {
 	var b strings.Builder
 	for _, key := range sorted(m.documents) {
@@ -244,7 +245,8 @@ func (m *dbModel) text() string {
 	return b.String()
 }
 
-// string dumps the document. saved reports whether its newest revision is its current state.
+// dump returns the document as text. saved reports whether its newest revision is its current
+// state.
 func (d *modelDocument) string(saved bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "document %s in %s, revised %v, saved %v: %s\n", d.id, d.collection, d.revised, saved, d.text)

@@ -32,7 +32,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// clip shortens a difference: documents may be long.
+// truncate shortens a diff for a failure message, because documents may be long.
 func clip(s string) string {
 	const clipBytes = 4000
 	if len(s) <= clipBytes {
@@ -41,7 +41,7 @@ func clip(s string) string {
 	return s[:clipBytes] + "…"
 }
 
-// numberFrom reads a number from the environment.
+// envUint returns the number in an environment variable, or fallback if it holds none.
 func numberFrom(variable string, otherwise uint64) uint64 {
 	if n, err := strconv.ParseUint(os.Getenv(variable), 10, 64); err == nil {
 		return n
@@ -60,8 +60,8 @@ func smallOptions(fsys vfs.FS) database.Options {
 	}
 }
 
-// ackedAndStarted returns how many commands were acknowledged before operation op, and how many had
-// started.
+// countAckedAndStarted returns how many commands were acknowledged before disk operation op, and
+// how many had started.
 func answeredAndBegun(acked, began []int, op int) (answered, begun int) {
 	for i := range acked {
 		if acked[i] <= op {
@@ -74,7 +74,7 @@ func answeredAndBegun(acked, began []int, op int) (answered, begun int) {
 	return answered, max(answered, begun)
 }
 
-// attached is what the model knows of an attachment.
+// modelAttachment is an attachment in the model.
 type attached struct{ name, contentType, content string }
 
 func mustRapid(t rapid.TB, err error) {

@@ -33,7 +33,7 @@ type Options struct {
 	Settings []string // command-line arguments
 }
 
-// Cluster is a cluster of three nodes. Requests and cuts may be made from any goroutine; all other
+// Cluster is a cluster of three nodes. Any goroutine may send requests and cut links; all other
 // methods must be called from the test's goroutine.
 type Cluster struct {
 	*network
@@ -84,7 +84,7 @@ func Start(t *testing.T, o Options) *Cluster {
 	c.WaitUntil("all nodes vote", func() error {
 		for i := range Count {
 			if n := len(c.topology(i).Topology.Members); n != Count {
-				return fmt.Errorf("node %s knows %d members", Tag(i), n)
+				return fmt.Errorf("node %s knows %d members, want all nodes", Tag(i), n)
 			}
 		}
 		return nil
@@ -177,7 +177,7 @@ func (c *Cluster) Leader() (leader int) {
 				return nil
 			}
 		}
-		return fmt.Errorf("none of %d does", Count)
+		return fmt.Errorf("none of the %d nodes is the leader", Count)
 	})
 	return leader
 }
@@ -215,8 +215,8 @@ func (c *Cluster) StallDisk(node int) (heal func()) {
 	return heal
 }
 
-// LeaderOf returns the tag of the leader according to a node. It returns "" if the node knows no
-// leader, or does not respond.
+// LeaderSeenBy returns the tag of the leader according to a node. It returns "" if the node knows
+// no leader, or does not respond.
 func (c *Cluster) LeaderOf(node int) string { return c.topology(node).Leader }
 
 // Signal sends a signal to the process of a node.
@@ -226,7 +226,8 @@ func (c *Cluster) Signal(node int, signal os.Signal) {
 	}
 }
 
-// WaitUntil calls try until it returns nil. It fails the test after a minute.
+// WaitUntil calls check until it returns nil. It fails the test after a minute, naming the awaited
+// event by description.
 func (c *Cluster) WaitUntil(what string, try func() error) {
 	c.t.Helper()
 	for deadline := time.Now().Add(waitTimeout); ; <-time.After(10 * time.Millisecond) {
@@ -235,7 +236,7 @@ func (c *Cluster) WaitUntil(what string, try func() error) {
 			return
 		}
 		if time.Now().After(deadline) {
-			c.t.Fatalf("waited %v until %s: %v", waitTimeout, what, err)
+			c.t.Fatalf("timed out after %v waiting until %s: %v", waitTimeout, what, err)
 		}
 	}
 }

@@ -44,7 +44,7 @@ var Faults = []Fault{
 	{"cut one way, from $victim to $other", func(c *Cluster, victim, other int) func() { return cut(c, Cut{From: victim, To: other}) }},
 	{"cut one way, from $victim to all", func(c *Cluster, victim, _ int) func() { return cut(c, Cut{From: victim, To: Any}) }},
 	{"cut one way, from all to $victim", func(c *Cluster, victim, _ int) func() { return cut(c, Cut{From: Any, To: victim}) }},
-	{"cut $victim off the log, but not off replication", func(c *Cluster, victim, _ int) func() {
+	{"cut the Raft traffic of $victim, but not its replication", func(c *Cluster, victim, _ int) func() {
 		return cut(c, Between(victim, Any, Log)...)
 	}},
 	{"isolate $victim and kill $other", func(c *Cluster, victim, other int) func() {

@@ -11,14 +11,15 @@ import (
 	"sync"
 )
 
-// Traffic selects what a cut blocks. It is a prefix of the names of the services between nodes.
+// Traffic selects which connections a Cut blocks. It is matched as a prefix of the name of a
+// node-to-node service.
 type Traffic string
 
 // The kinds of traffic.
 const (
 	Everything  Traffic = ""
-	Log         Traffic = "messages"  // Raft
-	Replication Traffic = "replicate" // documents
+	Log         Traffic = "messages"  // Raft messages
+	Replication Traffic = "replicate" // document replication
 	Clients     Traffic = "clients"   // connections to PublicURLs; a cut of Everything does not affect them
 )
 
@@ -28,9 +29,9 @@ const Any = -1
 // notANode identifies the end of a connection that is not a node. Only cuts of Clients affect it.
 const notANode = -2
 
-// Cut blocks the bytes that one node sends to another, regardless of which node opened the
-// connection. As with lost packets, neither side is notified, and the bytes arrive after the cut
-// ends if the connection is still open.
+// Cut is a network partition: it blocks the bytes that one node sends to another, regardless of
+// which node opened the connection. As with lost packets, neither side is notified, and the bytes
+// arrive after the cut ends if the connection is still open.
 type Cut struct {
 	From, To   int
 	Traffic    Traffic
@@ -79,6 +80,7 @@ func newNetwork() *network {
 	return n
 }
 
+// update calls change under the lock, and wakes the blocked flows.
 func (n *network) update(do func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

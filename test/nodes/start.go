@@ -45,7 +45,7 @@ func (c *Cluster) startProcess(m *nodeState) *instance {
 			return started
 		}
 	}
-	c.t.Fatalf("a node does not start: see %s", m.log.Name())
+	c.t.Fatalf("a node failed to start: see %s", m.log.Name())
 	return nil
 }
 

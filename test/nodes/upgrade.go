@@ -18,12 +18,12 @@ func (c *Cluster) Stop(nodes ...int) {
 		case <-ended:
 			c.nodes[nodes[i]].running.Store(&instance{})
 		case <-time.After(waitTimeout):
-			c.t.Fatalf("node %s does not stop", Tag(nodes[i]))
+			c.t.Fatalf("node %s did not stop in time", Tag(nodes[i]))
 		}
 	}
 }
 
-// RestartAs starts a stopped node with another binary.
+// RestartWithBinary starts a stopped node with another binary.
 func (c *Cluster) RestartAs(node int, binary string) {
 	other := *c
 	other.options.Binary = binary

@@ -21,8 +21,9 @@ type Proxy struct {
 	open   map[net.Conn]bool
 }
 
-// Cut specifies where a connection breaks. Turn breaks it in the middle of the first bytes of the
-// nth request or response, and Bytes breaks it after that many bytes. Both count from 1.
+// Cut specifies where a connection breaks. A turn is one request or one response, that is, a run of
+// traffic in one direction. Turn breaks the connection in the middle of the first bytes of that
+// turn, and Bytes breaks it after that many bytes. Both count from 1.
 type Cut struct {
 	Turn, Bytes int
 	// After lets the first request that contains this text reach the server, and drops the

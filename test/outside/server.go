@@ -122,7 +122,7 @@ func start(t *testing.T, signal os.Signal, command func(port string) *exec.Cmd) 
 		}
 		stop()
 	}
-	t.Fatalf("a server does not start:\n%s", &output)
+	t.Fatalf("a server failed to start:\n%s", &output)
 	return "", nil
 }
 
@@ -151,7 +151,8 @@ func Listen(t *testing.T) net.Listener {
 	return l
 }
 
-// Await calls try until it returns nil. It fails the test after WaitTimeout.
+// Await calls check until it returns nil. It fails the test after WaitTimeout, naming the awaited
+// event by description.
 func Await(t *testing.T, what string, try func() error) {
 	t.Helper()
 	for timeout := time.After(WaitTimeout); ; {

@@ -57,7 +57,7 @@ func TestDeb_InstallsUpgradesAndLeavesTheData(t *testing.T) {
 	wantContains(t, shInRoot(t, root, "dpkg --purge rookery"), "are kept in /var/lib/rookery")
 	wantContains(t, systemctlCalls(), "stop rookery.service")
 	if left := shInRoot(t, root, `find /etc /usr /var/lib/systemd -iname '*rookery*'`); left != "" {
-		t.Errorf("left after a purge:\n%s", left)
+		t.Errorf("files remain after a purge, want none:\n%s", left)
 	}
 	install(t, root, packageFile(t, "*.deb"))
 	readService(t, root, debianUnit).start(t)

@@ -42,7 +42,7 @@ func (c container) command(t *testing.T, args []string, env ...string) *exec.Cmd
 	t.Helper()
 	var credential syscall.Credential
 	if _, err := fmt.Sscanf(c.Config.User, "%d:%d", &credential.Uid, &credential.Gid); err != nil || credential.Uid == 0 {
-		t.Fatalf("the user is %q", c.Config.User)
+		t.Fatalf("the image's user is %q, want a non-root uid:gid", c.Config.User)
 	}
 	return &exec.Cmd{
 		Path: args[0], Args: args, Dir: c.Config.WorkingDir, Env: slices.Concat(c.Config.Env, env),
@@ -54,11 +54,11 @@ func (c container) run(t *testing.T, env ...string) (stop func()) {
 	t.Helper()
 	check := func() ([]byte, error) { return c.command(t, c.Config.Healthcheck.Test[1:], env...).CombinedOutput() }
 	if out, err := check(); err == nil {
-		t.Errorf("without a server, the health check says %s", out)
+		t.Errorf("the health check passed without a server, want a failure: %s", out)
 	}
 	stop = serve(t, c.command(t, slices.Concat(c.Config.Entrypoint, c.Config.Cmd), env...))
 	if out, err := check(); err != nil {
-		t.Errorf("the health check: %v: %s", err, out)
+		t.Errorf("the health check failed while the server runs: %v: %s", err, out)
 	}
 	return stop
 }
@@ -86,7 +86,7 @@ func TestImage_RequiresOptInForPlainHTTP(t *testing.T) {
 	open := []string{"ROOKERY_Setup_Mode=Unsecured", "ROOKERY_ServerUrl=http://0.0.0.0:8080"}
 	out, err := c.command(t, slices.Concat(c.Config.Entrypoint, c.Config.Cmd), open...).CombinedOutput()
 	if err == nil {
-		t.Error("the server was open to all")
+		t.Error("an unsecured server started on a public address without the opt-in, want an error")
 	}
 	wantContains(t, string(out), "Security.UnsecuredAccessAllowed")
 	c.run(t, append(open, "ROOKERY_Security_UnsecuredAccessAllowed=PublicNetwork")...)
@@ -97,7 +97,7 @@ func TestImage_HasRootCertificatesAndLicenses(t *testing.T) {
 	root := unpack(t).root
 	text, err := os.ReadFile(root + "/etc/ssl/certs/ca-certificates.crt")
 	if err != nil || !x509.NewCertPool().AppendCertsFromPEM(text) {
-		t.Errorf("no certificates: %v", err)
+		t.Errorf("the image has no root certificates: %v", err)
 	}
 	wantContains(t, sh(t, root, "cat usr/share/doc/rookery/copyright"), "Apache License")
 }

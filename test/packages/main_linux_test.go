@@ -89,7 +89,7 @@ func wantContains(t *testing.T, text string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
 		if !strings.Contains(text, part) {
-			t.Errorf("%q is missing in:\n%.3000s", part, text)
+			t.Errorf("want %q in the output, got:\n%.3000s", part, text)
 		}
 	}
 }

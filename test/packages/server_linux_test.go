@@ -34,12 +34,12 @@ func serve(t *testing.T, cmd *exec.Cmd) (stop func()) {
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) // if it has already exited, Wait reports that
 		_, _ = io.Copy(io.Discard, out)
 		if err := cmd.Wait(); err != nil || strings.Contains(log.String(), "level=ERROR") || strings.Contains(log.String(), "msg=setting") {
-			t.Errorf("the server ended with %v:\n%s", err, &log)
+			t.Errorf("the server exited with %v, want a clean exit and no logged problems:\n%s", err, &log)
 		}
 	})
 	t.Cleanup(stop)
 	if line, _ := bufio.NewReader(out).ReadString('\n'); !strings.HasPrefix(line, "Server available on: ") {
-		t.Fatalf("the server printed %q", line)
+		t.Fatalf("the server printed %q, want the line that announces its URL", line)
 	}
 	return stop
 }
@@ -52,8 +52,8 @@ type apiUser struct {
 
 var plainUser = apiUser{"http://localhost:8080", &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
 
-// withTLS returns a client that trusts the server of dataDir. If admin is set, it presents the
-// administrator's certificate, and otherwise none.
+// newTLSUser returns a client that trusts the server whose data is in dataDir. If admin is set, it
+// presents the administrator's certificate, and otherwise none.
 func withTLS(t *testing.T, dataDir string, admin bool) apiUser {
 	t.Helper()
 	authority, err := os.ReadFile(filepath.Join(dataDir, "certificates/ca.pem"))
@@ -68,7 +68,7 @@ func withTLS(t *testing.T, dataDir string, admin bool) apiUser {
 	return apiUser{"https://localhost:8080", &http.Client{Transport: &http.Transport{TLSClientConfig: settings, DisableKeepAlives: true}}}
 }
 
-// want sends a request, checks the response status, and returns the body.
+// wantStatus sends a request, checks the response status, and returns the body.
 func (u apiUser) want(t *testing.T, status int, method, path, body string) string {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, u.url+path, strings.NewReader(body))
@@ -113,7 +113,7 @@ func (u apiUser) exercise(t *testing.T, record string) {
 	u.want(t, http.StatusOK, "GET", "/admin/debug/memory/stats", "")
 }
 
-// wantShop checks that the data that exercise stored still exists.
+// wantShopData checks that the data stored by exercise still exists.
 func (u apiUser) wantShop(t *testing.T) {
 	t.Helper()
 	wantContains(t, u.want(t, http.StatusOK, "GET", "/databases/Shop/docs?id=orders/1-A", ""), `"Freight"`)

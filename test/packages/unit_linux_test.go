@@ -59,12 +59,12 @@ func (s service) start(t *testing.T, wrapper ...string) (stop func()) {
 	must(t, manager.SetDeadline(time.Now().Add(time.Minute)))
 	message, err := io.ReadAll(io.LimitReader(manager.(*net.UnixConn), int64(len("READY=1"))))
 	if err != nil || string(message) != "READY=1" {
-		t.Fatalf("the notification to systemd is %q, %v", message, err)
+		t.Fatalf("the notification to systemd is %q, %v; want READY=1", message, err)
 	}
 	return stop
 }
 
-// systemCalls expands a list such as "@privileged @resources" into the names of system calls.
+// expandSystemCalls expands a list such as "@privileged @resources" into the names of system calls.
 func systemCalls(t *testing.T, list string) (calls []string) {
 	t.Helper()
 	for name := range strings.FieldsSeq(list) {
@@ -115,16 +115,16 @@ func TestUnit_SandboxAllowsServerSystemCalls(t *testing.T) {
 	allowed, denied := systemCalls(t, s.keys["SystemCallFilter"][0]), systemCalls(t, strings.TrimPrefix(s.keys["SystemCallFilter"][1], "~"))
 	for _, call := range used {
 		if !slices.Contains(allowed, call) || slices.Contains(denied, call) {
-			t.Errorf("the filter refuses %s", call)
+			t.Errorf("the server calls %s, which SystemCallFilter denies", call)
 		}
 	}
 	wantContains(t, s.keys["RestrictAddressFamilies"][0], found(`socket\((AF_\w+)`)...)
 	if writable := found(`(PROT_WRITE\|PROT_EXEC|mprotect\(.*PROT_EXEC)`); writable != nil {
-		t.Errorf("MemoryDenyWriteExecute refuses %s", writable)
+		t.Errorf("the server uses %s, which MemoryDenyWriteExecute denies", writable)
 	}
 	for _, name := range found(`openat\(AT_FDCWD, "([^"]+)", O_(?:RDWR|WRONLY)`) {
 		if !strings.HasPrefix(name, "/var/lib/rookery") && name != os.DevNull {
-			t.Errorf("ProtectSystem refuses to write %s", name)
+			t.Errorf("the server writes %s, which ProtectSystem denies", name)
 		}
 	}
 }

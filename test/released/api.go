@@ -59,7 +59,7 @@ func writeAPI(file string) error {
 	return os.WriteFile(file, text, 0o644)
 }
 
-// exportData returns an importer that reads the compiler's export data for packages.
+// newExportImporter returns an importer that reads the compiler's export data for packages.
 func exportData(packages []string) (types.Importer, error) {
 	list := exec.Command("go", append([]string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, packages...)...)
 	list.Stderr = os.Stderr
@@ -95,7 +95,7 @@ func (w *apiWriter) linef(f string, a ...any) { fmt.Fprintf(&w.body, f+"\n", a..
 // unnamedResult matches the placeholder that export data uses for a result without a name.
 var unnamedResult = regexp.MustCompile(`#rv\d+ `)
 
-// name formats a type as code in another package would write it.
+// formatType formats a type as code in another package would write it.
 func (w *apiWriter) name(t types.Type) string {
 	return unnamedResult.ReplaceAllString(types.TypeString(t, func(p *types.Package) string {
 		if p == w.own {
@@ -136,7 +136,7 @@ func (w *apiWriter) instantiate(t types.Type, n int) types.Type {
 	return made
 }
 
-// typeName writes declarations for a type, and for its exported fields and methods.
+// writeType writes declarations for a type, and for its exported fields and methods.
 func (w *apiWriter) typeName(t types.Type) {
 	if named, ok := t.(*types.Named); ok && named.TypeParams().Len() > 0 {
 		t = w.instantiate(named, named.TypeParams().Len())

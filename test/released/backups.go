@@ -190,7 +190,7 @@ func (b *recordedBackup) run(s *server, full bool) (file string, err error) {
 	return result.LocalBackup.FileName, err
 }
 
-// awaitLog waits until the target has all commits so far.
+// awaitLog waits until the backup target has all commits made so far.
 func (b *recordedBackup) awaitLog(s *server) error {
 	now := time.Now()
 	return wait(func() bool {
@@ -241,8 +241,8 @@ func (s *server) runOperation(base, path string, body, result any) error {
 	return json.Unmarshal(state.Result, result)
 }
 
-// contents returns the responses to backupReads. A response that is "not found", or is not JSON, is
-// returned as a string.
+// readContents returns the responses to backupReads. A response that is "not found", or is not
+// JSON, is returned as a string.
 func (s *server) contents(database string) (map[string]json.RawMessage, error) {
 	all := map[string]json.RawMessage{}
 	for _, q := range backupReads {

@@ -16,8 +16,9 @@ import (
 // call is a line of calls.txt with its outcome.
 type call struct {
 	Call   string
-	Status int             // HTTP status, or the exit code of the command
-	Answer json.RawMessage // shape of the response (see shapeOf); plain-text output of a command is kept verbatim
+	Status int // HTTP status, or the exit code of the command
+	// shape of the response (see responseShape); plain-text output of a command is kept verbatim
+	Answer json.RawMessage
 }
 
 // stopCall is the line that stops the server. The calls after it work on its files.
@@ -29,7 +30,7 @@ rookery() { "$ROOKERY" "$@"; }
 `
 
 // runCalls runs each call in a shell, against a new server and an empty directory. It passes each
-// outcome to done as soon as it is available.
+// outcome to report as soon as it is available.
 func runCalls(binary, dir string, calls []string, done func(call)) error {
 	data := filepath.Join(dir, "data")
 	s, err := start(binary, data)
@@ -105,8 +106,8 @@ func parseOutcome(text string, exitCode int, printed string) (call, error) {
 	return call{text, status, shape}, nil
 }
 
-// isCorrected reports whether a changed status is an intended fix. An unknown route now gives 400,
-// because clients read 404 as an empty result.
+// isIntendedChange reports whether a changed status is an intended fix. An unknown route now gives
+// 400, because clients read 404 as an empty result.
 func isCorrected(want, got call) bool {
 	return want.Status == 404 && got.Status == 400 && strings.Contains(string(want.Answer), "RouteNotFoundException")
 }
@@ -125,8 +126,8 @@ var (
 	exceptionClass = regexp.MustCompile(`^"[\w.]+Exception"$`)
 )
 
-// shapeOf returns the shape of a response: its properties with their JSON types, down to depth. The
-// first item of an array represents all of them.
+// responseShape returns the shape of a response: its properties with their JSON types, down to
+// depth. The first item of an array represents all of them.
 func shapeOf(raw json.RawMessage, depth int) json.RawMessage {
 	if len(raw) == 0 {
 		return json.RawMessage("{}")

@@ -6,15 +6,15 @@ import (
 	"testing"
 )
 
-// diffChecker returns a function that tests a comparison. Its argument want is a substring of the
-// expected difference, or empty if there should be none.
+// diffChecker returns a function that tests compare on two JSON values. Its argument want is a
+// substring of the expected difference, or empty if there should be none.
 func diffChecker(t *testing.T, compare func(where string, want, got json.RawMessage) string) func(before, now, want string) {
 	t.Helper()
 	return func(before, now, want string) {
 		t.Helper()
 		got := compare("", json.RawMessage(before), json.RawMessage(now))
 		if got == "" != (want == "") || !strings.Contains(got, want) {
-			t.Errorf("%s and then %s: got %q, want %q", before, now, got, want)
+			t.Errorf("compare(%s, %s) = %q, want %q", before, now, got, want)
 		}
 	}
 }

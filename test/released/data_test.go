@@ -72,7 +72,7 @@ func TestReleased_DataOfEachFormatIsRecorded(t *testing.T) {
 	current, err := listFormats("../../internal")
 	must(t, err)
 	if len(current) < 10 {
-		t.Fatalf("found only %q: where are the formats?", current)
+		t.Fatalf("listFormats() = %q, want at least 10 formats", current)
 	}
 	var recorded []string
 	for _, folder := range releases(t) {
@@ -92,7 +92,7 @@ func TestUnrecorded_FindsNewFormats(t *testing.T) {
 	f := func(now string, want bool) {
 		t.Helper()
 		if got := unrecorded([]string{now}, recorded) != nil; got != want {
-			t.Errorf("%s: got %v, want %v", now, got, want)
+			t.Errorf("%s: unrecorded = %v, want %v", now, got, want)
 		}
 	}
 	f("page.version 2", false)

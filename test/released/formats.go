@@ -55,8 +55,8 @@ func isFormatConstant(name string, kind token.Token) bool {
 	return !strings.HasPrefix(name, "off") && (strings.HasSuffix(name, "magic") || strings.HasSuffix(name, "version") && kind == token.INT)
 }
 
-// unrecorded returns the lines of current for which no release has recorded data. A new name is
-// allowed at its first version.
+// unrecordedFormats returns the lines of current for which no release has recorded data. A new name
+// is allowed at its first version.
 func unrecorded(current, recorded []string) (lines []string) {
 	known := map[string]bool{}
 	for _, line := range recorded {

@@ -80,10 +80,12 @@ func quote(text string) string {
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-// hashName is the first property of the object that replaces a value which is too long to record,
-// or is not JSON.
+// hashProperty is the first property of the object that replaces a value which is too long to
+// record, or is not JSON.
 const hashName = "@sha256"
 
+// hashValue returns the object that is recorded instead of raw, with its SHA-256 hash and its
+// length.
 func hashed(raw []byte) json.RawMessage {
 	sum := sha256.Sum256(raw)
 	return json.RawMessage(fmt.Sprintf(`{"%s":"%s","@bytes":%d}`, hashName, hex.EncodeToString(sum[:]), len(raw)))

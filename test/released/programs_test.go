@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// need skips the test if one of the programs is not installed.
+// skipUnlessInstalled skips the test if one of the programs is not installed.
 func need(t *testing.T, programs ...string) {
 	t.Helper()
 	for _, name := range programs {
@@ -43,14 +43,14 @@ func TestReleased_CallsRespondAsBefore(t *testing.T) {
 				}
 			})
 			if err != nil {
-				t.Fatalf("%d of %d calls run: %v", done, len(wants), err)
+				t.Fatalf("failed after %d of %d calls: %v", done, len(wants), err)
 			}
 		})
 	}
 }
 
-// sampleOf returns a sample value for a flag of the given kind. The help may name the kind of a
-// string or a number freely, such as "tag".
+// sampleFlagValue returns a sample value for a flag of the given kind. The help may name the kind
+// of a string or a number freely, such as "tag".
 func sampleOf(kind string) []string {
 	switch kind {
 	case "":
@@ -83,7 +83,7 @@ func TestReleased_CommandsAcceptTheirFlags(t *testing.T) {
 					if err != nil {
 						t.Errorf("rookery %s: %v\n%.300s", strings.Join(args, " "), err, out)
 					} else if !strings.Contains(string(out), strings.TrimSpace("Usage:\n  rookery "+path)) {
-						t.Errorf("rookery %s: the command is gone", path)
+						t.Errorf("rookery %s: the command no longer exists", path)
 					}
 				}
 			}

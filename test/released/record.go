@@ -124,7 +124,8 @@ func (r *recorder) data() error {
 	return pack(written, filepath.Join(r.folder, "data.tar.gz"))
 }
 
-// responses opens the data as later releases will, sends all requests, and records the responses.
+// recordResponses opens the data as later releases will, sends all requests, and records the
+// responses.
 func (r *recorder) responses() error {
 	read := filepath.Join(r.temporary, "read")
 	if err := unpack(filepath.Join(r.folder, "data.tar.gz"), read); err != nil {

@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// underTest returns the path of the program under test. It skips the test in short mode.
+// binaryUnderTest returns the path of the program under test. It skips the test in short mode.
 func underTest(t *testing.T) string {
 	t.Helper()
 	if testing.Short() {
@@ -43,7 +43,7 @@ func underTest(t *testing.T) string {
 	return program
 }
 
-// releases returns the directories of all recorded releases.
+// releaseDirs returns the directories of all recorded releases.
 func releases(t *testing.T) []string {
 	t.Helper()
 	folders, err := filepath.Glob(filepath.Join(testdata, "*", "answers.ndjson"))

@@ -131,7 +131,7 @@ func requestsForDocuments(s *server, database string) ([]string, error) {
 			all = append(all, requestsForDocument(base, m)...)
 		}
 	}
-	if database == "Shop" { // the remains of deleted documents
+	if database == "Shop" { // the revisions and tombstones of deleted documents
 		all = append(all, "GET "+base+"/revisions?id=products/gone", "GET "+base+"/revisions?id=secrets/1",
 			"GET "+base+"/docs?id=products/gone")
 	}

@@ -59,7 +59,7 @@ func hashDocuments(response object) (json.RawMessage, error) {
 	results, _ := response.get("Results")
 	documents, ok := asArray(results)
 	if !ok {
-		return nil, fmt.Errorf("an answer without Results")
+		return nil, fmt.Errorf("the response has no Results")
 	}
 	var text bytes.Buffer
 	for _, document := range documents {

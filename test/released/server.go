@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// far longer than a start, a stop or a rollup takes, even while other tests run
+	// waitTimeout is far longer than a start, a stop or a rollup takes, even while other tests run.
 	waitTimeout  = time.Minute
 	pollInterval = 100 * time.Millisecond // between two checks for a background event
 )
@@ -65,10 +65,10 @@ func serve(cmd *exec.Cmd) (*server, error) {
 	case s.url = <-address:
 		return s, nil
 	case <-s.exited:
-		return nil, fmt.Errorf("the server ended before it said its address (%v):\n%s", s.cmd.ProcessState, s.output.String())
+		return nil, fmt.Errorf("the server exited before it printed its address (%v):\n%s", s.cmd.ProcessState, s.output.String())
 	case <-time.After(waitTimeout):
 		s.kill()
-		return nil, fmt.Errorf("the server does not say its address:\n%s", s.output.String())
+		return nil, fmt.Errorf("the server did not print its address in time:\n%s", s.output.String())
 	}
 }
 
@@ -80,12 +80,12 @@ func (s *server) stop() error {
 	select {
 	case <-s.exited:
 		if !s.cmd.ProcessState.Success() {
-			return fmt.Errorf("the server, asked to stop, ended with %v:\n%s", s.cmd.ProcessState, s.output.String())
+			return fmt.Errorf("after an interrupt, the server exited with %v:\n%s", s.cmd.ProcessState, s.output.String())
 		}
 		return nil
 	case <-time.After(waitTimeout):
 		s.kill()
-		return fmt.Errorf("the server does not stop:\n%s", s.output.String())
+		return fmt.Errorf("the server did not stop in time:\n%s", s.output.String())
 	}
 }
 
@@ -113,7 +113,7 @@ func (s *server) request(method, path, body string) (status int, respBody []byte
 	return response.StatusCode, respBody, err
 }
 
-// must is like request, but returns an error unless the status is 2xx.
+// requestOK is like request, but returns an error unless the status is 2xx.
 func (s *server) must(method, path, body string) ([]byte, error) {
 	status, respBody, err := s.request(method, path, body)
 	if err == nil && status/100 != 2 {
@@ -125,7 +125,7 @@ func (s *server) must(method, path, body string) ([]byte, error) {
 	return respBody, nil
 }
 
-// read sends a GET and decodes the response.
+// getJSON sends a GET and decodes the response.
 func (s *server) read(path string, into any) error {
 	respBody, err := s.must("GET", path, "")
 	if err != nil {
@@ -147,12 +147,12 @@ func (s *server) awaitResponse(path string, texts ...string) error {
 		return true
 	})
 	if err != nil {
-		return fmt.Errorf("GET %s: want %q, last answer %.600s: %w", path, texts, respBody, err)
+		return fmt.Errorf("GET %s: want %q, last response %.600s: %w", path, texts, respBody, err)
 	}
 	return nil
 }
 
-// wait polls done until it returns true. It returns an error after waitTimeout.
+// pollUntil calls done until it returns true. It returns an error after waitTimeout.
 func wait(done func() bool) error {
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
@@ -160,7 +160,7 @@ func wait(done func() bool) error {
 		select {
 		case <-ticker.C:
 		case <-timeout:
-			return fmt.Errorf("not within %v", waitTimeout)
+			return fmt.Errorf("timed out after %v", waitTimeout)
 		}
 	}
 	return nil

@@ -23,7 +23,8 @@ func readSettings(file string) ([]setting, error) {
 	return all, err
 }
 
-// effectiveSetting is a setting as the server reports it.
+// effectiveSetting is a setting as the server reports it. Acts is false for a setting that is
+// accepted but has no effect.
 type effectiveSetting struct {
 	Key, Value, Source, Default string
 	Acts                        bool
@@ -35,8 +36,8 @@ func fetchSettings(s *server) ([]effectiveSetting, error) {
 	return response.Settings, err
 }
 
-// missingSettings returns an error that lists the settings of the binary that settings.txt does not
-// cover.
+// checkSettingsCovered returns an error that lists the settings of the binary that settings.txt
+// does not cover.
 func missingSettings(binary, testdata, dir string) error {
 	s, err := start(binary, dir)
 	if err != nil {

@@ -104,11 +104,11 @@ func expandPlaceholders(t *testing.T, all []setting, dir string) []setting {
 	return all
 }
 
-// refusedSetting extracts the name of a setting from an error message.
+// rejectedSetting extracts the name of a setting from an error message.
 var refusedSetting = regexp.MustCompile(`setting "?([\w.]+)`)
 
-// checkSettings starts a server with all settings. If one is rejected, it reports an error, and
-// tries again without that setting.
+// checkSettings starts a server with the settings, passed as settingSources[sourceIndex] specifies.
+// If one is rejected, it reports an error, and tries again without that setting.
 func checkSettings(t *testing.T, binary string, way int, all []setting) {
 	t.Helper()
 	dir := t.TempDir()
@@ -137,13 +137,13 @@ func checkSettings(t *testing.T, binary string, way int, all []setting) {
 		if bad < 0 {
 			t.Fatal(err)
 		}
-		t.Errorf("%s is refused: %v", all[bad].key, err)
+		t.Errorf("the server rejected the setting %s: %v", all[bad].key, err)
 		all = slices.Delete(slices.Clone(all), bad, bad+1)
 	}
 }
 
-// problem describes how the server's report of s differs from the value that was passed, or returns
-// "".
+// describeMismatch describes how the server's report of s differs from the value that was passed,
+// or returns "".
 func (s setting) problem(effective []effectiveSetting, source string) string {
 	if s.value == "" {
 		return "" // an empty value counts as not set
@@ -151,9 +151,9 @@ func (s setting) problem(effective []effectiveSetting, source string) string {
 	i := slices.IndexFunc(effective, func(n effectiveSetting) bool { return n.Key == s.key })
 	switch {
 	case i < 0:
-		return "the server does not know it"
+		return "the server does not know the setting"
 	case s.kind == "acts" && !effective[i].Acts:
-		return "it has no effect any more"
+		return "the setting no longer has an effect"
 	case effective[i].Source != source, effective[i].Value != s.value && effective[i].Value != "***":
 		return fmt.Sprintf("given %q, the server has %q from %s", s.value, effective[i].Value, effective[i].Source)
 	}

@@ -52,8 +52,8 @@ func writeStopped(binary, dir string, lines []string, queries []query) error {
 	return s.stop()
 }
 
-// manyDocuments returns the requests that are too long for data.txt: large values, and enough data
-// for compression dictionaries and rollups.
+// generatedRequests returns the requests that are too long for data.txt: large values, and enough
+// data for compression dictionaries and rollups.
 func manyDocuments() []string {
 	text := strings.Repeat("Owls see well at night, and hear better. ", 26000) // 1 MB
 	list := make([]string, 40000)
@@ -133,7 +133,7 @@ func writeKilled(binary, dir string, queries []query) error {
 				return err
 			}
 		}
-		writers.Go(func() { writeEntries(s, name, &acknowledged[i]) }) // runs until the server is gone
+		writers.Go(func() { writeEntries(s, name, &acknowledged[i]) }) // runs until the server is killed
 	}
 	enough := func() bool {
 		return acknowledged[0].Load() >= writesBeforeKill && acknowledged[1].Load() >= writesBeforeKill

@@ -15,7 +15,7 @@ func TestBothWays_ConvergeWithoutEcho(t *testing.T) {
 	a, b := startPlain(t), startPlain(t)
 	toA := outside.NewProxy(t, strings.TrimPrefix(a.url, "http://"))
 	if out := a.run("replication", "add", a.shop, b.shop, "--wait=2m"); !strings.Contains(out, "Connected to "+b.url) {
-		t.Errorf("got %q", out)
+		t.Errorf("replication add printed %q, want it to report the connection", out)
 	}
 	b.run("replication", "add", b.shop, "http://"+toA.Address+"/Shop")
 	noise := make([]byte, 1<<20)
@@ -26,7 +26,7 @@ func TestBothWays_ConvergeWithoutEcho(t *testing.T) {
 	b.put("b", "marker")
 	a.await("b", "marker")
 	if _, bytes := toA.SetCut(outside.Cut{}); bytes > len(noise)/10 {
-		t.Errorf("%d bytes went back", bytes)
+		t.Errorf("%d bytes passed from B to A, want less than a tenth of the document (no echo)", bytes)
 	}
 	b.run("document", "delete", b.shop, "large")
 	a.await("", "large")
@@ -68,7 +68,7 @@ func TestSecured_NeedsTrustAndWriteAccess(t *testing.T) {
 		a.run(append([]string{"replication", "add", a.shop, to, "--replace", "--wait=0"}, flags...)...)
 	}
 	if _, err := a.try("", "replication", "add", a.shop, strings.Replace(b.shop, "https", "http", 1)); err == nil || !strings.Contains(err.Error(), "is encrypted") {
-		t.Errorf("without TLS: %v", err)
+		t.Errorf("replication add without TLS = %v, want an error that the database is encrypted", err)
 	}
 	ca := "--to-ca=" + b.file("data/certificates/ca.pem")
 	b.run("api-key", "create", b.url, "reader", "--access=Shop=Read", "--out=reader.key")

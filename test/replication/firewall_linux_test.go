@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// manual returns the page whose recipes and tables these tests check.
+// readFirewallDoc returns the page of the manual whose recipes and tables these tests check.
 func manual(t *testing.T) string {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/firewall.md")
@@ -17,7 +17,7 @@ func manual(t *testing.T) string {
 	return string(text)
 }
 
-// blocksOf returns the code blocks of the manual in a language.
+// codeBlocks returns the code blocks of docs/firewall.md in a language.
 func blocksOf(t *testing.T, language string) (blocks []string) {
 	t.Helper()
 	for _, found := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(manual(t), -1) {

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-// grant gives a sink access to the hub "stores", and connects it.
+// grantAndConnect gives a sink access to the hub "stores", and connects it.
 func grant(hub, sink *server, name string, paths ...string) {
 	hub.t.Helper()
 	hub.run(append([]string{"replication", "hub", "grant", hub.shop, "stores", name}, paths...)...)
@@ -34,11 +34,11 @@ func TestFilters_GiveEachSinkItsOwnDocuments(t *testing.T) {
 	one.wantAbsent("salaries/1", "orders/2-0")
 	two.wantAbsent("salaries/1", "orders/1-1")
 	if out := one.run("document", "counter", "list", one.shop, "products/1"); !strings.Contains(out, "Likes") {
-		t.Errorf("the counter has not followed its document: %s", out)
+		t.Errorf("the sink's counters are %s, want Likes to be replicated with its document", out)
 	}
 	if out := hub.run("replication", "hub", "sinks", hub.shop, "stores", "-o", "ndjson"); strings.Count(out, "\n") != 2 ||
 		!strings.Contains(out, `"AccessName":"two"`) {
-		t.Errorf("the sinks are %s", out)
+		t.Errorf("hub sinks printed %s, want the sinks one and two", out)
 	}
 }
 
@@ -86,7 +86,7 @@ func TestHubAndSink_SinkGetsNoOtherAccess(t *testing.T) {
 	sink.run("replication", "sink", "add", sink.shop, hub.file("one.sink"), "--hub=everything")
 	sink.awaitStatus(`hub \"everything\" refuses these credentials`)
 	if _, err := hub.try("", "document", "get", hub.shop, "orders/1", "--cert="+certificateOf(t, hub.file("one.sink"))); err == nil || !strings.Contains(err.Error(), "is not registered") {
-		t.Errorf("a read with the sink's certificate: %v", err)
+		t.Errorf("a read with the sink's certificate = %v, want an error that it is not registered", err)
 	}
 
 	hub.run("replication", "hub", "revoke", hub.shop, "stores", "one")
@@ -110,7 +110,7 @@ func TestHubAndSink_SettingsOfBothSidesIntersect(t *testing.T) {
 	sink.await("1", "b/1")
 	sink.wantAbsent("a/1", "c/1")
 
-	// without any change on the sink's side
+	// The wider grant takes effect without any change on the sink's side.
 	hub.run("replication", "hub", "grant", hub.shop, "stores", "one", "--hub-to-sink=*")
 	sink.await("1", "c/1")
 	sink.wantAbsent("a/1")
@@ -133,6 +133,7 @@ func startHubAndSink(t *testing.T) (hub, sink testCluster) {
 	return hub, sink
 }
 
+// mustRequest sends a request to a node, and retries until it succeeds.
 func (c testCluster) do(node int, request string, body any) {
 	c.t.Helper()
 	c.WaitUntil(request, func() error { return c.Do(c.t.Context(), node, request, body, nil) })
@@ -151,7 +152,7 @@ func (c testCluster) await(node int, id string, value int) {
 	c.WaitUntil(id+" arrives at node "+nodes.Tag(node), func() error {
 		docs, err := c.Load(c.t.Context(), node, id)
 		if err == nil && docs[0].Value != value {
-			err = fmt.Errorf("it is %d, not %d", docs[0].Value, value)
+			err = fmt.Errorf("Value = %d, want %d", docs[0].Value, value)
 		}
 		return err
 	})
@@ -198,7 +199,7 @@ func TestHubAndSink_SeveralConnectionsApplyEachChangeOnce(t *testing.T) {
 	sink.awaitConnected(2, "second", hub.PublicURLs()[1])
 	var response struct{ OngoingTasks []any }
 	if must(t, hub.Do(t.Context(), 2, "GET tasks/pull-replication/hub?name=stores", nil, &response)); len(response.OngoingTasks) != 2 {
-		t.Errorf("node C reports the sinks %v", response.OngoingTasks)
+		t.Errorf("node C reports the sinks %v, want 2", response.OngoingTasks)
 	}
 	hub.do(0, "PUT docs?id=sum", nodes.Object{"Value": 1})
 	for node := range nodes.Count {
@@ -235,7 +236,7 @@ func TestHubAndSink_SeveralConnectionsApplyEachChangeOnce(t *testing.T) {
 				var got struct{ Counters []struct{ TotalValue int } }
 				err := g.Do(t.Context(), node, "GET counters?docId=sum&counter=n", nil, &got)
 				if err == nil && got.Counters[0].TotalValue != 2*nodes.Count*writes {
-					err = fmt.Errorf("it is %d", got.Counters[0].TotalValue)
+					err = fmt.Errorf("counter = %d, want the number of increments", got.Counters[0].TotalValue)
 				}
 				return err
 			})

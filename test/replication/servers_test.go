@@ -33,7 +33,7 @@ func binary(t *testing.T) string {
 type server struct {
 	t        *testing.T
 	url, dir string
-	shop     string   // URL/DATABASE
+	shop     string   // the address of the database, as URL/DATABASE
 	prefix   []string // prepended to each command, to run it in a network namespace
 	cert     string   // the administrator's certificate; empty if the server is not secured
 	pid      int
@@ -84,9 +84,9 @@ func start(t *testing.T, prefix []string, settings ...string) *server {
 	select {
 	case s.url = <-urls:
 	case <-ended:
-		t.Fatal("the server has ended")
+		t.Fatal("the server exited during startup")
 	case <-time.After(outside.WaitTimeout):
-		t.Fatal("the server does not start")
+		t.Fatal("the server did not start in time")
 	}
 	if s.shop = s.url + "/Shop"; slices.Contains(settings, "--secure") {
 		s.cert = filepath.Join(s.dir, "data", "certificates", "admin.pem")
@@ -111,7 +111,7 @@ func (s *server) command(args ...string) *exec.Cmd {
 	return cmd
 }
 
-// try runs a command with the given standard input. If it fails, the error includes its standard
+// tryRun runs a command with the given standard input. If it fails, the error includes its standard
 // error.
 func (s *server) try(input string, args ...string) (string, error) {
 	cmd := s.command(args...)
@@ -154,12 +154,14 @@ func (s *server) value(id string) string {
 	return doc.Value
 }
 
+// awaitValue waits until the field Value of each document is value. An empty value waits until the
+// documents do not exist.
 func (s *server) await(value string, ids ...string) {
 	s.t.Helper()
 	for _, id := range ids {
 		outside.Await(s.t, id+" is replicated", func() error {
 			if got := s.value(id); got != value {
-				return fmt.Errorf("it is %.20q at %s, not %.20q", got, s.url, value)
+				return fmt.Errorf("Value = %.20q at %s, want %.20q", got, s.url, value)
 			}
 			return nil
 		})
@@ -172,7 +174,7 @@ func (s *server) wantAbsent(ids ...string) {
 	s.t.Helper()
 	for _, id := range ids {
 		if got := s.value(id); got != "" {
-			s.t.Errorf("%s has %s: %q", s.url, id, got)
+			s.t.Errorf("%s has the document %s with the value %q, want it absent", s.url, id, got)
 		}
 	}
 }
@@ -196,7 +198,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// certificateOf extracts the certificate from a sink file, and returns the path of the new file.
+// extractCertificate extracts the certificate from a sink file, and returns the path of the new
+// file.
 func certificateOf(t *testing.T, sinkFile string) string {
 	t.Helper()
 	text, err := os.ReadFile(sinkFile)

@@ -58,8 +58,8 @@ func freePort(t *testing.T) string {
 	return portOf(l.Addr().String())
 }
 
-// startHidden starts a server that announces an address which the other servers' policy rejects, so
-// that the tunnel cannot be bypassed.
+// startBehindTunnel starts a server that announces an address which the other servers' policy
+// rejects, so that the tunnel cannot be bypassed.
 func startHidden(t *testing.T) *server {
 	t.Helper()
 	url := "https://127.0.0.1:" + freePort(t)

@@ -39,8 +39,8 @@ func BenchmarkRun(b *testing.B) {
 	b.ReportMetric(float64(documents), "documents")
 }
 
-// BenchmarkRun_Belongings salvages 100 documents whose data is almost entirely in attachments,
-// counters and time series.
+// BenchmarkRun_Belongings salvages 100 documents whose data is almost entirely in extensions:
+// attachments, counters and time series.
 func BenchmarkRun_Belongings(b *testing.B) {
 	const documents = 100
 	dir := b.TempDir()
@@ -52,7 +52,7 @@ func BenchmarkRun_Belongings(b *testing.B) {
 		report, err := salvage.Run(salvage.Options{FS: vfs.OS(), Dir: dir + "/db", Out: dir + "/out", Now: time.Now, Force: true})
 		must(b, err)
 		if d := report.Documents; report.HasDamage() || d.Attachments != documents || d.Counters != 200*documents || d.TimeSeries != documents {
-			b.Fatalf("got %+v, damage %v", d, report.HasDamage())
+			b.Fatalf("salvaged %+v, damage %v; want all extensions and no damage", d, report.HasDamage())
 		}
 	}
 }

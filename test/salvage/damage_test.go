@@ -40,7 +40,7 @@ func crashShape(seed uint64) salvagetest.Shape {
 	return s
 }
 
-// wantAll checks that all live documents were recovered, and no deleted ones.
+// wantAllRecovered checks that all live documents were recovered, and no deleted ones.
 func (o outcome) wantAll(t testing.TB, d *salvagetest.Database) {
 	t.Helper()
 	o.wantNothingInvented(t, d)
@@ -56,12 +56,12 @@ func TestRun_NeedsNoHeaders(t *testing.T) {
 		must(t, d.Disk.Remove(headerTwo))
 		if env, err := salvagetest.Open(d.Disk); err == nil {
 			_ = env.Close()
-			t.Fatal("the environment opens: nothing is damaged")
+			t.Fatal("the environment opened, want an error because both headers are lost")
 		}
 		got := run(t, d.Disk)
 		got.wantAll(t, d)
 		if len(got.report.Headers) != 2 || got.report.Headers[0].Problem == "" || got.report.Headers[1].Problem != "missing" {
-			t.Errorf("headers: got %+v", got.report.Headers)
+			t.Errorf("Headers = %+v, want the first damaged and the second missing", got.report.Headers)
 		}
 		if t.Failed() {
 			t.Fatalf("seed %d", seed)
@@ -77,7 +77,7 @@ func TestRun_NeedsOnlyOneHeader(t *testing.T) {
 		got := run(t, d.Disk)
 		got.wantAll(t, d)
 		if !got.report.HasDamage() || len(got.report.Journals.Problems) > 0 {
-			t.Errorf("%s destroyed: damage %v, journals: %v", name, got.report.HasDamage(), got.report.Journals.Problems)
+			t.Errorf("%s destroyed: HasDamage() = %v, journal problems = %v; want true and none", name, got.report.HasDamage(), got.report.Journals.Problems)
 		}
 	}
 }
@@ -104,7 +104,7 @@ func TestRun_NeedsOnlyRowPages(t *testing.T) {
 		got := run(t, d.Disk)
 		got.wantAll(t, d)
 		if got.report.Pages.Damaged < int64(destroyed) || destroyed < 5 {
-			t.Errorf("%d pages were destroyed, the report counts %d", destroyed, got.report.Pages.Damaged)
+			t.Errorf("%d pages were destroyed and the report counts %d, want at least 5 destroyed and all counted", destroyed, got.report.Pages.Damaged)
 		}
 		if got.report.Rows.Uncertain == 0 {
 			t.Error("no document is reported as uncertain, although page usage is unknown")
@@ -115,7 +115,8 @@ func TestRun_NeedsOnlyRowPages(t *testing.T) {
 	}
 }
 
-// pageBytes returns the length of the valid page or run at an offset, or one page if there is none.
+// runBytesAt returns the length of the valid page or run at an offset, or the size of one page if
+// there is none.
 func pageBytes(b []byte, at int) int {
 	if p := b[at:]; int(page.Number(p))*page.SizeBytes == at && page.Verify(p, page.Number(p)) == nil {
 		return page.RunLen(p) * page.SizeBytes
@@ -156,7 +157,7 @@ func TestRun_RecoversTruncatedDataFile(t *testing.T) {
 		}
 		got.wantIntactRecovered(t, d, corrupted)
 		if t.Failed() {
-			t.Fatalf("round %d, cut at %d", i, cut)
+			t.Fatalf("round %d, truncated to %d bytes", i, cut)
 		}
 	}
 }
@@ -176,7 +177,7 @@ func TestRun_ReadsJournalsAlone(t *testing.T) {
 		got := run(t, d.Disk)
 		got.wantAll(t, d)
 		if !got.report.HasDamage() || got.report.DataBytes != -1 || got.report.Journals.Pages == 0 {
-			t.Errorf("seed %d: got %+v", seed, got.report.Journals)
+			t.Errorf("seed %d: Journals = %+v, want damage, no data file, and pages from the journals", seed, got.report.Journals)
 		}
 		if t.Failed() {
 			t.Fatalf("seed %d", seed)
@@ -199,7 +200,7 @@ func TestRun_AppliesValidJournalRecords(t *testing.T) {
 		got.wantNothingInvented(t, d)
 		for id := range d.Settled {
 			if got.documents[id] != d.Live[id].JSON {
-				t.Errorf("%q was not changed since the data file was durable: got %.100q", id, got.documents[id])
+				t.Errorf("%q has not changed since the data file was synced: got %.100q, want its live version", id, got.documents[id])
 			}
 		}
 		if got.report.Journals.Applied < whole.report.Journals.Applied {
@@ -211,7 +212,7 @@ func TestRun_AppliesValidJournalRecords(t *testing.T) {
 		}
 	}
 	if outdated == 0 || missing == 0 {
-		t.Errorf("%d pages were outdated, in %d rounds records were missing: the test damages nothing", outdated, missing)
+		t.Errorf("%d pages were outdated and %d rounds lost records, want both above 0, or the test damages nothing", outdated, missing)
 	}
 }
 
@@ -260,7 +261,7 @@ func TestRun_RecoversWritesBeforeJournalGap(t *testing.T) {
 			}
 			before++
 			if got.documents[id] != live.JSON {
-				t.Errorf("%q was last written by transaction %d, the gap begins with %d: got %.100q", id, d.Changed[id], first.Tx, got.documents[id])
+				t.Errorf("%q was last written by transaction %d, before the gap at %d: got %.100q, want its live version", id, d.Changed[id], first.Tx, got.documents[id])
 			}
 		}
 		outdated += got.report.Journals.Outdated
@@ -301,7 +302,7 @@ func TestRun_UsesNewerHeader(t *testing.T) {
 			return b
 		})
 		if got := run(t, d.Disk); got.report.HasDamage() {
-			t.Errorf("with an old %s: damage: %+v", name, got.report.Journals)
+			t.Errorf("with an old %s: the report has damage, want none: %+v", name, got.report.Journals)
 		}
 		must(t, d.Disk.RemoveAll(out))
 		d.Disk.Corrupt(name, func([]byte) []byte { return newer })
@@ -324,17 +325,17 @@ func TestRun_ReportsLostJournalTail(t *testing.T) {
 	got.wantAll(t, d)
 }
 
-// --ignore-journals reads the data file as it is.
+// With --ignore-journals, salvage reads the data file as it is.
 func TestRun_IgnoreJournalsOption(t *testing.T) {
 	d := salvagetest.Build(t, crashShape(3))
 	got := run(t, d.Disk, func(o *salvage.Options) { o.IgnoreJournals = true })
 	got.wantNothingInvented(t, d)
 	if got.report.Journals.Applied > 0 || !got.report.Journals.Ignored {
-		t.Errorf("got %+v", got.report.Journals)
+		t.Errorf("Journals = %+v, want them ignored and no record applied", got.report.Journals)
 	}
 	for id := range d.Settled {
 		if got.documents[id] != d.Live[id].JSON {
-			t.Errorf("%q was not changed since the data file was durable: got %.100q", id, got.documents[id])
+			t.Errorf("%q has not changed since the data file was synced: got %.100q, want its live version", id, got.documents[id])
 		}
 	}
 }
@@ -346,7 +347,7 @@ func TestRun_RepairsTornPages(t *testing.T) {
 		got := run(t, d.Disk)
 		got.wantAll(t, d)
 		if got.report.HasDamage() {
-			t.Errorf("damage: %+v, pages %+v, journals %+v", got.report.DamagedPages, got.report.Pages, got.report.Journals)
+			t.Errorf("the report has damage, want none: %+v, pages %+v, journals %+v", got.report.DamagedPages, got.report.Pages, got.report.Journals)
 		}
 		if t.Failed() {
 			t.Fatalf("seed %d", seed)
@@ -363,7 +364,7 @@ func TestRun_AcceptsBareDataFile(t *testing.T) {
 	got := run(t, d.Disk, func(o *salvage.Options) { o.Dir = "lost+found/#1234" })
 	got.wantAll(t, d)
 	if got.report.HasDamage() {
-		t.Errorf("damage: %+v", got.report)
+		t.Errorf("the report has damage, want none: %+v", got.report)
 	}
 }
 
@@ -381,7 +382,7 @@ func TestRun_TreatsMisplacedPagesAsPossiblyDeleted(t *testing.T) {
 		}
 	}
 	if len(got.documents) > 0 || got.report.Pages.Misplaced == 0 {
-		t.Errorf("got %d documents as certain, %d pages misplaced", len(got.documents), got.report.Pages.Misplaced)
+		t.Errorf("got %d live documents and %d misplaced pages, want no live documents and some misplaced pages", len(got.documents), got.report.Pages.Misplaced)
 	}
 }
 
@@ -393,7 +394,7 @@ func TestRun_FindsDeletedDocuments(t *testing.T) {
 		got := run(t, d.Disk)
 		for id := range got.deleted {
 			if _, deleted := d.Deleted[id]; !deleted {
-				t.Errorf("seed %d: %q is possibly deleted, and was not deleted", seed, id)
+				t.Errorf("seed %d: %q is reported as possibly deleted, but was never deleted", seed, id)
 			}
 			found++
 		}

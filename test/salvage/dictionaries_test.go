@@ -25,10 +25,10 @@ func TestRun_DecompressesBodies(t *testing.T) {
 	)
 	got := run(t, disk)
 	if len(got.documents) != 2 || !strings.Contains(got.documents["long/1"], `"compressed compressed`) || len(got.report.DamagedValues) != 1 {
-		t.Fatalf("got %v, damage %v", got.documents, got.report.DamagedValues)
+		t.Fatalf("documents = %v, damaged values = %v; want long/1 and plain/1, and one damaged value", got.documents, got.report.DamagedValues)
 	}
 	if d := got.report.DamagedValues[0]; d.ID != "lost/1" || !d.Verified || !strings.Contains(d.Reason, "dictionary 3") {
-		t.Errorf("got %+v", d)
+		t.Errorf("damaged value = %+v, want lost/1, verified, with a reason that names dictionary 3", d)
 	}
 }
 
@@ -60,12 +60,12 @@ func TestRun_FindsDictionariesInThreePlaces(t *testing.T) {
 			got := run(t, d.Disk, change...)
 			got.wantAll(t, d)
 			if len(got.report.DamagedValues) > 0 {
-				t.Errorf("seed %d, %s: damaged %+v", seed, what, got.report.DamagedValues)
+				t.Errorf("seed %d, %s: DamagedValues = %+v, want none", seed, what, got.report.DamagedValues)
 			}
 			must(t, d.Disk.RemoveAll(out))
 		}
 		names := zdict.CopyNames()
-		check("all there")
+		check("all copies intact")
 		d.Disk.Corrupt(salvagetest.Dir+"/"+names[seed%2], garble)
 		check("one file garbled")
 		if seed%4 == 0 {
@@ -74,7 +74,7 @@ func TestRun_FindsDictionariesInThreePlaces(t *testing.T) {
 			if destroyed == 0 {
 				t.Errorf("seed %d: the data file has no dictionary", seed)
 			}
-			check("and the dictionaries in the data file destroyed")
+			check("one file garbled and the dictionaries in the data file destroyed")
 			continue
 		}
 		must(t, d.Disk.Remove(salvagetest.Dir+"/"+names[0]))

@@ -37,7 +37,7 @@ func TestRun_RecoversExtensions(t *testing.T) {
 			}
 		})
 		if got.report.HasDamage() {
-			t.Errorf("seed %d: damage: %+v", seed, got.report)
+			t.Errorf("seed %d: the report has damage, want none: %+v", seed, got.report)
 		}
 		copied := salvagetest.FactsOf(t, salvagetest.Import(t, e.Disk, out+"/"+salvage.DocumentsName))
 		wantSameFacts(t, slices.Collect(maps.Keys(e.Current)), copied)
@@ -59,7 +59,7 @@ func wantSameFacts(t testing.TB, want []string, got salvagetest.Facts) {
 		}
 	}
 	if len(got) != len(want)-missing {
-		t.Errorf("%d facts are true of the copy, want %d; %d are missing", len(got), len(want), missing)
+		t.Errorf("the imported copy has %d facts, want %d; %d are missing", len(got), len(want), missing)
 	}
 }
 
@@ -68,7 +68,7 @@ func wantSameFacts(t testing.TB, want []string, got salvagetest.Facts) {
 func TestRun_RecoversExtensionsOnIntactPages(t *testing.T) {
 	tiertest.Medium(t)
 	saved, lost, whole := map[string]int{}, map[string]int{}, 0
-	// returns a kind that was never recovered or never lost, which the test has not covered yet
+	// uncoveredKind returns a kind of fact that has not yet been both recovered and lost, or "".
 	unseen := func() string {
 		for _, kind := range []string{"document", "revision", "attachment", "counter", "entry"} {
 			if saved[kind] == 0 || lost[kind] == 0 {
@@ -102,7 +102,7 @@ func TestRun_RecoversExtensionsOnIntactPages(t *testing.T) {
 			if _, exists := copied[fact]; exists {
 				saved[kind]++
 			} else if lost[kind]++; !slices.ContainsFunc(pages, func(no page.No) bool { return corrupted[no] }) {
-				t.Errorf("missing, though its pages %v are sound: %.300s", pages, fact)
+				t.Errorf("a fact is missing although its pages %v are intact: %.300s", pages, fact)
 			}
 		}
 		wantLostAttachmentsReported(t, e, copied, got.report)
@@ -114,7 +114,7 @@ func TestRun_RecoversExtensionsOnIntactPages(t *testing.T) {
 		t.Error("no document was intact: the test is too weak")
 	}
 	if kind := unseen(); kind != "" {
-		t.Errorf("%s: %d were saved and %d lost: the test is too weak", kind, saved[kind], lost[kind])
+		t.Errorf("%s: %d were recovered and %d lost, want some of each, or the test is too weak", kind, saved[kind], lost[kind])
 	}
 }
 

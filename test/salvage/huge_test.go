@@ -48,7 +48,7 @@ func TestRun_RecoversHugeValues(t *testing.T) {
 	report, err := salvage.Run(salvage.Options{FS: vfs.OS(), Dir: dir, Out: dir + "-out", Now: time.Now})
 	must(t, err)
 	if report.Documents.Documents != 4 || report.Rows.Unknown["77"].Count != 1 || report.Documents.Bytes < 800<<20 {
-		t.Errorf("got %+v, %+v", report.Documents, report.Rows)
+		t.Errorf("Documents = %+v, Rows = %+v; want 4 documents of 800 MB in total, and one row of unknown kind", report.Documents, report.Rows)
 	}
 	var mem runtime.MemStats
 	runtime.ReadMemStats(&mem)

@@ -58,7 +58,7 @@ func TestRun_DecryptsJournalsAndImages(t *testing.T) {
 		got.wantAll(t, d)
 		applied += got.report.Journals.Applied
 		if got.report.HasDamage() {
-			t.Errorf("damage: %+v, journals %+v", got.report.DamagedPages, got.report.Journals)
+			t.Errorf("the report has damage, want none: %+v, journals %+v", got.report.DamagedPages, got.report.Journals)
 		}
 		must(t, d.Disk.RemoveAll(out))
 		must(t, d.Disk.Remove(headerOne))
@@ -69,7 +69,7 @@ func TestRun_DecryptsJournalsAndImages(t *testing.T) {
 		}
 	}
 	if images == 0 || applied == 0 {
-		t.Errorf("%d images were written, %d records applied: the test tears nothing", images, applied)
+		t.Errorf("%d images were written and %d records applied, want both above 0, or the test tears nothing", images, applied)
 	}
 }
 
@@ -84,7 +84,7 @@ func TestRun_RejectsWrongOrMissingKey(t *testing.T) {
 		}
 		wantError[*salvage.KeyError](t, opts)
 		if names, err := d.Disk.List(out); err != nil || len(names) > 0 {
-			t.Errorf("output: got %v, %v", names, err)
+			t.Errorf("output files = %v, %v; want none", names, err)
 		}
 	}
 	encrypted := salvagetest.Build(t, encryptedShape(1))

@@ -47,7 +47,7 @@ func TestRun_RejectsUnusableDirectories(t *testing.T) {
 	wantError[*salvage.OutputError](t, opts)
 	opts.Force = true
 	if _, err := salvage.Run(opts); err != nil || string(read(t, d.Disk, "full/notes")) != "mine" {
-		t.Errorf("with Force: got %v", err)
+		t.Errorf("Run with Force = %v, want success and the existing file unchanged", err)
 	}
 	opts.Out = salvagetest.Dir + "/out" // inside the source, which must stay unchanged
 	wantError[*salvage.OutputError](t, opts)
@@ -56,7 +56,7 @@ func TestRun_RejectsUnusableDirectories(t *testing.T) {
 	wantError[*salvage.NothingFoundError](t, opts)
 	opts.Dir = "nowhere"
 	if _, err := salvage.Run(opts); err == nil {
-		t.Error("a directory that is not there: got no error")
+		t.Error("Run on a missing directory succeeded, want an error")
 	}
 	env, err := salvagetest.Open(d.Disk)
 	must(t, err)
@@ -82,7 +82,7 @@ func TestRun_WritesItsReport(t *testing.T) {
 	got.report.Summary(&text)
 	for _, word := range []string{"pages: ", "damaged", "documents written: ", "MB/s"} {
 		if !strings.Contains(text.String(), word) {
-			t.Errorf("the summary says nothing of %q:\n%s", word, text.String())
+			t.Errorf("the summary does not contain %q:\n%s", word, text.String())
 		}
 	}
 }
@@ -100,13 +100,13 @@ func TestRun_SpillingDoesNotChangeResult(t *testing.T) {
 		must(t, d.Disk.RemoveAll(out))
 		got := run(t, d.Disk, func(o *salvage.Options) { o.OverlayBytesMax, o.ResolverRowsMax = 20_000, 7 })
 		if diff := cmp.Diff(got.report, want.report); diff != "" {
-			t.Errorf("seed %d: reports differ (-little +much):\n%s", seed, diff)
+			t.Errorf("seed %d: reports differ (-low limits +default limits):\n%s", seed, diff)
 		}
 		if diff := cmp.Diff(got.documents, want.documents); diff != "" {
-			t.Errorf("seed %d: documents differ (-little +much):\n%.2000s", seed, diff)
+			t.Errorf("seed %d: documents differ (-low limits +default limits):\n%.2000s", seed, diff)
 		}
 		if diff := cmp.Diff(got.deleted, want.deleted); diff != "" {
-			t.Errorf("seed %d: possibly deleted documents differ (-little +much):\n%.2000s", seed, diff)
+			t.Errorf("seed %d: possibly deleted documents differ (-low limits +default limits):\n%.2000s", seed, diff)
 		}
 	}
 }
@@ -142,7 +142,7 @@ func TestRun_SkipsUnreadableBlocks(t *testing.T) {
 		got.wantIntactRecovered(t, d, bad)
 		for _, p := range report.DamagedPages {
 			if p.First == p.Last && bad[p.First] && p.Reason != io.ErrNoProgress.Error() && p.Reason != "part of a damaged run" {
-				t.Errorf("page %d cannot be read, the report says %q", p.First, p.Reason)
+				t.Errorf("page %d is unreadable: reason = %q, want the read error", p.First, p.Reason)
 			}
 		}
 	}
@@ -172,12 +172,12 @@ func TestRun_FailsCleanlyWhenItCannotWrite(t *testing.T) {
 		opts.OverlayBytesMax, opts.ResolverRowsMax = 20_000, 7
 		_, err := salvage.Run(opts)
 		if fired && !errors.Is(err, boom) {
-			t.Errorf("operation %d failed: got error %v", n, err)
+			t.Errorf("operation %d failed: Run = %v, want the injected error", n, err)
 		}
 		for _, name := range []string{salvage.DocumentsName, salvage.PossiblyDeletedName} {
 			if _, missing := d.Disk.Stat(out + "/" + name); missing == nil {
 				if got := salvagetest.Read(t, d.Disk, out+"/"+name); name == salvage.DocumentsName && len(got) != len(whole.documents) {
-					t.Errorf("operation %d failed: %s has %d documents of %d", n, name, len(got), len(whole.documents))
+					t.Errorf("operation %d failed: %s has %d documents, want %d", n, name, len(got), len(whole.documents))
 				}
 			}
 		}
@@ -188,7 +188,7 @@ func TestRun_FailsCleanlyWhenItCannotWrite(t *testing.T) {
 		failed++
 	}
 	if failed < 15 {
-		t.Errorf("only %d operations were made to fail", failed)
+		t.Errorf("only %d operations were made to fail, want at least 15", failed)
 	}
 }
 
@@ -217,7 +217,7 @@ func TestRun_ReportsProgress(t *testing.T) {
 	run(t, d.Disk, func(o *salvage.Options) {
 		o.Progress = func(done, total int64) {
 			if done < last || done > total {
-				t.Errorf("went from %d to %d of %d bytes", last, done, total)
+				t.Errorf("progress went from %d to %d of %d bytes, want it to increase up to the total", last, done, total)
 			}
 			last = done
 		}

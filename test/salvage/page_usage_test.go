@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
-// onePage returns a page of the given kind, written by transaction tx.
+// emptyPage returns an empty page of the given kind, written by transaction tx.
 func onePage(no page.No, kind page.Kind, tx uint64, owner page.No) []byte {
 	p := make([]byte, page.SizeBytes)
 	page.Init(p, no, kind)
@@ -31,7 +31,7 @@ type journalChange struct {
 	payload []byte
 }
 
-// newPage returns the change that writes run as a new page, in the run's own transaction.
+// newPageChange returns the change that writes run as a new page, in the run's own transaction.
 func newPage(run []byte) journalChange {
 	clear(page.MAC(run))
 	return journalChange{tx: page.Tx(run), payload: journal.AppendPage(nil, uint64(page.Number(run)), xxh3.Hash(run), nil, run)}
@@ -65,7 +65,7 @@ func longRun(t *testing.T, no page.No, tx uint64, id string) []byte {
 	run := sealRun(no, row.Append(nil, docrow.DocumentKind, salvagetest.Fields(id, int64(tx), doc)...))
 	page.SetTx(run, tx)
 	if len(run) != 4*page.SizeBytes {
-		t.Fatalf("the run has %d bytes", len(run))
+		t.Fatalf("the run has %d bytes, want four pages", len(run))
 	}
 	return run
 }
@@ -91,7 +91,8 @@ func TestRun_PrefersNewerPageInsideOverflowRun(t *testing.T) {
 	f("the run is free again", nil, log(newPage(a()), journalChange{tx: 6, payload: journal.AppendFree(nil, 10, 4)}), "", "")
 }
 
-// wantOnly checks that each file holds only the document with the given ID, or none for "".
+// wantOnly checks that the file of live documents holds only liveID, and the file of possibly
+// deleted documents only deletedID. An empty ID expects an empty file.
 func (o outcome) wantOnly(t *testing.T, what, documents, deleted string) {
 	t.Helper()
 	f := func(file, want string, got map[string]string) {
@@ -112,7 +113,7 @@ func TestRun_ListsOutdatedPages(t *testing.T) {
 		got := salvagePages(t, nil, log...)
 		got.wantOnly(t, what, "a", "")
 		if got.report.Journals.Outdated != outdated || got.listsDamaged(10) != (outdated > 0) || got.report.Rows.Uncertain != 1 {
-			t.Errorf("%s: got %d pages outdated, %+v, %d rows uncertain", what, got.report.Journals.Outdated,
+			t.Errorf("%s: got %d outdated pages, %+v, %d uncertain rows; want the case's outdated pages listed, and 1 uncertain row", what, got.report.Journals.Outdated,
 				got.report.DamagedPages, got.report.Rows.Uncertain)
 		}
 	}

@@ -26,13 +26,13 @@ func TestRun_CountsUnknownKinds(t *testing.T) {
 	got := run(t, disk)
 	if unknown := got.report.Rows.Unknown; unknown["9"] != (salvage.Count{Count: 2, Bytes: int64(len(long) + 9)}) ||
 		unknown["200"].Count != 1 || len(unknown) != 2 {
-		t.Errorf("unknown kinds: got %+v", unknown)
+		t.Errorf("Rows.Unknown = %+v, want 2 rows of kind 9 and 1 of kind 200", unknown)
 	}
 	if got.report.Rows.Extensions["attachments"].Count != 1 {
-		t.Errorf("extensions: got %+v", got.report.Rows.Extensions)
+		t.Errorf("Rows.Extensions = %+v, want 1 attachment", got.report.Rows.Extensions)
 	}
 	if len(got.documents) != 1 || len(got.deleted) > 0 || got.report.HasDamage() {
-		t.Errorf("got %v and %v, damage %v", got.documents, got.deleted, got.report.HasDamage())
+		t.Errorf("documents = %v, possibly deleted = %v, damage %v; want one document and nothing else", got.documents, got.deleted, got.report.HasDamage())
 	}
 }
 
@@ -46,10 +46,10 @@ func TestRun_SeparatesDeletedRows(t *testing.T) {
 	)
 	got := run(t, disk)
 	if len(got.documents) != 2 || got.documents["kept/1"] == "" || got.documents["kept/long"] == "" {
-		t.Errorf("documents: got %.300v", got.documents)
+		t.Errorf("documents = %.300v, want kept/1 and kept/long", got.documents)
 	}
 	if len(got.deleted) != 2 || got.deleted["gone/1"] == "" || got.deleted["gone/long"] == "" || got.report.HasDamage() {
-		t.Errorf("possibly deleted: got %.300v, damage %v", got.deleted, got.report.HasDamage())
+		t.Errorf("possibly deleted = %.300v, damage %v; want gone/1 and gone/long, and no damage", got.deleted, got.report.HasDamage())
 	}
 }
 
@@ -62,7 +62,7 @@ func TestRun_RejectsMalformedRows(t *testing.T) {
 		fields := change(salvagetest.Fields("Some/1", 7, doc))
 		got := run(t, salvagetest.Raw(t, row.Append(nil, docrow.DocumentKind, fields...)))
 		if len(got.documents)+len(got.deleted) > 0 || !got.report.HasDamage() || len(got.report.DamagedValues) != 1 {
-			t.Fatalf("%s: got %v, %v, %+v", want, got.documents, got.deleted, got.report.DamagedValues)
+			t.Fatalf("%s: documents = %v, possibly deleted = %v, damaged values = %+v; want only one damaged value", want, got.documents, got.deleted, got.report.DamagedValues)
 		}
 		if d := got.report.DamagedValues[0]; !strings.Contains(d.Reason, want) {
 			t.Errorf("got %+v, want a reason with %q", d, want)
@@ -101,10 +101,10 @@ func TestRun_ReportsDamagedOverflowValues(t *testing.T) {
 		})
 		got := run(t, disk)
 		if len(got.documents) != 1 || got.documents["long/2"] == "" {
-			t.Errorf("%s: got %d documents", what, len(got.documents))
+			t.Errorf("%s: got %d documents, want only long/2", what, len(got.documents))
 		}
 		if len(got.report.DamagedValues) != 1 {
-			t.Fatalf("%s: got %+v", what, got.report.DamagedValues)
+			t.Fatalf("%s: DamagedValues = %+v, want one", what, got.report.DamagedValues)
 		}
 		if v := got.report.DamagedValues[0]; v.ID != wantID || v.Verified || v.Page != run1 {
 			t.Errorf("%s: got %+v, want %q at page %d", what, v, wantID, run1)

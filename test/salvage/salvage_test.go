@@ -20,20 +20,21 @@ import (
 
 const out = "out"
 
-// clock returns a clock that advances by one second on each call.
+// newTickingClock returns a clock that advances by one second on each call.
 func clock() func() time.Time {
 	now := time.Unix(1_900_000_000, 0)
 	return func() time.Time { now = now.Add(time.Second); return now }
 }
 
-// outcome is the result of a run.
+// salvageResult is the report of a salvage run, with the JSON of the live and the possibly deleted
+// documents by lowercase ID.
 type outcome struct {
 	report    *salvage.Report
 	documents map[string]string
 	deleted   map[string]string
 }
 
-// run salvages the environment on disk, and checks that the source is unchanged.
+// runSalvage salvages the environment on disk, and checks that the source is unchanged.
 func run(t testing.TB, disk *memfs.FS, change ...func(*salvage.Options)) outcome {
 	t.Helper()
 	opts := salvage.Options{FS: disk, Dir: salvagetest.Dir, Out: out, Now: clock()}
@@ -100,7 +101,7 @@ func (o outcome) wantNothingInvented(t testing.TB, d *salvagetest.Database) {
 		}
 	}
 	if int64(len(o.documents)) != o.report.Documents.Documents || int64(len(o.deleted)) != o.report.Deleted.Documents {
-		t.Errorf("the report counts %d and %d documents, there are %d and %d", o.report.Documents.Documents,
+		t.Errorf("the report counts %d live and %d possibly deleted documents, want %d and %d", o.report.Documents.Documents,
 			o.report.Deleted.Documents, len(o.documents), len(o.deleted))
 	}
 }
@@ -126,7 +127,7 @@ func (o outcome) wantIntactRecovered(t testing.TB, d *salvagetest.Database, corr
 		}
 		intact++
 		if got != live.JSON {
-			t.Errorf("%q, whose pages %d to %d (slot in %d) are sound: got %.100q, want %.100q", id, live.First, live.Last, live.Slot, got, live.JSON)
+			t.Errorf("%q, whose pages %d to %d (slot in %d) are intact: got %.100q, want %.100q", id, live.First, live.Last, live.Slot, got, live.JSON)
 		}
 	}
 	return intact
@@ -142,17 +143,17 @@ func (o outcome) listsDamaged(no page.No) bool {
 	return false
 }
 
-// wantDeletedGone checks that IDs with an intact tombstone are not among the live documents.
+// wantDeletedAbsent checks that IDs with an intact tombstone are not among the live documents.
 func (o outcome) wantDeletedGone(t testing.TB, d *salvagetest.Database, corrupted map[page.No]bool) {
 	t.Helper()
 	for id, no := range d.Deleted {
 		if _, exists := o.documents[id]; exists && !corrupted[no] {
-			t.Errorf("%q is deleted, its tombstone is sound, and it is among the documents", id)
+			t.Errorf("%q was recovered as live, although it is deleted and its tombstone is intact", id)
 		}
 	}
 }
 
-// count returns how many databases a test should corrupt: all, or fewer with -short.
+// numRounds returns how many databases a test should corrupt: full, or short with -short.
 // ROOKERY_SALVAGE_FILES overrides both.
 func count(t testing.TB, all, short int) int {
 	t.Helper()
@@ -177,17 +178,17 @@ func TestRun_RecoversIntactDatabase(t *testing.T) {
 		got.wantDeletedGone(t, d, nil)
 		for id := range got.documents {
 			if _, live := d.Live[id]; !live {
-				t.Errorf("seed %d: %q is not in the database", seed, id)
+				t.Errorf("seed %d: %q was recovered, but is not in the database", seed, id)
 			}
 		}
 		for id := range got.deleted {
 			if _, live := d.Live[id]; live {
-				t.Errorf("seed %d: %q is possibly deleted, but there", seed, id)
+				t.Errorf("seed %d: %q is reported as possibly deleted, but is live", seed, id)
 			}
 		}
 		if got.report.HasDamage() {
 			text, _ := json.MarshalIndent(got.report, "", " ")
-			t.Errorf("seed %d: damage in a sound database: %s", seed, text)
+			t.Errorf("seed %d: the report has damage for an intact database: %s", seed, text)
 		}
 		applied += got.report.Journals.Applied
 		if t.Failed() {
@@ -214,7 +215,7 @@ func TestRun_RecoversAllOnIntactPages(t *testing.T) {
 			}
 		}
 	}
-	t.Logf("%d documents recovered, %d lay on destroyed pages", kept, lost)
+	t.Logf("%d documents recovered, %d were on destroyed pages", kept, lost)
 	if lost == 0 {
 		t.Error("no document was ever lost: the test destroys nothing")
 	}
@@ -235,7 +236,7 @@ func corruptAndSalvage(t *testing.T, seed uint64, share float64) (*salvagetest.D
 		t.Errorf("seed %d: the report finds no damage", seed)
 	}
 	if t.Failed() {
-		t.Fatalf("seed %d, share %v, %d pages wrecked", seed, share, len(corrupted))
+		t.Fatalf("seed %d, share %v, %d pages corrupted", seed, share, len(corrupted))
 	}
 	return d, got
 }

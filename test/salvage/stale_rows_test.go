@@ -41,8 +41,8 @@ func documentRow(t testing.TB, etag int64, counters, series string) []byte {
 	return row.Append(nil, docrow.DocumentKind, fields...)
 }
 
-// counterGroupRow returns a row with the counters of d from the name first on. A negative value
-// marks a deleted counter.
+// counterGroupRow returns a row of document d's counters, whose group starts at the name first. A
+// negative value marks a deleted counter.
 func counterGroupRow(first string, etag int64, names string, values ...int64) []byte {
 	var g countrow.Group
 	for i, name := range strings.Fields(names) {
@@ -69,8 +69,8 @@ func segmentRow(t testing.TB, name string, etag int64, value float64, times ...t
 		timeseries.AppendKey(nil, timeseries.Key{At: times[0]}), bigEndian(etag), []byte("A:1"), b.AppendTo(nil))
 }
 
-// wantExtensions salvages rows, imports the output, and compares the facts of the kind what with
-// want. The report must mention lost.
+// wantExtensions salvages rows, imports the output, and compares the facts of the given kind with
+// want. The report's damaged values must mention wantReported, or be empty if it is "".
 func wantExtensions(t *testing.T, what string, rows [][]byte, lost string, want ...string) {
 	t.Helper()
 	disk := salvagetest.Raw(t, rows...)

@@ -8,12 +8,12 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// backupProposals is separate from proposals. In a single list, each command would come up in too
-// few seeds.
+// backupProposals builds the commands that concern backups. It is separate from proposals, because
+// in a single list each command would come up in too few seeds.
 var backupProposals = []func(c *client, name string) state.Command{
 	scheduleBackup,
 	scheduleServerWideBackup,
-	// no node works on this restore, as after a crash, so its node abandons it
+	// No node runs this restore, as after a crash, so the node that it names abandons it.
 	func(c *client, _ string) state.Command {
 		id := state.NewDatabaseID(c.rand)
 		return state.BeginRestore{Name: "restored", Tag: c.l.NodeTag(), DatabaseID: id, TopologyID: id, ClusterTransactionID: id}

@@ -19,7 +19,7 @@ import (
 // convergeTimeout is the time that nodes have to converge once all faults have ended.
 const convergeTimeout = 10 * time.Second
 
-// check verifies the cluster after all faults have ended.
+// checkCluster verifies the cluster after all faults have ended.
 func (w *world) check(size int) {
 	w.checkTasks(size)
 	l := w.checkData(size)
@@ -72,14 +72,14 @@ func (w *world) checkData(size int) *process {
 
 func kindName(k bundle.Kind) string { return fmt.Sprint("kind ", k) }
 
-// divergence describes how the nodes differ, or returns "" if they have converged.
+// describeDivergence describes how the nodes differ, or returns "" if they have converged.
 func (w *world) divergence(size int) string {
 	var first, firstState string
 	holders := w.replicaNodes(size)
 	for i, n := range holders {
 		l := n.current()
 		if l == nil || l.Server == nil {
-			return n.address + " does not run"
+			return n.address + " is not running"
 		}
 		leader := l.Cluster().Leadership().Leader
 		if leader == "" && w.failedLog == nil {
@@ -104,7 +104,7 @@ func (w *world) divergence(size int) string {
 	return ""
 }
 
-// describeKnowledge formats a replica's known and settled change vectors: which writes it has, and
+// describeVectors formats a replica's known and settled change vectors: which writes it has, and
 // what it knows about the other replicas.
 func describeKnowledge(l *process) (text string) {
 	db := l.db(context.Background())
@@ -114,7 +114,7 @@ func describeKnowledge(l *process) (text string) {
 			return err
 		}
 		settled, err := db.Store().SettledVector(tx)
-		text = fmt.Sprintf("%s knows %s, settled is %s", l.node.address, known, settled)
+		text = fmt.Sprintf("%s: known vector %s, settled vector %s", l.node.address, known, settled)
 		return err
 	})
 	if err != nil {
@@ -148,8 +148,8 @@ func stateDigest(l *process) string {
 	return fmt.Sprintf("%d %x", s.Index, sha256.Sum256(state.AppendState(nil, s)))
 }
 
-// contents returns everything in l's replica of the database, as text that is comparable between
-// nodes.
+// dumpReplica returns everything in proc's replica of the database, as text that is comparable
+// between nodes.
 func (w *world) contents(l *process) string {
 	var b strings.Builder
 	db := l.db(w.t.Context())
@@ -160,7 +160,7 @@ func (w *world) contents(l *process) string {
 				return err
 			}
 			if d.Flags&docstore.FromIndex != 0 {
-				continue // each replica writes its own output documents; see wrongTotals
+				continue // each replica writes its own output documents; see describeTotalsMismatch
 			}
 			current := fmt.Sprint(d.ChangeVector, " ", d.Flags, " ", string(d.Data.Text()))
 			series := string(d.Extensions.TimeSeries)
@@ -168,7 +168,8 @@ func (w *world) contents(l *process) string {
 				series = "" // a series that retention empties is removed only on the node that runs the job
 			}
 			fmt.Fprintln(&b, d.ID, string(d.Extensions.Attachments), string(d.Extensions.Counters), series)
-			// also holds revisions; sorted below, because each node keeps them in arrival order
+			// The revisions and conflicting versions are sorted below, because each node keeps them
+			// in arrival order.
 			var versions []string
 			for r, err := range store.Revisions(tx, d.ID) {
 				if err != nil {

@@ -155,7 +155,7 @@ func changeMembers(c *client) error {
 	tag, isMember := tags[spare.address]
 	switch {
 	case isMember && c.w.seed%2 == 0:
-		return errSkipped // it may have a replica, whose unreplicated writes would be lost with it
+		return errSkipped // the spare node may have a replica, whose unreplicated writes would be lost with it
 	case !isMember:
 		change.Add = &cluster.NewNode{Address: spare.address}
 	case c.rand.IntN(2) == 0:
@@ -180,7 +180,7 @@ func changeMembers(c *client) error {
 	return c.outcome(err)
 }
 
-// tagsOf returns the tag of each cluster member by address, according to l.
+// tagsByAddress returns the tag of each cluster member by address, according to proc.
 func tagsOf(l *process) map[string]string {
 	tags := map[string]string{}
 	for _, n := range l.Cluster().State().Nodes {

@@ -48,8 +48,8 @@ func divergenceEvents(seed uint64, p plan, first int) (events []event) {
 
 // diverge gives every background job work on the documents that a node owns, and then blocks the
 // node's outgoing traffic. The node updates the documents while the jobs on other nodes still see
-// the old versions. Meanwhile, it and another node hand out the same HiLo range, which is returned
-// afterwards.
+// the old versions. Meanwhile, this node and another one hand out the same HiLo range, which is
+// returned afterwards.
 //
 // Other faults may make any of these steps fail, so their errors only go to the trace.
 func diverge(f *faultRun) {
@@ -89,7 +89,7 @@ func awaitReplicas(c *client) {
 	ctx, cancel := context.WithTimeout(c.ctx, reconnectTime)
 	defer cancel()
 	if others, err := c.l.Membership().OtherMembers(ctx, dbName); err == nil {
-		// other faults may prevent it
+		// other faults may prevent replication, so the error is ignored
 		_, _ = c.l.Membership().AwaitMembers(ctx, dbName, changevector.Entry{}, others)
 	}
 }

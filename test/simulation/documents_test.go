@@ -48,7 +48,7 @@ func (c *client) parseDoc(format string, args ...any) jsondoc.Doc {
 	return doc
 }
 
-// do runs a command on the client's node.
+// runCommand runs a command on the client's node.
 func (c *client) do(cmd database.Command) error {
 	if c.db == nil {
 		return errSkipped
@@ -56,7 +56,7 @@ func (c *client) do(cmd database.Command) error {
 	return c.outcome(c.db.Do(c.ctx, cmd))
 }
 
-// has reports whether the client's node has a document.
+// hasDocument reports whether the client's node has a document.
 func (c *client) has(id string) (ok bool) {
 	if c.db == nil {
 		return false

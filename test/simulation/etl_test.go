@@ -63,7 +63,7 @@ func TestETLFailoverSeed(t *testing.T) {
 		seen := map[string]bool{}
 		for _, d := range w.etlDestination.Record().Deliveries {
 			if version := d.ID + " " + d.ChangeVector; seen[version] {
-				w.t.Errorf("%s is loaded again in term %d", version, d.At.Term)
+				w.t.Errorf("%s was loaded again in term %d, want each version loaded once", version, d.At.Term)
 			} else {
 				seen[version] = true
 			}
@@ -117,7 +117,7 @@ func (w *world) failETLOwner() {
 				return ""
 			}
 		}
-		return "none does"
+		return "no node owns the task"
 	})
 	isCut := w.rand.IntN(3) == 0
 	if w.tracef("the owner %s is lost", owner.address); isCut {
@@ -127,7 +127,7 @@ func (w *world) failETLOwner() {
 	}
 	w.waitUntil("another node loads", 4*loadtest.LateBy, func() string {
 		if all := w.etlDestination.Record().Deliveries; len(all) == 0 || all[len(all)-1].At.Term <= term {
-			return "none has"
+			return "no node has loaded a batch in a later term"
 		}
 		return ""
 	})
@@ -146,7 +146,7 @@ func (w *world) failETLOwner() {
 func (w *world) checkExport(l *process) {
 	w.etlDestination.Configure(func(b *loadtest.Behavior) { b.Fault = nil })
 	for _, paused := range []bool{true, false} { // pausing and resuming ends the task's backoff
-		w.waitUntil("the task is switched", convergeTimeout, func() string {
+		w.waitUntil("the task is paused or resumed", convergeTimeout, func() string {
 			if _, err := l.ChangeTask(w.t.Context(), "", dbName, etlTask, server.TaskChange{Paused: &paused}); err != nil {
 				return err.Error()
 			}
@@ -157,7 +157,7 @@ func (w *world) checkExport(l *process) {
 	w.waitUntil("the destination has all orders", convergeTimeout, func() string { return w.exportMismatch(l) })
 	pause(loadtest.LateBy) // late commits must change nothing
 	if problem, complaints := w.exportMismatch(l), w.etlDestination.Record().Violations; problem != "" || len(complaints) > 0 {
-		w.t.Errorf("in the end: %s %q", problem, complaints)
+		w.t.Errorf("after the late commits: mismatch: %s, violations %q; want none", problem, complaints)
 	}
 }
 
@@ -179,7 +179,7 @@ func (w *world) exportMismatch(l *process) string {
 		}
 		maps.DeleteFunc(latest, func(id string, _ loadtest.Delivery) bool {
 			_, _, err := db.Store().Get(tx, id)
-			return kind.Of(err) == kind.Conflict // it is sent once its conflict is resolved
+			return kind.Of(err) == kind.Conflict // the document is sent once its conflict is resolved
 		})
 		return nil
 	}); err != nil {

@@ -86,7 +86,7 @@ func (c *consumer) awaitBatch() *process {
 	select {
 	case <-arrived:
 	case <-time.After(convergeTimeout):
-		c.w.t.Fatalf("no batch has come for %v", convergeTimeout)
+		c.w.t.Fatalf("no batch arrived within %v", convergeTimeout)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -116,7 +116,7 @@ func (w *world) failOver(c *consumer) time.Duration {
 	}
 	gap, splitVotes := time.Since(lost), max(from.Cluster().Leadership().Term-term, 1)-1
 	if gap > gapMax+time.Duration(splitVotes)*splitVoteMax {
-		w.t.Errorf("at %v the next batch comes after %v", lost.Sub(w.began), gap)
+		w.t.Errorf("after the owner was lost at %v, the next batch took %v, want at most gapMax plus the split votes", lost.Sub(w.began), gap)
 	}
 	if isCut {
 		w.network.Heal(n.address)
@@ -130,7 +130,7 @@ func (w *world) failOver(c *consumer) time.Duration {
 	return gap
 }
 
-// notHealthy describes why it is not yet safe to fail another node, or returns "".
+// describeUnhealthy describes why it is not yet safe to fail another node, or returns "".
 func (w *world) notHealthy() string {
 	for _, n := range w.nodes {
 		l := n.current()
@@ -138,7 +138,7 @@ func (w *world) notHealthy() string {
 		d, _ := view.Database(dbName)
 		if slices.ContainsFunc(view.Nodes, func(n state.Node) bool { return n.IsAway() }) ||
 			len(d.Topology.Members) < len(w.nodes) || l.Cluster().Leadership().Leader == "" {
-			return n.address + " misses a member"
+			return n.address + " reports a missing member or no leader"
 		}
 	}
 	for _, n := range w.nodes { // a connection that was cut may look alive for seconds
@@ -207,7 +207,7 @@ func TestFailovers(t *testing.T) {
 	}
 }
 
-// errorsOf returns what a seed printed before its trace.
+// extractErrors returns what a seed printed before its trace.
 func errorsOf(text string) string {
 	text = regexp.MustCompile(`(?m)^.*gap: .*\n`).ReplaceAllString(text, "")
 	text, _, _ = strings.Cut(text, " a starts\n")

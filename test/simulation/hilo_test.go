@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// sharedPrefix is the ID prefix for which clients take ranges throughout a run.
+// hiLoPrefix is the ID prefix for which clients take ranges throughout a run.
 const sharedPrefix = "orders"
 
 // rangeSize is the size of a client's first range.

@@ -95,7 +95,7 @@ func (s session) appendToLedger() {
 	s.w.model.ledgerLength = n
 }
 
-// hasEntry reports which parts of the ledger's transaction n the database has.
+// entryParts reports which parts of the ledger's transaction n the database has.
 func (s session) hasEntry(n int) (document, value bool) {
 	version, _ := s.load(ledgerEntry(n))
 	err := s.l.ClusterTx().ReadValues(s.w.t.Context(), s.database, func(v *values.View) (err error) {
@@ -192,7 +192,7 @@ func (w *world) restoreLedger(size int) {
 		status, err := l.Operations().Status("", id)
 		w.must("restore", errors.Join(err, status.Err))
 		if status.State == operation.InProgress {
-			return "it is in progress"
+			return "the restore is in progress"
 		}
 		return ""
 	})

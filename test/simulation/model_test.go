@@ -36,8 +36,9 @@ type trackedItem struct {
 
 // counterBounds holds the range of valid values of a counter.
 type counterBounds struct {
-	acked                                int64 // sum of the acknowledged changes
-	unackedDecrements, unackedIncrements int64 // sums of the negative and of the positive changes whose outcome is unknown
+	acked int64 // sum of the acknowledged changes
+	// sums of the negative and of the positive changes whose outcome is unknown
+	unackedDecrements, unackedIncrements int64
 }
 
 func (m *model) init() {
@@ -54,7 +55,7 @@ func (m *model) beginWrite(key, value string) *trackedItem {
 	return f
 }
 
-// finishWrite records the outcome of the write of f.
+// finishWrite records the outcome of the write of item.
 func (m *model) finishWrite(f *trackedItem, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -79,7 +80,8 @@ func (m *model) pickForDeletion(r *rand.Rand, prefix string) (string, *trackedIt
 	return key, m.items[key]
 }
 
-// delete calls run to delete f, unless another client is already deleting it.
+// trackDelete calls run to delete item and records the outcome, unless another client is already
+// deleting it.
 func (m *model) delete(f *trackedItem, run func() error) error {
 	m.mu.Lock()
 	if f.deleting {
@@ -96,6 +98,8 @@ func (m *model) delete(f *trackedItem, run func() error) error {
 	return err
 }
 
+// trackIncrement calls run to add n to the counter of the document key, and updates the counter's
+// bounds by the outcome.
 func (m *model) add(key string, n int64, run func() error) error {
 	err := run()
 	m.mu.Lock()

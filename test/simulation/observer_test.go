@@ -14,8 +14,8 @@ import (
 // ended. Links are retried after up to 5 s, and a replica may be filled and then deleted.
 const regroupTimeout = 30 * time.Second
 
-// observerSettings returns observer timeouts that are shorter than most faults, unless the world
-// has defaultObserver set.
+// observerSettings returns observer timeouts that are shorter than most faults, unless
+// defaultObserver is set.
 func (w *world) observerSettings() []string {
 	if w.defaultObserver {
 		return []string{"--Cluster.StatsStabilizationTimeInSec=0"}
@@ -28,11 +28,11 @@ func (w *world) observerSettings() []string {
 	}
 }
 
-// mayMove reports whether a database may get a replica on the spare node. The checked database may
-// only in seeds in which that node is never removed.
+// mayUseSpareNode reports whether a database may get a replica on the spare node. The checked
+// database may get one only in seeds in which that node is never removed.
 func (w *world) mayMove(name string) bool { return name != dbName || w.seed%2 == 0 }
 
-// directObserver issues one of the commands with which an operator controls the observer.
+// controlObserver issues one of the commands with which an operator controls the observer.
 func directObserver(c *client) error {
 	name := fmt.Sprint("side", c.rand.IntN(2))
 	if c.w.mayMove(dbName) && c.rand.IntN(2) == 0 {
@@ -55,8 +55,8 @@ func directObserver(c *client) error {
 	return c.outcome(err)
 }
 
-// replicaNodes returns the nodes that have the checked database. If it may not move, these include
-// the nodes that it was created on.
+// replicaNodes returns the nodes that have the checked database. If the database may not use the
+// spare node, these include the nodes that it was created on.
 func (w *world) replicaNodes(size int) (list []*node) {
 	for i, n := range w.nodes {
 		if w.holdsDatabase(n) || i < size && !w.mayMove(dbName) {
@@ -66,8 +66,8 @@ func (w *world) replicaNodes(size int) (list []*node) {
 	return list
 }
 
-// checkGroups waits until no node is away, and every group has exactly as many members as its
-// replication factor, and no other replicas.
+// checkGroups waits until no node is marked as unreachable, and every database group has exactly as
+// many members as its replication factor, and no other replicas.
 func (w *world) checkGroups() {
 	l := w.nodes[0].current()
 	w.waitUntil("the observer has repaired all groups", regroupTimeout, func() string {
@@ -79,11 +79,11 @@ func (w *world) checkGroups() {
 		view := l.Cluster().State()
 		if view.ObserverSuspended() {
 			_, err := l.Propose(ctx, "", state.SuspendObserver{})
-			return fmt.Sprint("it was suspended: ", err)
+			return fmt.Sprint("the observer was suspended; resuming it returned: ", err)
 		}
 		for _, n := range view.Nodes {
 			if n.IsAway() {
-				return n.Tag + " is away"
+				return n.Tag + " is marked as unreachable"
 			}
 		}
 		for d := range view.Databases() {

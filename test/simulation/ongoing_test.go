@@ -45,7 +45,7 @@ func nextOngoingCommand(c *client) state.Command {
 		return state.PutConnectionString{Name: d.Name, DatabaseID: d.ID, String: unusableConnection}
 	case t.Key != 0 && mayEnd:
 		return state.DeleteOngoingTask{Name: d.Name, DatabaseID: d.ID, Key: t.Key}
-	case c.rand.IntN(3) == 0: // refused while it is in use
+	case c.rand.IntN(3) == 0: // rejected while a task uses the connection string
 		return state.DeleteConnectionString{Name: d.Name, DatabaseID: d.ID, String: unusableConnection.ConnectionName}
 	}
 	t.Name = fmt.Sprint("etl ", c.number)

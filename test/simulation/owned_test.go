@@ -18,9 +18,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// An owned document is one whose body only the clients of one node write. Each update raises the
-// version in its field v. The invariant is that no acknowledged update is lost, although background
-// jobs and clients on other nodes, which may have an old version, change everything else about it.
+// An owned document is a document whose body is written only by the clients of one node. Each
+// update raises the version in its field v. The invariant is that no acknowledged update is lost,
+// although background jobs and clients on other nodes, which may have an old version, change its
+// metadata and extensions.
 
 // ownedDocument is the model of an owned document. Only the client that has set busy uses it.
 type ownedDocument struct {
@@ -32,8 +33,8 @@ type ownedDocument struct {
 	mayConflict  bool   // the acknowledged version or a later one was put in conflict
 }
 
-// trigger is a way to make a background job write to a document. Each node owns one document for
-// each trigger.
+// trigger describes how to make a background job write to a document. Each node owns one document
+// for each trigger.
 type trigger struct {
 	name       string
 	collection string
@@ -59,8 +60,8 @@ var triggers = []trigger{
 	{name: conflictTrigger, collection: "Imported", command: importConflict},
 }
 
-// newSeries appends to a series with a new name, so that a policy adds or removes a name in the
-// metadata of the document.
+// appendToNewSeries appends to a series with a new name, so that a policy adds or removes a name in
+// the metadata of the document.
 func newSeries(at time.Time) func(*client, string, int) database.Command {
 	return func(_ *client, id string, version int) database.Command {
 		entries := []timeseries.Entry{{At: timeseries.InstantOf(at), Values: []float64{1}}}
@@ -127,23 +128,23 @@ func readVersion(db *database.DB, id string) (version int, err error) {
 	return version, err
 }
 
-// violation describes how a version that was read breaks the invariant, or returns "".
+// describeViolation describes how a version that was read breaks the invariant, or returns "".
 func (d *ownedDocument) violation(version int) string {
 	switch {
 	case version == versionMissing && d.mayExpire, version == versionInConflict && d.mayConflict:
 		return ""
 	case version == versionInConflict:
-		return "it is in conflict"
+		return "the document is in conflict"
 	case version == versionMissing && d.acknowledged > 0:
-		return fmt.Sprintf("it is missing, want version %d", d.acknowledged)
+		return fmt.Sprintf("the document is missing, want version %d", d.acknowledged)
 	case version < d.acknowledged:
-		return fmt.Sprintf("it has version %d, want %d", version, d.acknowledged)
+		return fmt.Sprintf("the document has version %d, want %d", version, d.acknowledged)
 	}
 	return ""
 }
 
-// updateOwned writes the next version of the document that the client's node owns for a trigger.
-// If armed is set, that version gives the background job work.
+// updateOwned writes the next version of the document that the client's node owns for a trigger. If
+// triggerJob is set, that version gives the background job work.
 func (c *client) updateOwned(t trigger, armed bool) error {
 	if c.db == nil {
 		return errSkipped
@@ -174,7 +175,7 @@ func (c *client) updateOwned(t trigger, armed bool) error {
 	d.mayExpire = d.mayExpire || expires
 	d.mayConflict = d.mayConflict || conflicts
 	err = c.do(c.ownedUpdate(t, d.attempted, armed))
-	c.w.tracef("%s: %s gets version %d, armed %t: %v", c.l.node.address, id, d.attempted, armed, err)
+	c.w.tracef("%s: %s gets version %d, triggers the job %t: %v", c.l.node.address, id, d.attempted, armed, err)
 	if err == nil {
 		d.acknowledged, d.mayExpire, d.mayConflict = d.attempted, expires, conflicts
 	}
@@ -284,7 +285,8 @@ func (w *world) checkOwned(db *database.DB) {
 	}
 }
 
-// wrongTotals describes how the output of totalsIndex differs from the documents, or returns "".
+// describeTotalsMismatch describes how the output of totalsIndex differs from the documents, or
+// returns "".
 func wrongTotals(db *database.DB) string {
 	sums := map[string]map[string]int{"Owned": {}, "Totals": {}}
 	err := db.View(func(tx *storage.ReadTx) (err error) {

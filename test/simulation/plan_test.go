@@ -99,7 +99,7 @@ func newPlan(seed uint64) plan {
 	return p
 }
 
-// client performs one action on one node.
+// client performs one action on one node, through the process that runs there.
 type client struct {
 	w           *world
 	l           *process
@@ -113,8 +113,8 @@ type client struct {
 
 var errNodeDied = errors.New("the node lost power during the request")
 
-// outcome returns err, or errNodeDied if the process has died meanwhile. A real client would never
-// have received a response that a node produces after its death.
+// errOrDied returns err, or errNodeDied if the process has died meanwhile. A real client would
+// never have received a response that a node produces after its death.
 func (p *process) outcome(err error) error {
 	if p.dead.Load() {
 		return errNodeDied
@@ -133,7 +133,7 @@ func (w *world) runAction(e event) {
 	})
 }
 
-// perform runs an action that is not in the plan, and waits for it.
+// runExtraAction runs an action that is not in the plan, and waits for it.
 func (w *world) perform(n *node, a *action) {
 	const first = 10_000 // above the number of any planned event
 	w.performed++
@@ -243,8 +243,8 @@ func (f *faultRun) restart(n *node, powerCut bool) {
 	n.start()
 }
 
-// onPowerCut is called during the disk operation at which the scheduled crash d happens. It kills
-// the process, and restarts the node later.
+// onPowerCut is called during the disk operation at which the scheduled crash happens. It kills the
+// process, and restarts the node later.
 func (n *node) onPowerCut(d *scheduledCrash) {
 	d.happened.Store(true)
 	l := n.current()
@@ -263,7 +263,7 @@ func (n *node) onPowerCut(d *scheduledCrash) {
 	})
 }
 
-// run executes all events of p, and waits for them.
+// runPlan executes all events of p, and waits for them.
 func (w *world) run(p plan) {
 	w.network.SetFaults(p.weather, rand.New(rand.NewPCG(w.seed, 4)))
 	start := time.Now()

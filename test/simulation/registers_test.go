@@ -22,8 +22,8 @@ const (
 
 var registerKeys = []string{"register/0", "register/1", "register/2"}
 
-// stamp returns a strictly increasing timestamp. Virtual time does not advance while nodes compute,
-// so it would make sequential operations look concurrent.
+// nextTimestamp returns a strictly increasing timestamp. Virtual time does not advance while nodes
+// compute, so using it directly would make sequential operations look concurrent.
 func (w *world) stamp() time.Duration {
 	w.model.mu.Lock()
 	defer w.model.mu.Unlock()
@@ -196,6 +196,6 @@ func (w *world) checkRegisters(ctx context.Context, l *process) {
 	}
 	for _, a := range histories.CheckRegisters(w.model.history) {
 		w.t.Error(a)
-		w.tracef("%v", a) // also in the trace, because only its end is shown
+		w.tracef("%v", a) // also in the trace, because a failure may show only the end of the output
 	}
 }

@@ -39,7 +39,7 @@ var rollbackActions = []action{
 	}},
 }
 
-// rollbackKind is a way in which a node comes back with older files.
+// rollbackKind specifies which older files a node comes back with.
 type rollbackKind string
 
 const (
@@ -137,7 +137,7 @@ func (n *node) restoreOldFiles(old rollbackKind, snapshot *memfs.FS) {
 	}
 }
 
-// hasLogFailed waits until a node follows the cluster's log again, or reports that it cannot
+// awaitLogOrFailure waits until a node follows the cluster's log again, or reports that it cannot
 // because it has lost entries that it had acknowledged. Its databases must replicate in both cases.
 func (w *world) hasLogFailed(n *node) (failed bool) {
 	w.waitUntil("the node follows the log, or reports that it cannot", regroupTimeout, func() string {

@@ -26,7 +26,7 @@ var (
 	seedsFlag = flag.Int("seeds", 0, "how many seeds to run")
 	firstFlag = flag.Uint64("first", 1, "the first seed to run")
 	tellFlag  = flag.Bool("tell", false, "with -seed, print the full trace")
-	skipFlag  = flag.String("skip-stages", "", "the stages to leave out, of restore, rollback and recovery, with commas")
+	skipFlag  = flag.String("skip-stages", "", "comma-separated stages to skip: restore, rollback, recovery")
 )
 
 // TestSeed runs one seed in this process:
@@ -76,8 +76,8 @@ func (w *world) runStage(name string, run func()) {
 	run()
 }
 
-// simulate runs a scenario in a new world for the seed, and prints the result lines that runSeed
-// parses.
+// simulate runs a scenario in a new simulation for the seed, and prints the result lines that
+// runSeed parses.
 func simulate(t *testing.T, scenario func(*world)) {
 	t.Helper()
 	cryptotest.SetGlobalRandom(t, *seedFlag)
@@ -101,9 +101,10 @@ func simulate(t *testing.T, scenario func(*world)) {
 type seedResult struct {
 	virtual, cpuTime time.Duration
 	trace            string
-	covered          map[string]bool // committed command types, replicated item kinds, observer decisions and stages
-	failed           bool
-	text             string
+	// committed command types, replicated item kinds, observer decisions and stages
+	covered map[string]bool
+	failed  bool
+	text    string
 }
 
 var printedResult = regexp.MustCompile(`result: virtual=(\S+) trace=(\S+)`)
@@ -174,7 +175,7 @@ func TestSimulation(t *testing.T) {
 			}
 		}
 	}
-	t.Logf("%d seeds, %v of virtual time, %.0f times as fast as the real one on one processor", seeds, virtual, virtual.Seconds()/cpuTime.Seconds())
+	t.Logf("%d seeds, %v of virtual time, %.0f times as fast as real time on one processor", seeds, virtual, virtual.Seconds()/cpuTime.Seconds())
 }
 
 // Running a seed twice produces the same trace.
@@ -182,7 +183,7 @@ func TestRepeats(t *testing.T) {
 	for i := range uint64(*seedsFlag) {
 		if seed := *firstFlag + i; seed%40 == 0 {
 			if one, other := runSeed(t, "TestSeed", seed), runSeed(t, "TestSeed", seed); one.trace != other.trace {
-				t.Errorf("seed %d ends with %s and with %s: something depends on the clock, or on the order of a map whose keys are pointers",
+				t.Errorf("seed %d produced the different traces %s and %s: something depends on the clock, or on the order of a map whose keys are pointers",
 					seed, one.trace, other.trace)
 			}
 		}
@@ -205,7 +206,7 @@ func wantedCoverage() []string {
 	return list
 }
 
-// summary returns the errors of a failed seed, and the end of its output.
+// summarizeFailure returns the errors of a failed seed, and the end of its output.
 func summary(text string) string {
 	errs, trace, ok := strings.Cut(text, " a starts\n")
 	if !ok {
@@ -218,7 +219,7 @@ func summary(text string) string {
 // virtual time from advancing.
 func tail(text string) string {
 	if found := blockedGoroutine.FindAllString(text, -1); found != nil {
-		text = strings.Join(found, "\n") + "\nVirtual time stands still while these run, or wait for a mutex whose holder waits for time to pass."
+		text = strings.Join(found, "\n") + "\nVirtual time cannot advance while these goroutines run, or wait for a mutex whose holder waits for time to pass."
 	}
 	return text[max(0, len(text)-6000):]
 }

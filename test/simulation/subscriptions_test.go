@@ -69,7 +69,7 @@ func (w *world) subscribe() *consumer {
 }
 
 // checkSubscription enables the checked subscription. It then checks that the workers get the final
-// state of each document, and that replicas hold tombstones only for subscriptions that deliver
+// state of each document, and that replicas retain tombstones only for subscriptions that deliver
 // deletes.
 func (w *world) checkSubscription(c *consumer, size int) {
 	l := w.replicaNodes(size)[0].current()
@@ -112,7 +112,7 @@ func (w *world) wrongTombstoneHolds(l *process) string {
 		}
 	}
 	if slices.Sort(want); !slices.Equal(got, want) {
-		return fmt.Sprintf("tombstones are held for %q, want %q", got, want)
+		return fmt.Sprintf("tombstones are retained for %q, want %q", got, want)
 	}
 	return ""
 }

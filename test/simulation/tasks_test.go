@@ -76,7 +76,7 @@ func (w *world) taskProblem(size int, name string) string {
 		}
 	}
 	if owners = slices.Compact(owners); len(owners) != 1 || !slices.Equal(owners, running) {
-		return fmt.Sprintf("the nodes name %v, and it runs on %v", owners, running)
+		return fmt.Sprintf("the nodes report the owners %v and the task runs on %v, want the same single node", owners, running)
 	}
 	return ""
 }

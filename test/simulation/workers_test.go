@@ -22,8 +22,8 @@ type consumer struct {
 	name          string
 	options       subscription.WorkerOptions
 	retryInterval time.Duration // between two connection attempts
-	// only one node fails at a time, so every confirmation is durable; otherwise only those of
-	// versions that all replicas had
+	// singleFailure is set if only one node fails at a time, so that every confirmation is durable.
+	// Otherwise a confirmation is durable only for a version that all replicas had.
 	singleFailure bool
 	stop          func()
 
@@ -136,9 +136,9 @@ func (c *consumer) receive(l *process, batch *subscription.Batch) (versions []ve
 		switch {
 		case c.mayRepeat:
 		case d.confirmed[v.item]:
-			c.w.t.Errorf("%s: %s %s was confirmed, and comes again from %s", c.name, v.id, vector, l.node.address)
+			c.w.t.Errorf("%s: %s %s was confirmed, but was delivered again by %s", c.name, v.id, vector, l.node.address)
 		case changevector.Compare(vector, d.newestConfirmed) == changevector.Before:
-			c.w.t.Errorf("%s: %s %s comes from %s after %s was confirmed", c.name, v.id, vector, l.node.address, d.newestConfirmed)
+			c.w.t.Errorf("%s: %s %s was delivered by %s after the newer %s was confirmed", c.name, v.id, vector, l.node.address, d.newestConfirmed)
 		case d.received[item.ChangeVector]:
 			c.repeats++
 		}
@@ -174,8 +174,8 @@ func (c *consumer) confirm(versions []version) {
 	}
 }
 
-// knownEverywhere returns the change vector of the writes that all replicas have, or nil while a
-// node is down.
+// commonVector returns the change vector of the writes that all replicas have, or nil while a node
+// is down.
 func (w *world) knownEverywhere() (all changevector.Vector) {
 	ctx, cancel := context.WithTimeout(w.t.Context(), time.Millisecond)
 	defer cancel()
@@ -206,8 +206,8 @@ func (w *world) knownEverywhere() (all changevector.Vector) {
 	return all
 }
 
-// missed describes a document of l's replica whose final state the consumer has not received, or
-// returns "". An empty collection means all collections.
+// describeMissed describes a document of proc's replica whose final state the consumer has not
+// received, or returns "". An empty collection means all collections.
 func (c *consumer) missed(l *process, collection string) (problem string) {
 	db := l.db(c.w.t.Context())
 	if db == nil {
@@ -230,7 +230,7 @@ func (c *consumer) missed(l *process, collection string) (problem string) {
 			if d := c.documents[doc.ID]; err != nil || d == nil || !d.received[doc.ChangeVector] {
 				return errors.Join(err, fmt.Errorf("%s %s was missed", doc.ID, doc.ChangeVector))
 			} else if changevector.Compare(d.lastReceived, vector) == changevector.Before {
-				return fmt.Errorf("the consumer is left with %s %s in the place of %s", doc.ID, d.lastReceived, vector)
+				return fmt.Errorf("the last version of %s that the consumer received is %s, want %s", doc.ID, d.lastReceived, vector)
 			}
 		}
 		for _, id := range sortedKeys(c.documents) {

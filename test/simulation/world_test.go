@@ -35,12 +35,13 @@ const dbName = "db"
 // dataDir is the data directory on the disk of each node.
 const dataDir = "data"
 
-// world is the simulated environment: a cluster with its network, its clients and the model. Its
-// goroutines run in one synctest bubble, on one CPU.
+// simulation is the simulated environment: a cluster with its network, its clients and the model.
+// Its goroutines run in one synctest bubble, on one CPU.
 type world struct {
-	t       *testing.T
-	seed    uint64
-	rand    *rand.Rand // for the world's own choices; clients and faults get their random sources from the plan
+	t    *testing.T
+	seed uint64
+	// for the simulation's own choices; clients and faults get their random sources from the plan
+	rand    *rand.Rand
 	began   time.Time
 	network clustertest.Network
 	nodes   []*node
@@ -57,7 +58,7 @@ type world struct {
 
 	skews     []time.Duration // the initial clock skew of each node; nil means none
 	stage     string          // the running stage; empty during the random faults
-	performed int             // the number of actions that perform has run
+	performed int             // the number of actions that runExtraAction has run
 	failedLog *node           // the node whose Raft log has failed after a rollback, or nil
 }
 
@@ -72,7 +73,7 @@ const (
 	unappliedSave    invariant = "acknowledged save not applied"
 )
 
-// violate fails the seed, and marks the place in the trace.
+// reportViolation fails the seed, and marks the place in the trace.
 func (w *world) violate(i invariant, format string, args ...any) {
 	w.t.Helper()
 	text := fmt.Sprintf("%s%s: %s", w.stagePrefix(), i, fmt.Sprintf(format, args...))
@@ -112,12 +113,14 @@ func (w *world) tracef(format string, args ...any) {
 
 // node is a simulated machine. Its disk outlives the processes that run on it.
 type node struct {
-	w             *world
-	address       string
-	disk          *memfs.FS
-	skew          time.Duration // offset of its clock
-	starts        int
-	lifecycleLock chan struct{}   // holds an element while a process is being started or stopped; guards the fields above
+	w       *world
+	address string
+	disk    *memfs.FS
+	skew    time.Duration // offset of its clock
+	starts  int
+	// a lock that holds an element while a process is being started or stopped; guards the fields
+	// above
+	lifecycleLock chan struct{}
 	crash         *scheduledCrash // the power cut that is scheduled for the current process, or nil
 
 	rollbacks int           // how often its files were rolled back
@@ -207,7 +210,7 @@ func (n *node) start() {
 			return
 		}
 		if !l.dead.Load() {
-			w.t.Errorf("%s does not start: %v", n.address, err)
+			w.t.Errorf("%s failed to start: %v", n.address, err)
 		}
 		return
 	}
@@ -239,7 +242,7 @@ func (p *process) die() {
 	p.port.Crash()
 }
 
-// close stops the goroutines of l.
+// close stops the goroutines of the process.
 func (p *process) close() {
 	if p.Server == nil {
 		return
@@ -247,7 +250,7 @@ func (p *process) close() {
 	_ = p.port.Close()
 	err := p.Close()
 	if err != nil && !p.dead.Load() && !p.node.w.model.diskFailed(p.node) {
-		p.node.w.t.Errorf("%s does not close: %v", p.node.address, err)
+		p.node.w.t.Errorf("%s failed to close: %v", p.node.address, err)
 	}
 	close(p.ended)
 }
@@ -268,7 +271,7 @@ func (n *node) stop() {
 	n.w.tracef("%s has stopped", n.address)
 }
 
-// db returns l's open replica of the checked database, or nil.
+// db returns the process's open replica of the checked database, or nil.
 func (p *process) db(ctx context.Context) *database.DB {
 	if p == nil || p.Server == nil {
 		return nil
@@ -291,24 +294,24 @@ func (w *world) formCluster(size int) {
 	first := w.nodes[0].running
 	for _, n := range w.nodes[1:] {
 		if _, err := first.Membership().ChangeMembers(ctx, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
-			w.t.Fatalf("%s does not join: %v", n.address, err)
+			w.t.Fatalf("%s failed to join: %v", n.address, err)
 		}
 	}
 	if _, err := first.CreateDatabase(ctx, "", w.newDatabase(dbName, size)); err != nil {
 		w.t.Fatal(err)
 	}
-	w.waitUntil("all have the database", 20*time.Second, func() string {
+	w.waitUntil("all nodes have the database", 20*time.Second, func() string {
 		for _, n := range w.nodes {
 			if n.running.db(ctx) == nil {
-				return n.address + " has none"
+				return n.address + " has not opened the database"
 			}
 		}
 		return ""
 	})
 }
 
-// waitUntil polls missing until it returns "". If that takes longer than limit, it fails the seed
-// with the last result.
+// waitUntil polls describeProblem until it returns "". If that takes longer than limit, it fails
+// the seed with the last result.
 func (w *world) waitUntil(what string, limit time.Duration, missing func() string) {
 	w.t.Helper()
 	for end := time.Now().Add(limit); ; {
@@ -323,7 +326,7 @@ func (w *world) waitUntil(what string, limit time.Duration, missing func() strin
 	}
 }
 
-// pause advances virtual time by d.
+// pause advances virtual time by duration.
 func pause(d time.Duration) { time.Sleep(d) } //nolint:forbidigo // virtual time
 
 // close stops all nodes, and waits for their goroutines.

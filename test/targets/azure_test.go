@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
-// withToken returns a copy of d that uses a SAS token instead of the account key.
+// withToken returns a copy of dest that uses a SAS token instead of the account key.
 func withToken(t *testing.T, d objstore.Destination, permissions string, validFor time.Duration) objstore.Destination {
 	t.Helper()
 	key, err := container.NewSharedKeyCredential(azureAccount, azureKey)
@@ -35,7 +35,7 @@ func TestAzure_WorksWithATokenThatCannotDelete(t *testing.T) {
 	wantError[*objstore.RefusedError](t, to.Remove(t.Context(), "large"), "permission delete", "lifecycle rule")
 	wantFile(t, to, "large", large)
 	if names, err := list(t, to); err != nil || len(names) != 1 {
-		t.Errorf("listed %q, %v", names, err)
+		t.Errorf("List() = %q, %v; want one name", names, err)
 	}
 }
 

@@ -42,7 +42,7 @@ func put(t *testing.T, to objstore.Target, name string, b []byte) error {
 func wantFile(t *testing.T, to objstore.Target, name string, want []byte) {
 	t.Helper()
 	if got, err := objstore.ReadAll(t.Context(), to, name); err != nil || !bytes.Equal(got, want) {
-		t.Fatalf("%s has %d bytes, %v; want %d others", name, len(got), err, len(want))
+		t.Fatalf("reading %s returned %d bytes, %v; want the %d bytes that were written", name, len(got), err, len(want))
 	}
 }
 
@@ -65,7 +65,7 @@ func wantError[E error](t *testing.T, err error, parts ...string) {
 	}
 	for _, part := range parts {
 		if !strings.Contains(err.Error(), part) {
-			t.Errorf("%q is missing in: %v", part, err)
+			t.Errorf("want %q in the error, got: %v", part, err)
 		}
 	}
 	wantNoSecret(t, err.Error())
@@ -75,7 +75,7 @@ func wantNoSecret(t *testing.T, text string) {
 	t.Helper()
 	for _, secret := range []string{s3Secret, azureKey, "sig=", "PRIVATE KEY", "hunter2"} {
 		if strings.Contains(text, secret) {
-			t.Errorf("the secret %q is in: %s", secret, text)
+			t.Errorf("the secret %q leaked in: %s", secret, text)
 		}
 	}
 }

@@ -47,8 +47,8 @@ func startNode(t *testing.T, settings ...string) *node {
 	return n
 }
 
-// ok sends a request such as "GET /databases" that must succeed, and returns the response body.
-// body is either bytes, or a value to encode as JSON.
+// mustRequest sends a request such as "GET /databases" that must succeed, and returns the response
+// body. body is either bytes, or a value to encode as JSON.
 func (n *node) ok(request string, body any) []byte {
 	n.t.Helper()
 	sent, raw := body.([]byte)
@@ -126,7 +126,7 @@ func TestServer_RestoresFromEachTargetAfterLosingEverything(t *testing.T) {
 						"Type": name, "DatabaseName": name, "Settings": settings, "BackupEncryptionSettings": encryption,
 					}))
 				if got := second.documents(name); !slices.Equal(got, want) {
-					t.Errorf("restored from %s: %q, want %q", name, got, want)
+					t.Errorf("documents restored from %s = %q, want %q", name, got, want)
 				}
 				if !bytes.Equal(second.ok("GET /databases/"+name+"/attachments?id=users/0&name=film", nil), attachment) {
 					t.Errorf("the attachment from %s differs", name)
@@ -185,11 +185,11 @@ func TestServer_LocksItsFilesWithASecretThatCannotDelete(t *testing.T) {
 	to := open(t, options(), d)
 	names, err := list(t, to)
 	if err != nil || len(names) == 0 {
-		t.Fatalf("listed %q, %v", names, err)
+		t.Fatalf("List() = %q, %v; want some files", names, err)
 	}
 	for _, name := range names {
 		if err := to.Remove(t.Context(), name); err == nil && strings.Contains(name, ".ravendb-") {
-			t.Errorf("%s was not locked", name)
+			t.Errorf("Remove(%s) succeeded, want the file to be locked", name)
 		}
 	}
 }

@@ -34,7 +34,9 @@ func destinationsAt(url string) (bucket, container objstore.Destination) {
 }
 
 func TestTargets_ObeyConnectionPolicy(t *testing.T) {
-	bucket, container := newFakeServer(t, func(http.ResponseWriter, *http.Request) { t.Error("a request arrived") })
+	bucket, container := newFakeServer(t, func(http.ResponseWriter, *http.Request) {
+		t.Error("a request arrived, want the connection policy to block it")
+	})
 	o := options()
 	o.Policy.AllowLoopback = false
 	for _, d := range []objstore.Destination{bucket, container, passwordServer(t, new(atomic.Int32))} {
@@ -48,7 +50,7 @@ func TestTargets_TakeNoCredentialsFromTheEnvironment(t *testing.T) {
 	}
 	bucket, container := newFakeServer(t, func(w http.ResponseWriter, r *http.Request) {
 		if strings.Contains(fmt.Sprint(r.URL, r.Header), "ambient") {
-			t.Errorf("%v %v", r.URL, r.Header)
+			t.Errorf("the request has credentials from the environment: %v %v", r.URL, r.Header)
 		}
 		w.WriteHeader(http.StatusForbidden)
 	})
@@ -196,6 +198,6 @@ func TestAzure_LocksAndPages(t *testing.T) {
 	}
 	wantError[*objstore.RefusedError](t, to.Remove(t.Context(), "locked"), "locked until 2099")
 	if names, err := list(t, to); err != nil || !slices.Equal(names, []string{"first", "second"}) {
-		t.Errorf("listed %q, %v", names, err)
+		t.Errorf("List() = %q, %v; want first and second", names, err)
 	}
 }

@@ -15,7 +15,7 @@ func newProxy(t *testing.T, s *server) proxy {
 	return proxy{outside.NewProxy(t, s.Address(t))}
 }
 
-// route returns a copy of d that connects through the proxy.
+// route returns a copy of dest that connects through the proxy.
 func (p proxy) route(d objstore.Destination) objstore.Destination {
 	switch {
 	case d.S3 != nil:

@@ -18,7 +18,7 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-// assumeRole returns a copy of d with temporary credentials that allow only the given actions.
+// assumeRole returns a copy of dest with temporary credentials that allow only the given actions.
 func assumeRole(t *testing.T, d objstore.Destination, actions ...string) objstore.Destination {
 	t.Helper()
 	allowed, err := json.Marshal(actions)
@@ -58,7 +58,7 @@ func TestS3_LockedFilesStay(t *testing.T) {
 	must(t, to.Remove(t.Context(), "free"))
 	for v := range client.ListObjectsIter(t.Context(), d.S3.BucketName, minio.ListObjectsOptions{WithVersions: true, Recursive: true}) {
 		if v.Err != nil || strings.HasSuffix(v.Key, "free") {
-			t.Errorf("left: %s, %v", v.Key, v.Err)
+			t.Errorf("listed the version %s, %v; want no error and no version of the removed file", v.Key, v.Err)
 		}
 	}
 }
@@ -114,7 +114,7 @@ func TestS3_ListsMoreThanOnePage(t *testing.T) {
 	}
 	group.Wait()
 	if names, err := list(t, to); err != nil || len(names) != count {
-		t.Errorf("listed %d, %v", len(names), err)
+		t.Errorf("List() returned %d names, %v; want all 1004", len(names), err)
 	}
 }
 

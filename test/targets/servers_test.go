@@ -47,8 +47,9 @@ func open(t *testing.T, o objstore.Options, d objstore.Destination) objstore.Tar
 // server is one of the real servers.
 type server struct {
 	*outside.Server
-	partBytes int64                                                   // smallest part size that the server accepts
-	create    func(t *testing.T, address string) objstore.Destination // creates an empty bucket, container or folder
+	partBytes int64 // smallest part size that the server accepts
+	// creates an empty bucket, container or folder
+	create func(t *testing.T, address string) objstore.Destination
 }
 
 var (
@@ -63,7 +64,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// eachServer runs a test against all three servers in parallel.
+// forEachServer runs a test against all three servers in parallel.
 func eachServer(t *testing.T, test func(t *testing.T, s *server)) {
 	t.Helper()
 	for _, s := range servers {

@@ -42,8 +42,9 @@ func TestSFTP_SignsInWithKeys(t *testing.T) {
 	wantError[*objstore.InvalidError](t, try(func(*objstore.SFTPSettings) {}), "PrivateKeyPassphrase")
 }
 
-// passwordServer starts an in-process SFTP server, because OpenSSH accepts only the passwords of
-// real accounts. This server has no fsync, and its rename overwrites existing files.
+// startPasswordServer starts an in-process SFTP server, because OpenSSH accepts only the passwords
+// of real accounts. This server has no fsync, and its rename overwrites existing files. attempts
+// counts the passwords that it receives.
 func passwordServer(t *testing.T, passwords *atomic.Int32) objstore.Destination {
 	t.Helper()
 	config := &ssh.ServerConfig{PasswordCallback: func(_ ssh.ConnMetadata, password []byte) (*ssh.Permissions, error) {
@@ -90,7 +91,7 @@ func TestSFTP_SendsItsPasswordOnlyToThePinnedHost(t *testing.T) {
 		wantError[*objstore.InvalidError](t, put(t, open(t, options(), d), "file", nil), secondHostKey.fingerprint())
 	}
 	if passwords.Load() != 0 {
-		t.Fatal("the password was sent")
+		t.Fatal("the password was sent to a host whose key is not pinned")
 	}
 	d.SFTP.HostKeyFingerprint = secondHostKey.fingerprint()
 	must(t, put(t, open(t, options(), d), "file", nil))

@@ -45,7 +45,7 @@ func runAllOperations(t *testing.T, s *server, o objstore.Options, d objstore.De
 	wantFile(t, to, "chain/small", large[:1000])
 	names, err := list(t, to)
 	if slices.Sort(names); err != nil || !slices.Equal(names, []string{"chain/large", "chain/small"}) {
-		t.Fatalf("the target has %q, %v", names, err)
+		t.Fatalf("List() = %q, %v; want exactly the files whose upload succeeded", names, err)
 	}
 	must(t, to.Remove(t.Context(), "chain/large"))
 	_, err = to.Get(t.Context(), "chain/large", 0, -1)
@@ -61,7 +61,7 @@ func wantNoLeftovers(t *testing.T, d objstore.Destination, name string) {
 		// the folder may not exist
 		_ = filepath.WalkDir(d.SFTP.RemoteFolderName, func(path string, _ fs.DirEntry, _ error) error {
 			if objstore.IsTemporary(path) {
-				t.Errorf("%s is left", path)
+				t.Errorf("the temporary file %s was left behind", path)
 			}
 			return nil
 		})
@@ -72,7 +72,7 @@ func wantNoLeftovers(t *testing.T, d objstore.Destination, name string) {
 		must(t, err)
 		for _, u := range found.Uploads {
 			if parts, _ := client.ListObjectParts(t.Context(), d.S3.BucketName, key, u.UploadID, 0, 100); len(parts.ObjectParts) > 0 {
-				t.Errorf("an upload with %d parts is left", len(parts.ObjectParts))
+				t.Errorf("an unfinished upload with %d parts was left behind", len(parts.ObjectParts))
 			}
 		}
 	}
@@ -96,7 +96,7 @@ func TestTargets_ResumeAfterACutAnywhere(t *testing.T) {
 		for i, c := range cuts {
 			p.SetCut(c)
 			if runAllOperations(t, s, options(), p.route(d).Sub(fmt.Sprint(i)), large); t.Failed() {
-				t.Fatalf("with %+v", c)
+				t.Fatalf("failed with the cut %+v", c)
 			}
 		}
 	})
@@ -111,7 +111,7 @@ func TestTargets_ResendOnlyOnePart(t *testing.T) {
 		p.SetCut(outside.Cut{Bytes: len(large) * 9 / 10})
 		must(t, put(t, open(t, o, p.route(d)), "large", large))
 		if _, bytes := p.SetCut(outside.Cut{}); bytes > len(large)*3/2 {
-			t.Errorf("%d bytes were sent for a file of %d", bytes, len(large))
+			t.Errorf("%d bytes were sent for a file of %d, want at most 1.5 times its size", bytes, len(large))
 		}
 		wantFile(t, open(t, o, d), "large", large)
 	})
@@ -121,9 +121,10 @@ func TestTargets_AbandonStalledConnection(t *testing.T) {
 	eachServer(t, func(t *testing.T, s *server) {
 		t.Helper()
 		d, o := s.newDestination(t), options()
-		o.StallTimeout, o.Backoff.Attempts = time.Second, 50 // many attempts, because a busy machine causes stalls too
+		// many attempts, because a busy machine causes stalls too
+		o.StallTimeout, o.Backoff.Attempts = time.Second, 50
 		p, large := newProxy(t, s), targettest.Random(3, int(2*s.partBytes+2000))
-		// in the first response, the upload and the download
+		// The connection stalls in the first response, in the upload, and in the download.
 		for i, c := range []outside.Cut{{Turn: 2}, {Bytes: len(large) / 2}, {Bytes: len(large) * 3 / 2}} {
 			c.Silently = true
 			p.SetCut(c)
@@ -157,7 +158,7 @@ func TestPut_LeavesNothingWhenItIsCanceled(t *testing.T) {
 			t.Fatal(err)
 		}
 		if names, err := list(t, to); err != nil || len(names) > 0 {
-			t.Errorf("the target has %q, %v", names, err)
+			t.Errorf("List() = %q, %v; want exactly the files whose upload succeeded", names, err)
 		}
 		wantNoLeftovers(t, d, "large")
 	})
@@ -196,7 +197,7 @@ func TestGet_ManyReadersAtOnce(t *testing.T) {
 		}
 		for i, r := range slices.Backward(readers) {
 			if got, err := io.ReadAll(r); errors.Join(err, r.Close()) != nil || !slices.Equal(got, b[i*1000:][:1000]) {
-				t.Errorf("reader %d got %d bytes, %v", i, len(got), err)
+				t.Errorf("reader %d got %d bytes, %v; want the 1000 bytes of its range", i, len(got), err)
 			}
 		}
 	})
@@ -213,6 +214,6 @@ func TestSweep_RemovesOldTemporaryFilesOverSFTP(t *testing.T) {
 	}
 	must(t, to.Sweep(t.Context(), time.Now().Add(-time.Hour)))
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 2 || left[1].Name() != recent {
-		t.Errorf("left: %v, %v", left, err)
+		t.Errorf("after Sweep, the folder has %v, %v; want the file and the recent temporary file", left, err)
 	}
 }

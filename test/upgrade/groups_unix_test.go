@@ -44,7 +44,7 @@ func (u *upgrade) addReplica(from, to int) (await func()) {
 				t := record.Topology
 				groups = append(groups, fmt.Sprintf("%v %d %s", t.Members, t.ReplicationFactor, t.Stamp))
 				if !slices.Contains(t.Members, nodes.Tag(to)) || groups[node] != groups[0] {
-					return fmt.Errorf("they have %q", groups)
+					return fmt.Errorf("the nodes report the groups %q, want them equal and with the new member", groups)
 				}
 			}
 			return nil

@@ -84,8 +84,8 @@ func (l *load) run(ctx context.Context, w *writer, done <-chan struct{}) {
 	}
 }
 
-// saver returns a writer that stores a new document with each write. Unless its session is
-// cluster-wide, it also overwrites one document, so that a failover causes conflicts.
+// newDocumentWriter returns a writer that stores a new document with each write. Unless its session
+// is cluster-wide, it also overwrites one document, so that a failover causes conflicts.
 func (l *load) saver(name string, o client.SessionOptions) *writer {
 	return &writer{name: name, write: func(ctx context.Context, n int) error {
 		s, id := l.store.SessionWith(o), fmt.Sprintf("load/%s/%d", name, n)
@@ -133,7 +133,7 @@ func (l *load) awaitProgress(c *nodes.Cluster) {
 				before[w] = w.acknowledged
 			}
 			if w.acknowledged < before[w]+more {
-				behind = fmt.Errorf("%s does not: %v", w.name, w.failed[max(0, len(w.failed)-1):])
+				behind = fmt.Errorf("the writer %s makes no progress; last error: %v", w.name, w.failed[max(0, len(w.failed)-1):])
 			}
 		}
 		return behind
@@ -173,7 +173,7 @@ func (l *load) check(t *testing.T, c *nodes.Cluster) {
 			digests[digest] = true
 		}
 		if len(digests) > 1 {
-			return fmt.Errorf("their digests differ: %v", digests)
+			return fmt.Errorf("the nodes' digests differ: %v", digests)
 		}
 		return nil
 	})
@@ -218,7 +218,7 @@ func (l *load) digest(ctx context.Context, c *nodes.Cluster, node int) (string, 
 func checkAcknowledged(has, acknowledged map[string]int) error {
 	for id, want := range acknowledged {
 		if has[id] != want {
-			return fmt.Errorf("%s is %d, and was acknowledged as %d", id, has[id], want)
+			return fmt.Errorf("%s = %d, want the acknowledged value %d", id, has[id], want)
 		}
 	}
 	return nil

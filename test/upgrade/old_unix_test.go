@@ -28,9 +28,9 @@ func buildOld(t *testing.T, commit string) string {
 	hash, err := run(root, "git", "rev-parse", "--verify", commit+"^{commit}")
 	if err != nil {
 		if shallow, _ := run(root, "git", "rev-parse", "--is-shallow-repository"); shallow != "false" {
-			t.Skipf("commit %s is not here, as this is a shallow clone or no clone: run 'git fetch --unshallow'", commit)
+			t.Skipf("commit %s is not available, because this is a shallow clone or not a git repository: run 'git fetch --unshallow'", commit)
 		}
-		t.Fatalf("%s is no commit: %s", commit, hash)
+		t.Fatalf("%s is not a commit: %s", commit, hash)
 	}
 	binary := filepath.Join(*outFlag, "rookery-"+hash[:12])
 	if _, err := os.Stat(binary); err == nil {
@@ -76,6 +76,6 @@ func serveUntil(t *testing.T, binary, pattern string, settings ...string) (match
 		all = append(all, lines.Text())
 	}
 	stop()
-	t.Fatalf("the server has printed nothing like %q:\n%s", pattern, strings.Join(all, "\n"))
+	t.Fatalf("the server printed no line that matches %q:\n%s", pattern, strings.Join(all, "\n"))
 	return nil, nil
 }

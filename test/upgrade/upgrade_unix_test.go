@@ -28,7 +28,7 @@ const a, b, c = 0, 1, 2
 
 func TestUpgrade(t *testing.T) {
 	if testing.Short() || *binaryFlag == "" {
-		t.Skip("it runs real processes: use 'make upgrade'")
+		t.Skip("runs real processes: use 'make upgrade'")
 	}
 	for commit := range strings.FieldsSeq(*oldFlag) {
 		t.Run(commit, func(t *testing.T) {
@@ -77,7 +77,7 @@ func start(t *testing.T, old, logs string) *upgrade {
 	return u
 }
 
-// roll restarts nodes with a binary, one after the other.
+// rollingRestart restarts nodes with a binary, one after the other.
 func (u *upgrade) roll(what, binary string, order ...int) {
 	u.t.Helper()
 	for _, node := range order {
@@ -89,8 +89,8 @@ func (u *upgrade) roll(what, binary string, order ...int) {
 	}
 }
 
-// step restarts nodes at the same time, each with its own binary. It checks that the cluster
-// version cannot be raised while a node runs the older build.
+// restartTogether restarts nodes at the same time, each with its own binary. It checks that the
+// cluster version cannot be raised while a node runs the older build.
 func (u *upgrade) step(name string, binaries map[int]string) {
 	u.t.Helper()
 	var changed []int
@@ -126,7 +126,7 @@ func (u *upgrade) settle(name string) {
 		u.WaitUntil("node "+nodes.Tag(node)+" has the writes of the others", func() error {
 			found, err := u.Load(u.t.Context(), node, ids...)
 			if i := slices.IndexFunc(found, func(d nodes.Document) bool { return d.Value == 0 }); i >= 0 {
-				return fmt.Errorf("it lacks %s", ids[i])
+				return fmt.Errorf("the node lacks %s", ids[i])
 			}
 			return err
 		})

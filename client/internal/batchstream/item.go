@@ -39,7 +39,7 @@ func (i *Item) scan(s *jsonedit.Scanner, line []byte) {
 		case "@metadata":
 			i.scanMetadata(s)
 			i.metaBegin, i.metaEnd = before-begin, s.Off()-begin
-			// the first property has its comma after it
+			// If @metadata is the first property, the adjacent comma follows it.
 			if rest := bytes.TrimLeft(line[s.Off():], " \t\r\n"); before == begin+1 && len(rest) > 0 && rest[0] == ',' {
 				i.metaEnd = len(line) - len(rest) + 1 - begin
 			}

@@ -56,7 +56,7 @@ func TestCache_MatchesModel(t *testing.T) {
 				got, ok := cache.Get(k)
 				want, there := model[k]
 				if ok != there || got.ETag != want.ETag || len(got.Body) != len(want.Body) {
-					t.Fatalf("%s: got %q %v, want %q %v", k, got.ETag, ok, want.ETag, there)
+					t.Fatalf("Get(%s) = %q, %v, want %q, %v", k, got.ETag, ok, want.ETag, there)
 				}
 				if there {
 					drop(k)
@@ -66,7 +66,7 @@ func TestCache_MatchesModel(t *testing.T) {
 			},
 			"": func(t *rapid.T) {
 				if got := cache.Stats(); got.Bytes != int64(total()) || got.Entries != len(model) || got.Bytes > bytesMax {
-					t.Fatalf("stats %+v, want %d entries of %d bytes", got, len(model), total())
+					t.Fatalf("Stats() = %+v, want %d entries of %d bytes", got, len(model), total())
 				}
 			},
 		})

@@ -49,7 +49,7 @@ func TestDifferences(t *testing.T) {
 			got = append(got, fmt.Sprintf("%s: %s -> %s", d.Path, d.Old, d.New))
 		}
 		if diff := cmp.Diff(got, want); diff != "" || err != nil {
-			t.Errorf("%s, %s: %v (-got +want):\n%s", before, after, err, diff)
+			t.Errorf("Differences(%s, %s): error %v (-got +want):\n%s", before, after, err, diff)
 		}
 	}
 	f(`{"a":1}`, `{"a":1}`)
@@ -62,12 +62,13 @@ func TestDifferences(t *testing.T) {
 func TestParseObject_RejectsNonObjects(t *testing.T) {
 	for _, text := range []string{``, `[]`, `{`, `{"a"}`, `{"a":1`, `1`, `{"a":1]`} {
 		if _, err := jsonedit.ParseObject([]byte(text)); err == nil {
-			t.Errorf("%q was read as an object", text)
+			t.Errorf("ParseObject(%q) succeeded, want an error", text)
 		}
 	}
 }
 
-// object draws a JSON object from a small set of names, so that two objects often share members.
+// drawObject draws a JSON object from a small set of names, so that two objects often share
+// members.
 func object(t *rapid.T, depth int, label string) map[string]any {
 	o := map[string]any{}
 	for _, name := range rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"a", "b", "c", "d"}), 0, 4, rapid.ID[string]).Draw(t, label) {
@@ -110,13 +111,13 @@ func TestOverlay_Laws(t *testing.T) {
 		check(after, before, before, text(t, merged(t, after, before)))
 		found, err := jsonedit.Differences(before, after)
 		if err != nil || (len(found) == 0) != (string(before) == string(after)) {
-			t.Fatalf("%s, %s: %d differences, %v", before, after, len(found), err)
+			t.Fatalf("Differences(%s, %s) = %d differences, %v, want none if and only if the texts are equal", before, after, len(found), err)
 		}
 	})
 }
 
-// merged returns original plus the members of same that original lacks. That is the expected result
-// of Overlay when before and after both equal same.
+// addMissingMembers returns original plus the members of extra that original lacks. That is the
+// expected result of Overlay when before and after both equal extra.
 func merged(t *rapid.T, original, same []byte) map[string]json.RawMessage {
 	var o, s map[string]json.RawMessage
 	if json.Unmarshal(original, &o) != nil || json.Unmarshal(same, &s) != nil {
@@ -141,18 +142,18 @@ func FuzzParseObject(f *testing.F) {
 		valid := json.Unmarshal(in, &want) == nil && want != nil
 		o, err := jsonedit.ParseObject(in)
 		if valid && err != nil {
-			t.Fatalf("%q: %v", in, err)
+			t.Fatalf("ParseObject(%q) failed on a valid object: %v", in, err)
 		}
 		if !valid {
 			return
 		}
 		var got map[string]any
 		if err := json.Unmarshal(o.Append(nil), &got); err != nil || !cmp.Equal(got, want) {
-			t.Fatalf("%q came back as %q, %v", in, o.Append(nil), err)
+			t.Fatalf("round trip of %q = %q, %v, want an equal object", in, o.Append(nil), err)
 		}
 		same, err := jsonedit.Overlay(in, in, in)
 		if err != nil || !json.Valid(same) {
-			t.Fatalf("Overlay of %q with itself: %q, %v", in, same, err)
+			t.Fatalf("Overlay of %q with itself = %q, %v, want valid JSON", in, same, err)
 		}
 	})
 }

@@ -100,7 +100,7 @@ func (o Object) Append(dst []byte) []byte {
 func AppendString(dst []byte, s string) []byte {
 	text, err := Marshal(s)
 	if err != nil {
-		panic("BUG: a string has no JSON text: " + err.Error())
+		panic("BUG: failed to marshal a string: " + err.Error())
 	}
 	return append(dst, text...)
 }

@@ -80,7 +80,7 @@ func findMatch(original, before, after Object, name string) int {
 	return i
 }
 
-// valueOf returns the value of the named member, or nil if there is none.
+// memberValue returns the value of the named member, or nil if there is none.
 func valueOf(o Object, name string) json.RawMessage {
 	if i := o.Find(name); i >= 0 {
 		return o[i].Value

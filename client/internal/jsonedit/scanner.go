@@ -17,13 +17,13 @@ type Scanner struct {
 	err  error
 }
 
-// Scan returns a Scanner positioned at the start of text.
+// NewScanner returns a Scanner positioned at the start of text.
 func Scan(text []byte) Scanner { return Scanner{text: text} }
 
 // Err returns the first error that the scanner encountered.
 func (s *Scanner) Err() error { return s.err }
 
-// Off returns the number of bytes consumed.
+// Offset returns the number of bytes consumed.
 func (s *Scanner) Off() int { return s.off }
 
 // Enter consumes the opening brace of the next object.

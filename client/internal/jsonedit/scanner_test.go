@@ -30,7 +30,7 @@ func FuzzScanner(f *testing.F) {
 			return
 		}
 		if s.Err() != nil || len(values) != len(want) {
-			t.Fatalf("got %q and %v, want %d members", values, s.Err(), len(want))
+			t.Fatalf("scanned values = %q, error = %v, want %d members", values, s.Err(), len(want))
 		}
 		for i, m := range want {
 			var wantText string

@@ -64,7 +64,7 @@ type Attempt struct {
 	ephemeral hpke.PrivateKey // used for this attempt only
 }
 
-// Begin starts a login to the server at origin (its scheme, host and port). server is the public
+// Begin starts a login to the server at origin (its scheme, host and port). serverKey is the public
 // key that this server has presented.
 func (k *Key) Begin(server []byte, origin string) (*Attempt, error) {
 	kem := hpke.DHKEM(ecdh.X25519())
@@ -84,6 +84,8 @@ func (k *Key) Begin(server []byte, origin string) (*Attempt, error) {
 	return &Attempt{Request: slices.Concat(hint[:8], sealed), key: k, ephemeral: ephemeral}, nil
 }
 
+// requestPlaintext returns the request before encryption: the key's ID, the ephemeral public key,
+// and a signature that binds both to serverKey and origin.
 func (k *Key) requestPlaintext(ephemeral hpke.PrivateKey, server []byte, origin string) []byte {
 	fields := slices.Concat(k.id, ephemeral.PublicKey().Bytes())
 	return append(fields, ed25519.Sign(k.signer, slices.Concat([]byte(requestLabel), server, fields, []byte(origin)))...)

@@ -40,15 +40,15 @@ func respond(a *Attempt, content []byte) []byte {
 func TestLogin_MatchesKnownAnswers(t *testing.T) {
 	v, a := loadVectors()
 	if got := a.key.requestPlaintext(a.ephemeral, v.ServerPublic, v.Origin); !bytes.Equal(got, v.RequestContent) {
-		t.Errorf("the request has %x, want %x", got, v.RequestContent)
+		t.Errorf("requestPlaintext() = %x, want %x", got, v.RequestContent)
 	}
 	if token, lifetime, err := a.Finish(v.Response); token != v.Token || lifetime != 30*time.Minute {
-		t.Errorf("got %s for %v (%v)", token, lifetime, err)
+		t.Errorf("Finish() = %s, %v, %v, want the test vector's token with a lifetime of 30m", token, lifetime, err)
 	}
 	fresh := must(a.key.Begin(v.ServerPublic, v.Origin))
 	content := must(hpke.Open(private(v.ServerPrivate), hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(requestLabel), fresh.Request[8:]))
 	if !bytes.Equal(fresh.Request[:8], v.Request[:8]) || !bytes.Equal(content, a.key.requestPlaintext(fresh.ephemeral, v.ServerPublic, v.Origin)) {
-		t.Errorf("a new request has %x", content)
+		t.Errorf("decrypted request = %x, want requestPlaintext after the server key hint", content)
 	}
 }
 
@@ -60,12 +60,12 @@ func TestFinish_RefusesImpostors(t *testing.T) {
 		content := bytes.Clone(v.ResponseContent)
 		content[i] ^= 1
 		if _, _, err := a.Finish(respond(a, content)); err == nil {
-			t.Errorf("accepted with byte %d changed", i)
+			t.Errorf("Finish accepted a response with byte %d changed", i)
 		}
 	}
 	fresh := must(a.key.Begin(v.ServerPublic, v.Origin))
 	if _, _, err := fresh.Finish(respond(fresh, v.ResponseContent)); err == nil {
-		t.Error("accepted the response to an earlier request")
+		t.Error("Finish accepted the response to an earlier request")
 	}
 }
 
@@ -79,7 +79,7 @@ func FuzzDecode(f *testing.F) {
 		_, _ = a.key.Begin(input, v.Origin)
 		for _, response := range [][]byte{input, respond(a, input)} {
 			if token, _, err := a.Finish(response); err == nil && token != v.Token {
-				t.Errorf("accepted %s", token)
+				t.Errorf("Finish accepted the forged token %s", token)
 			}
 		}
 	})

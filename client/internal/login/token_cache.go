@@ -64,11 +64,12 @@ type nodeToken struct {
 // A pendingLogin is a login in progress, which other requests can wait for.
 type pendingLogin struct {
 	done chan struct{}
-	err  error // also nil if the caller that started the login gave up; a waiter then retries
+	err  error // also nil if the caller that started the login was canceled; a waiter then retries
 }
 
-// Get returns a token for origin, replacing the token refused if it is not empty. Only one caller
-// at a time logs in. The others keep using the old token while it is valid, and otherwise wait.
+// Get returns a token for origin. If rejected is not empty, it is a token that the node has
+// rejected, and Get replaces it. Only one caller at a time logs in. The others keep using the old
+// token while it is valid, and otherwise wait.
 func (c *TokenCache) Get(ctx context.Context, origin, refused string) (string, error) {
 	c.Drop(origin, refused)
 	for {
@@ -115,8 +116,8 @@ func (c *TokenCache) Drop(origin, refused string) {
 	}
 }
 
-// renew logs in and completes n.login. If the login fails while the old token is still valid, renew
-// returns the old token.
+// renew logs in and completes entry.login. If the login fails while the old token is still valid,
+// renew returns the old token.
 func (c *TokenCache) renew(ctx context.Context, origin string, n *nodeToken, serverKey []byte, hasOld bool) (string, error) {
 	timeout := loginTimeout
 	if hasOld {

@@ -57,9 +57,9 @@ func (c *Conn) Write(ctx context.Context, text []byte) error {
 	return c.ws.Write(ctx, websocket.MessageText, text)
 }
 
-// Read returns the next message, and answers pings while it waits. The error is a
-// *ClosedError if the server closed the WebSocket, and io.ErrUnexpectedEOF if the connection
-// ended without that.
+// Read returns the next message, and responds to pings while it waits. The error is a *ClosedError
+// if the server closed the WebSocket, and io.ErrUnexpectedEOF if the connection ended without a
+// close frame.
 func (c *Conn) Read(ctx context.Context) ([]byte, error) {
 	_, text, err := c.ws.Read(ctx)
 	if closed, ok := errors.AsType[websocket.CloseError](err); ok {
@@ -86,8 +86,8 @@ func (e *ClosedError) Error() string {
 	return fmt.Sprintf("closed by the server: %d %s", e.code, e.reason)
 }
 
-// IsPolicyViolation reports whether the server refused what the client asked for, such as too many
-// watches. A new connection would be refused as well.
+// IsPolicyViolation reports whether the server rejected the client's request, for example because
+// of too many watches. A new connection would be rejected as well.
 func (e *ClosedError) IsPolicyViolation() bool {
 	return e.code == websocket.StatusPolicyViolation
 }

@@ -23,7 +23,7 @@ func TestGuide_MatchesCodeAndOutput(t *testing.T) {
 	guide, code := read("../../../docs/guides/queues.md"), read("../queue.go")
 	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(guide, -1)
 	if len(blocks) < 4 {
-		t.Errorf("found %d blocks of code", len(blocks))
+		t.Errorf("the guide has %d Go code blocks, want at least 4", len(blocks))
 	}
 	for _, block := range blocks {
 		if !strings.Contains(code, block[1]) {

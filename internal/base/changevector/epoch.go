@@ -13,10 +13,11 @@ import (
 // its old entry: other replicas may have that entry with a higher etag. It starts an epoch, and
 // writes under a new ID from then on (Riak calls this an actor epoch; see docs/adr/0106).
 //
-// The ID of an epoch consists of the beginning of the replica's ID, a marker and random characters.
-// To bound their size, vectors keep only the EpochsMax epochs of a replica that have the highest
-// etags. A vector with that many contains all writes of the replica's older epochs. Keeping the
-// highest entries is associative, commutative and idempotent, so Merge still is.
+// The ID of an epoch consists of a prefix of the replica's ID, a marker and random characters. To
+// bound their size, vectors keep only the EpochsMax epochs of a replica that have the highest
+// etags. A vector that lists EpochsMax epochs of a replica implies the replica's older epochs: it
+// includes all of their writes without listing them. Keeping the highest entries is associative,
+// commutative and idempotent, so Merge has these properties too.
 
 const (
 	replicaPrefixBytes = 10
@@ -48,7 +49,8 @@ func SameReplica(a, b string) bool {
 	return (isEpochID(a) || isEpochID(b)) && a[:replicaPrefixBytes] == b[:replicaPrefixBytes]
 }
 
-// OfReplica returns a new vector with the entries of v that have the tag and belong to the replica.
+// OfReplica returns a new vector with the entries of v that have the given tag and belong to the
+// replica or to one of its epochs.
 func (v Vector) OfReplica(tag, replicaID string) (entries Vector) {
 	for _, e := range v {
 		if e.Tag == tag && SameReplica(e.DatabaseID, replicaID) {
@@ -76,7 +78,8 @@ func (v Vector) Includes(e Entry) bool {
 	return v.Etag(e.Tag, e.DatabaseID) >= e.Etag || isEpochID(e.DatabaseID) && v.implies(e)
 }
 
-// implies reports whether v has EpochsMax epochs of the replica that are newer than e.
+// implies reports whether v implies the epoch e, which is the case if v lists EpochsMax epochs of
+// the same replica that are newer than e.
 func (v Vector) implies(e Entry) bool {
 	newer := 0
 	for _, other := range v {
@@ -87,8 +90,8 @@ func (v Vector) implies(e Entry) bool {
 	return newer >= EpochsMax
 }
 
-// Lower returns a vector that v contains and that does not include the write after limit. It may
-// exclude more writes than that.
+// Lower returns a vector that v contains and that does not include the write that follows limit
+// (the one with the etag limit.Etag+1). The result may exclude other writes too.
 func (v Vector) Lower(limit Entry) Vector {
 	next := limit
 	next.Etag++
@@ -96,7 +99,8 @@ func (v Vector) Lower(limit Entry) Vector {
 	if !v.Includes(next) {
 		return v
 	}
-	// v only implies this epoch, so list it in place of the newest one.
+	// If v implies the epoch of limit without listing it, drop the newest epoch so that limit can
+	// be listed in its place.
 	if v.Etag(limit.Tag, limit.DatabaseID) == 0 {
 		newest := v.filter(func(e Entry) bool { return sameEpochs(e, limit) })
 		dropped := slices.MaxFunc(newest, compareAges)
@@ -142,12 +146,12 @@ func compareCompacted(a, b Vector) Order {
 	return orderOf(less, more)
 }
 
-// sameEpochs reports whether both entries are epochs of one replica, under one tag.
+// areEpochsOfSameReplica reports whether both entries are epochs of one replica, under one tag.
 func sameEpochs(a, b Entry) bool {
 	return a.Tag == b.Tag && isEpochID(a.DatabaseID) && strings.HasPrefix(b.DatabaseID, a.DatabaseID[:epochPrefixBytes])
 }
 
-// compareAges orders the epochs of a replica from the oldest to the newest.
+// compareEpochAge orders the epochs of a replica from the oldest to the newest.
 func compareAges(a, b Entry) int {
 	return cmp.Or(cmp.Compare(a.Etag, b.Etag), strings.Compare(a.DatabaseID, b.DatabaseID))
 }

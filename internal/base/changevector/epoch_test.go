@@ -68,13 +68,13 @@ func TestMerge_IsABoundedJoinWithEpochs(t *testing.T) {
 			t.Fatal("Merge is not associative")
 		}
 		if !containsVector(merged, a) || !containsVector(merged, b) {
-			t.Fatalf("%v does not contain both vectors", merged)
+			t.Fatalf("Merge() = %v, want it to contain both vectors", merged)
 		}
 		if n := len(merged.OfReplica("A", replicaOne)); n > changevector.EpochsMax+1 {
-			t.Fatalf("%v has %d entries of one replica", merged, n)
+			t.Fatalf("Merge() = %v with %d entries of one replica, want at most EpochsMax+1", merged, n)
 		}
 		if least := changevector.Intersect(a.Compact(), b.Compact()); !containsVector(a, least) || !containsVector(b, least) {
-			t.Fatalf("%v is not in both vectors", least)
+			t.Fatalf("Intersect() = %v, want both vectors to contain it", least)
 		}
 	})
 }
@@ -98,7 +98,7 @@ func TestLower_ExcludesEveryLimit(t *testing.T) {
 			lowered = lowered.Lower(e)
 		}
 		if !containsVector(v, lowered) || slices.ContainsFunc(excluded, lowered.Includes) {
-			t.Fatalf("lowered %v to %v", v, lowered)
+			t.Fatalf("lowering %v gave %v, want a contained vector that includes none of the excluded entries", v, lowered)
 		}
 	})
 }

@@ -126,7 +126,8 @@ func CompareStates(a, b Vector) (order Order, receivedSeparately bool) {
 	return order, order != Conflict
 }
 
-// Sum returns the sum of the etags. It increases with each write, and wraps around on overflow.
+// Sum returns the sum of the etags. The sum increases with each write, and wraps around on
+// overflow.
 func (v Vector) Sum() (sum int64) {
 	for _, e := range v {
 		sum += e.Etag

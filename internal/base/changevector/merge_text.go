@@ -32,8 +32,8 @@ func AppendMerged(dst, a, b []byte) ([]byte, error) {
 	return Merge(x, y).AppendText(dst), nil
 }
 
-// compareSingle compares the etags of two texts that each have a single entry with the same tag and
-// database ID. For any other texts, ok is false.
+// compareSingleEntries compares the etags of two texts that each have a single entry with the same
+// tag and database ID. For any other texts, ok is false.
 func compareSingle(a, b []byte) (order int, ok bool) {
 	tagA, restA, okA := bytes.Cut(a, []byte{':'})
 	tagB, restB, okB := bytes.Cut(b, []byte{':'})

@@ -13,7 +13,7 @@ func TestAppendMerged_MatchesMerge(t *testing.T) {
 		a, b := drawVector(t, "a"), drawVector(t, "b")
 		got, err := cv.AppendMerged([]byte("x"), []byte(a.String()), []byte(b.String()))
 		if want := "x" + cv.Merge(a, b).String(); err != nil || string(got) != want {
-			t.Fatalf("%s and %s: got %s, %v; want %s", a, b, got, err, want)
+			t.Fatalf("AppendMerged(%s, %s) = %s, %v; want %s", a, b, got, err, want)
 		}
 	})
 	if _, err := cv.AppendMerged(nil, []byte("A:1"), []byte("B:x")); err == nil {

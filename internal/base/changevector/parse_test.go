@@ -48,14 +48,14 @@ func TestParse_ReportsErrorAndOffset(t *testing.T) {
 		_, err := cv.Parse(text)
 		var syntax *cv.SyntaxError
 		if !errors.As(err, &syntax) {
-			t.Errorf("Parse(%q): got error %v", text, err)
+			t.Errorf("Parse(%q) error = %v, want a SyntaxError with an offset inside the text", text, err)
 			return
 		}
 		if syntax.Off != off || syntax.Msg != msg || fault.Of(err) != fault.Invalid {
 			t.Errorf("Parse(%q): got %v of kind %v, want byte %d: %s", text, err, fault.Of(err), off, msg)
 		}
 		if want := fmt.Sprintf("change vector %q, byte %d: %s", text, off, msg); err.Error() != want {
-			t.Errorf("got %s, want %s", err, want)
+			t.Errorf("Error() = %s, want %s", err, want)
 		}
 	}
 	const noTag = "expected a tag of 1 to 4 capital letters"
@@ -91,13 +91,13 @@ func TestParse_RefusesTooManyEntries(t *testing.T) {
 	text := strings.TrimSuffix(b.String(), ",")
 	_, err := cv.Parse(text)
 	if fault.Of(err) != fault.TooLarge {
-		t.Errorf("got %v, want an error of kind too large", err)
+		t.Errorf("Parse() of too many entries = %v, want an error of kind TooLarge", err)
 	}
 	if len(err.Error()) > 300 {
-		t.Errorf("the message repeats the text: %d bytes", len(err.Error()))
+		t.Errorf("the error message has %d bytes, want at most 300", len(err.Error()))
 	}
 	if _, err := cv.Parse(text[:strings.LastIndex(text, ",")]); err != nil {
-		t.Errorf("%d entries: %v", cv.EntriesMax, err)
+		t.Errorf("Parse() of %d entries = %v, want nil", cv.EntriesMax, err)
 	}
 }
 
@@ -106,7 +106,7 @@ func TestParse_RoundTripsString(t *testing.T) {
 		v := drawVector(t, "v")
 		again, err := cv.Parse(v.String())
 		if err != nil || again.String() != v.String() || len(again) != len(v) {
-			t.Fatalf("%s reads as %s (err %v)", v, again, err)
+			t.Fatalf("Parse(%s) = %s, %v, want the same vector", v, again, err)
 		}
 	})
 }
@@ -120,7 +120,7 @@ func FuzzParse(f *testing.F) {
 		if err != nil {
 			var syntax *cv.SyntaxError
 			if !errors.As(err, &syntax) || syntax.Off < 0 || syntax.Off > len(text) {
-				t.Fatalf("Parse(%q): got error %v", text, err)
+				t.Fatalf("Parse(%q) error = %v, want a SyntaxError with an offset inside the text", text, err)
 			}
 			return
 		}
@@ -135,7 +135,7 @@ func FuzzParse(f *testing.F) {
 			t.Fatalf("%q prints as %q, which reads as %q (err %v)", text, v, again, err)
 		}
 		if o := cv.Compare(v, again); o != cv.Equal {
-			t.Fatalf("%q is %v to itself", text, o)
+			t.Fatalf("Compare of %q with itself = %v, want equal", text, o)
 		}
 	})
 }

@@ -69,6 +69,8 @@ func compareEntries(a, b Vector) Order {
 	return orderOf(less, more)
 }
 
+// toOrder returns the order of a vector a relative to b, given whether a has any etag that is less
+// than b's, and any that is greater.
 func orderOf(less, more bool) Order {
 	switch {
 	case less && more:

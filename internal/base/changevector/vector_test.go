@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
-// id returns a valid database ID that is derived from name.
+// testDatabaseID returns a valid database ID that is derived from name.
 func id(name string) string {
 	return (name + strings.Repeat("x", cv.DatabaseIDBytes))[:cv.DatabaseIDBytes]
 }
@@ -37,7 +37,7 @@ func TestCompare(t *testing.T) {
 	f := func(a, b string, want cv.Order) {
 		t.Helper()
 		if got := cv.Compare(parseShort(t, a), parseShort(t, b)); got != want {
-			t.Errorf("%s to %s: got %v, want %v", a, b, got, want)
+			t.Errorf("Compare(%s, %s) = %v, want %v", a, b, got, want)
 		}
 	}
 	f("", "", cv.Equal)
@@ -85,7 +85,7 @@ func TestWith(t *testing.T) {
 			t.Errorf("%s with %s:%d changes its receiver: %s", v, tag, etag, diff)
 		}
 		if got := before.With(tag, etag, id(tag)).Etag(tag, id(tag)); got != etag {
-			t.Errorf("%s with %s:%d: Etag = %d", v, tag, etag, got)
+			t.Errorf("%s with %s:%d: Etag = %d, want the etag that was set", v, tag, etag, got)
 		}
 	}
 	f("", "A", 1, "A:1")
@@ -102,7 +102,7 @@ func TestWith(t *testing.T) {
 func TestOrder_String(t *testing.T) {
 	got := fmt.Sprint(cv.Equal, cv.Before, cv.After, cv.Conflict)
 	if want := "equal before after conflict"; got != want {
-		t.Errorf("got %s, want %s", got, want)
+		t.Errorf("names of the orders = %s, want %s", got, want)
 	}
 }
 
@@ -120,7 +120,7 @@ func modelOf(v cv.Vector) model {
 	return m
 }
 
-// within reports whether other includes all writes of m.
+// isIncludedIn reports whether other includes all writes of m.
 func (m model) within(other model) bool {
 	for owner, etag := range m {
 		if etag > other[owner] {
@@ -155,10 +155,10 @@ func TestCompare_MatchesModel(t *testing.T) {
 			want = cv.After
 		}
 		if got := cv.Compare(a, b); got != want {
-			t.Fatalf("%s to %s: got %v, want %v", a, b, got, want)
+			t.Fatalf("Compare(%s, %s) = %v, want %v", a, b, got, want)
 		}
 		if got := cv.Compare(b, a); got != opposite[want] {
-			t.Fatalf("%s to %s: got %v, want the opposite of %v", b, a, got, want)
+			t.Fatalf("Compare(%s, %s) = %v, want the opposite of %v", b, a, got, want)
 		}
 	})
 }
@@ -169,17 +169,17 @@ func TestMerge_AlgebraicLaws(t *testing.T) {
 		same := func(law string, x, y cv.Vector) {
 			t.Helper()
 			if x.String() != y.String() {
-				t.Fatalf("%s: %s and %s", law, x, y)
+				t.Fatalf("Merge violates the law %s: %s differs from %s", law, x, y)
 			}
 		}
 		ab := cv.Merge(a, b)
-		same("commutes", ab, cv.Merge(b, a))
-		same("associates", cv.Merge(ab, c), cv.Merge(a, cv.Merge(b, c)))
-		same("idempotent", cv.Merge(a, a), a)
-		same("absorbs", cv.Merge(ab, a), ab)
+		same("commutativity", ab, cv.Merge(b, a))
+		same("associativity", cv.Merge(ab, c), cv.Merge(a, cv.Merge(b, c)))
+		same("idempotence", cv.Merge(a, a), a)
+		same("absorption", cv.Merge(ab, a), ab)
 		for _, part := range []cv.Vector{a, b} {
 			if o := cv.Compare(part, ab); o != cv.Before && o != cv.Equal {
-				t.Fatalf("%s is %v to the merge %s", part, o, ab)
+				t.Fatalf("%s compares as %v to the merge %s, want before or equal", part, o, ab)
 			}
 		}
 		want := modelOf(a)

@@ -50,7 +50,7 @@ func TestNext(t *testing.T) {
 	f("30 2 * * *", "Europe/Berlin", "2030-10-26T02:30+02", "2030-10-27T02:30+02 2030-10-28T02:30+01")
 	f("30 2 * * *", "Europe/Berlin", "2030-10-27T02:10+01", "2030-10-28T02:30+01")
 	f("30 * * * *", "Europe/Berlin", "2030-10-27T02:00+02", "2030-10-27T02:30+02 2030-10-27T02:30+01 2030-10-27T03:30+01")
-	// the zone skipped a whole day
+	// This zone skipped a whole day.
 	f("0 12 * * *", "Pacific/Apia", "2011-12-29T12:00-10", "2011-12-31T00:00+14 2011-12-31T12:00+14")
 }
 
@@ -63,7 +63,7 @@ func TestNext_RunsOnceADay(t *testing.T) {
 			for day := range 2 * 366 {
 				at = s.Next(at, zone)
 				if want := time.Date(2040, 1, 1+day, 0, 0, 0, 0, time.UTC).Format(time.DateOnly); at.In(zone).Format(time.DateOnly) != want {
-					t.Fatalf("%q in %s: the run of %s is at %v", text, name, want, at.In(zone))
+					t.Fatalf("%q in %s: want a run on %s, got %v", text, name, want, at.In(zone))
 				}
 			}
 		}
@@ -89,7 +89,7 @@ func TestParse_ReportsPositionAndHint(t *testing.T) {
 	}
 	for _, name := range []string{"Local", "Mars/Olympus", "../etc"} {
 		if _, err := Zone(name); err == nil {
-			t.Errorf("%s was accepted as a zone", name)
+			t.Errorf("LoadZone(%s) succeeded, want an error", name)
 		}
 	}
 }
@@ -106,14 +106,14 @@ func FuzzParse(f *testing.F) {
 		s, err := Parse(text)
 		if err != nil {
 			if e, ok := errors.AsType[*SyntaxError](err); !ok || e.Position < 1 || e.Position > utf8.RuneCountInString(text)+1 || e.Hint == "" {
-				t.Fatalf("%#v", err)
+				t.Fatalf("Parse() error = %#v, want a SyntaxError with a valid position and a hint", err)
 			}
 			return
 		}
 		after := time.Unix(int64(seconds), 0)
 		next := s.Next(after, zone)
 		if !next.After(after) || !s.Next(next.Add(-time.Second), zone).Equal(next) {
-			t.Fatalf("after %v comes %v", after, next)
+			t.Fatalf("Next(%v) = %v, want a later time that matches the schedule", after, next)
 		}
 	})
 }

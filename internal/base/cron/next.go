@@ -53,8 +53,8 @@ func offsetAt(t time.Time) time.Duration {
 	return time.Duration(seconds) * time.Second
 }
 
-// nextWall returns the first minute at or after t that matches s, treating t as a wall-clock time
-// without zone changes.
+// nextWallTime returns the first minute at or after t that matches s, treating t as a wall-clock
+// time without zone changes.
 func (s Schedule) nextWall(t time.Time) (time.Time, bool) {
 	t = t.Add(time.Minute - time.Nanosecond).Truncate(time.Minute)
 	for last := t.Year() + searchYears; t.Year() <= last; {
@@ -79,8 +79,8 @@ func (s Schedule) hasDay(t time.Time) bool {
 	return ofMonth && ofWeek || s.eitherDay && (ofMonth || ofWeek)
 }
 
-// Zone returns the time zone with an IANA name; UTC for the empty one. "Local" is refused, because
-// nodes may differ in it. The error is of kind fault.Invalid.
+// LoadZone returns the time zone with the given IANA name, or UTC if name is empty. It rejects
+// "Local", because nodes may have different local zones. The error is of kind fault.Invalid.
 func Zone(name string) (*time.Location, error) {
 	zone, err := time.LoadLocation(name)
 	if err != nil || zone == time.Local || name == "localtime" {

@@ -177,7 +177,7 @@ func (f *field) parseRange(span token, hasStep bool) (low, high int, err *Syntax
 	if high, err = f.parseValue(to); err != nil {
 		return 0, 0, err
 	}
-	if high == 0 && low > 0 && f.high == 7 { // MON-SUN
+	if high == 0 && low > 0 && f.high == 7 { // In a range such as MON-SUN, Sunday is 7 instead of 0.
 		high = 7
 	}
 	if high < low {

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// A class is a category of IP addresses. Its value is the description used in error messages.
+// An addrClass is a category of IP addresses. Its value is the description used in error messages.
 type class string
 
 const (

@@ -70,14 +70,15 @@ func (p Policy) Dial(ctx context.Context, network, address string) (net.Conn, er
 }
 
 // Transport returns an HTTP transport that makes all connections with Dial, including those for
-// redirects. It does not use a proxy, which would hide the destination. settings may be nil.
+// redirects. It does not use a proxy, which would hide the destination. config may be nil.
 func (p Policy) Transport(settings *tls.Config) *http.Transport {
 	return &http.Transport{
 		DialContext: p.Dial, TLSClientConfig: settings, TLSHandshakeTimeout: connectTimeout, IdleConnTimeout: idleTimeout,
 	}
 }
 
-// check resolves host and returns its addresses, or an error unless all of them are allowed.
+// resolveAllowed resolves host and returns its addresses, or an error unless all of them are
+// allowed.
 func (p Policy) check(ctx context.Context, host, port string) ([]netip.Addr, error) {
 	addrs, err := p.resolve(ctx, host)
 	if err != nil {
@@ -86,7 +87,8 @@ func (p Policy) check(ctx context.Context, host, port string) ([]netip.Addr, err
 	for _, node := range p.Nodes {
 		if !p.AllowLoopback && strconv.Itoa(int(node.Port())) == port &&
 			slices.ContainsFunc(addrs, func(a netip.Addr) bool { return a.Unmap() == node.Addr() }) {
-			// another program may own the port on the host's other addresses
+			// Keep only the node's address: another program may own the port on the host's other
+			// addresses.
 			addrs, p.AllowLoopback = []netip.Addr{node.Addr()}, true
 		}
 	}

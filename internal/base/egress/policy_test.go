@@ -88,7 +88,7 @@ func TestDial_AllowedHostsOnlyNarrow(t *testing.T) {
 	wantDial(t, p, "169.254.169.254", "", "link-local")
 	for _, text := range []string{"", "*", "*.", ".test", "a*.test", "https://a.test", "a.test:443", "10.0.0.0/33"} {
 		if _, ok := egress.ParseRule(text); ok {
-			t.Errorf("%q was accepted as a rule", text)
+			t.Errorf("ParseRule(%q) succeeded, want false", text)
 		}
 	}
 }
@@ -98,7 +98,7 @@ func TestDial_ConnectsOnlyToCheckedAddresses(t *testing.T) {
 	p := n.attach(egress.Policy{})
 	for range 3 {
 		if _, err := p.Dial(t.Context(), "tcp", "changing.test:80"); err == nil {
-			t.Error("connected")
+			t.Error("Dial succeeded, want an error")
 		}
 	}
 	if got, want := strings.Join(n.dialed, " "), "192.0.2.1:80 [2001:db8::1]:80"; got != want {
@@ -130,7 +130,7 @@ func TestDial_NodesNeedNoAllowLoopback(t *testing.T) {
 	}
 	n := &fakeNetwork{answers: []string{"::1 127.0.0.1"}}
 	if _, _ = n.attach(at("127.0.0.1:443")).Dial(t.Context(), "tcp", "localhost:443"); fmt.Sprint(n.dialed) != "[127.0.0.1:443]" {
-		t.Errorf("dialed %v, want the node alone", n.dialed)
+		t.Errorf("dialed %v, want only the node's address", n.dialed)
 	}
 	wantDial(t, at("127.0.0.1:444"), "localhost", "127.0.0.1", "AllowLoopback")
 	wantDial(t, at("127.0.0.2:443"), "localhost", "127.0.0.1", "AllowLoopback")

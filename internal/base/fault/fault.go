@@ -1,7 +1,7 @@
-// Package fault says what kind of failure an error is, from a small closed set.
+// Package fault classifies errors into a small, closed set of kinds.
 //
-// An error gets its kind from Errorf, or from a method Kind() fault.Kind; Of finds it through any
-// wrapping. The table from kinds to HTTP statuses is in package api.
+// An error gets its kind from Errorf, or from a method Kind() fault.Kind. Of finds the kind through
+// any wrapping. The table from kinds to HTTP statuses is in package api.
 package fault
 
 import (

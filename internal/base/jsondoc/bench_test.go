@@ -78,7 +78,7 @@ func BenchmarkParse(b *testing.B) {
 		for b.Loop() {
 			for _, text := range texts {
 				if !json.Valid(text) {
-					b.Fatal("invalid")
+					b.Fatal("json.Valid = false, want true")
 				}
 			}
 		}
@@ -118,7 +118,7 @@ func BenchmarkField(b *testing.B) {
 		for b.Loop() {
 			v, _ := doc.Root().Field("@metadata")
 			if v, ok := v.Field("@collection"); !ok || v.Kind() != jsondoc.String {
-				b.Fatal("not found")
+				b.Fatal("Field did not find an existing field")
 			}
 		}
 	})
@@ -143,7 +143,7 @@ func BenchmarkField_Large(b *testing.B) {
 			i := 0
 			for b.Loop() {
 				if _, ok := doc.Root().Field(names[i]); !ok {
-					b.Fatal("not found")
+					b.Fatal("Field did not find an existing field")
 				}
 				if i++; i == n {
 					i = 0

@@ -33,7 +33,7 @@ func (p *Parser) Check(b []byte) (Doc, error) {
 	return Doc(b), nil
 }
 
-// textOf validates the header of b and returns the JSON text inside b.
+// extractText validates the header of b and returns the JSON text inside b.
 func textOf(b []byte) ([]byte, error) {
 	if len(b) < headerFixedBytes+widthMin {
 		return nil, &CorruptError{Off: len(b), Msg: "the bytes end in the header"}

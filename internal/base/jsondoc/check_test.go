@@ -23,7 +23,7 @@ func TestCheck_DetectsBitFlips(t *testing.T) {
 			if err != nil {
 				found++
 				if fault.Of(err) != fault.Corrupt {
-					t.Fatalf("byte %d, bit %d: kind %v", i, bit, fault.Of(err))
+					t.Fatalf("byte %d, bit %d: got error kind %v, want corrupt", i, bit, fault.Of(err))
 				}
 				continue
 			}
@@ -40,11 +40,11 @@ func TestCheck_DetectsTruncation(t *testing.T) {
 	doc := mustParse(t, `{"name":"Ada","tags":["a",[1,2.5]]}`)
 	for n := range doc {
 		if _, err := jsondoc.Check(doc[:n]); err == nil {
-			t.Errorf("the first %d bytes of %d pass", n, len(doc))
+			t.Errorf("Check accepted the first %d of %d bytes, want an error", n, len(doc))
 		}
 	}
 	if _, err := jsondoc.Check(append(bytes.Clone(doc), 0)); err == nil {
-		t.Error("a trailing byte was accepted")
+		t.Error("Check accepted a trailing byte, want an error")
 	}
 }
 

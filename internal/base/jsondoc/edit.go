@@ -16,7 +16,7 @@ import (
 // returns a *PathError if the path goes through a scalar or past the end of an array, or if a new
 // name is not valid UTF-8.
 func Set(d Doc, path []string, value []byte) (Doc, error) {
-	canonical, err := Parse(value) // parse it separately, so that error positions refer to value
+	canonical, err := Parse(value) // parse value separately, so that error positions refer to it
 	if err != nil {
 		return nil, err
 	}

@@ -34,7 +34,7 @@ func TestSet(t *testing.T) {
 			t.Errorf("Set(%s, %q, %s): got %s, want %s", text, path, value, got.Text(), want)
 		}
 		if string(doc.Text()) != text {
-			t.Errorf("Set(%s, %q, %s) has changed its argument", text, path, value)
+			t.Errorf("Set(%s, %q, %s) modified its input document", text, path, value)
 		}
 		wantDocument(t, got, got.Text())
 	}
@@ -130,7 +130,7 @@ func TestSet_MatchesTree(t *testing.T) {
 			} else if tree.set(path, fmt.Sprint(i)) {
 				doc, err = jsondoc.Set(doc, path, fmt.Append(nil, i))
 			} else if _, err := jsondoc.Set(doc, path, fmt.Append(nil, i)); err == nil {
-				t.Fatalf("Set(%s, %q) goes through a scalar", doc.Text(), path)
+				t.Fatalf("Set(%s, %q) succeeded, want an error because the path goes through a scalar", doc.Text(), path)
 			}
 			if err != nil {
 				t.Fatal(err)
@@ -168,7 +168,7 @@ func TestSet_MatchesParse(t *testing.T) {
 		}
 		wantDocument(t, got, got.Text())
 		if v := valueAt(got.Root(), path); string(v.Raw()) != value {
-			t.Fatalf("Set(%s, %q, %s): got %s", doc.Text(), path, value, v.Raw())
+			t.Fatalf("after Set(%s, %q, %s), the value at the path is %s, want the value that was set", doc.Text(), path, value, v.Raw())
 		}
 	})
 }

@@ -152,6 +152,6 @@ func TestParse_ReportsFirstDuplicateInLargeObject(t *testing.T) {
 		t.Errorf("got %v, want %s", err, want)
 	}
 	if _, err := jsondoc.Parse([]byte(b.String() + "\"fo/😀 500\":1}")); err != nil {
-		t.Errorf("without duplicates: %v", err)
+		t.Errorf("Parse without duplicates: got error %v, want nil", err)
 	}
 }

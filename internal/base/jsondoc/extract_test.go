@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// wantParts fails the test unless extracting v, and each value inside it, gives the same document
-// as parsing its text.
+// checkExtraction fails the test unless extracting v, and each value inside it, gives the same
+// document as parsing its text.
 func wantParts(t rapid.TB, p *jsondoc.Parser, v jsondoc.Value) {
 	t.Helper()
 	want, err := jsondoc.Parse(v.Raw())
@@ -52,7 +52,7 @@ func TestAppendValue_AnyWidth(t *testing.T) {
 
 func TestAppendValue_ZeroValue(t *testing.T) {
 	if got := (jsondoc.Value{}).Doc(); got != nil {
-		t.Errorf("got %x", got)
+		t.Errorf("Value{}.Doc() = %x, want nil", got)
 	}
 }
 

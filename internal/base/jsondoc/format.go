@@ -45,7 +45,7 @@ const (
 // slotFlag returns the bit that marks a slot as referring to a table.
 func slotFlag(width int) uint32 { return 1 << (8*width - 1) }
 
-// widthFor returns the smallest width whose slots can hold every offset in a text of n bytes.
+// minOffsetWidth returns the smallest width whose slots can hold every offset in a text of n bytes.
 func widthFor(n int) int {
 	switch {
 	case n < 1<<15:

@@ -34,7 +34,7 @@ func FuzzParse(f *testing.F) {
 		given := bytes.Clone(text)
 		doc, err := jsondoc.Parse(text)
 		if !bytes.Equal(given, text) {
-			t.Fatal("Parse has changed its input")
+			t.Fatal("Parse modified its input")
 		}
 		if err == nil {
 			if !json.Valid(text) {
@@ -45,7 +45,7 @@ func FuzzParse(f *testing.F) {
 		}
 		var syntax *jsondoc.SyntaxError
 		if !errors.As(err, &syntax) || syntax.Off < 0 || syntax.Off > len(text) {
-			t.Fatalf("got error %v", err)
+			t.Fatalf("got error %v, want this package's error type (with an offset inside the input, for a syntax error)", err)
 		}
 		if json.Valid(text) && !isStricterRule(text, syntax.Msg) {
 			t.Fatalf("rejected %q, which encoding/json accepts: %v", text, err)
@@ -84,7 +84,7 @@ func FuzzCheck(f *testing.F) {
 		doc, err := jsondoc.Check(b)
 		if err != nil {
 			if _, ok := errors.AsType[*jsondoc.CorruptError](err); !ok {
-				t.Fatalf("got error %v", err)
+				t.Fatalf("got error %v, want this package's error type (with an offset inside the input, for a syntax error)", err)
 			}
 			return
 		}
@@ -115,7 +115,7 @@ func FuzzSet(f *testing.F) {
 		}
 		wantDocument(t, removed, removed.Text())
 		if len(removed.Text()) >= len(set.Text()) {
-			t.Fatalf("Remove(%s, %q) has removed nothing: %s", set.Text(), parts, removed.Text())
+			t.Fatalf("Remove(%s, %q) = %s, want a shorter document", set.Text(), parts, removed.Text())
 		}
 	})
 }

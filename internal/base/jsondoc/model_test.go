@@ -84,7 +84,8 @@ func (n node) hasDuplicateName() bool {
 	return false
 }
 
-// asEncodingJSON returns s with each surrogate replaced by U+FFFD.
+// replaceSurrogates returns s with each surrogate replaced by U+FFFD, as encoding/json would decode
+// it.
 func asEncodingJSON(s string) string {
 	if utf8.ValidString(s) {
 		return s
@@ -122,7 +123,7 @@ func wantNode(t rapid.TB, v jsondoc.Value, want node) {
 		wantChildren(t, v, want)
 	}
 	if start, end := v.Span(); v.Len() > 0 && end-start != len(v.Raw()) {
-		t.Fatalf("span %d to %d of %q", start, end, v.Raw())
+		t.Fatalf("Span() = %d, %d; want a range as long as %q", start, end, v.Raw())
 	}
 }
 
@@ -134,12 +135,12 @@ func wantNumber(t rapid.TB, v jsondoc.Value, want string) {
 	n := json.Number(want)
 	if f, ok := v.Float64(); true {
 		if g, err := n.Float64(); ok != (err == nil) || f != g {
-			t.Fatalf("%s: got float64 %v, %v", want, f, ok)
+			t.Fatalf("Float64() of %s = %v, %v; want the same as encoding/json", want, f, ok)
 		}
 	}
 	g, err := n.Int64()
 	if i, ok := v.Int64(); ok != (err == nil) || ok && i != g {
-		t.Fatalf("%s: got int64 %v, %v", want, i, ok)
+		t.Fatalf("Int64() of %s = %v, %v; want the same as encoding/json", want, i, ok)
 	}
 }
 
@@ -153,7 +154,7 @@ func wantChildren(t rapid.TB, v jsondoc.Value, want node) {
 	i = 0
 	for name, child := range v.Fields() {
 		if asEncodingJSON(name) != want.names[i] {
-			t.Fatalf("field %d is called %q, want %q", i, name, want.names[i])
+			t.Fatalf("name of field %d = %q, want %q", i, name, want.names[i])
 		}
 		found, ok := v.Field(name)
 		if !ok || !bytes.Equal(found.Raw(), child.Raw()) {
@@ -161,7 +162,7 @@ func wantChildren(t rapid.TB, v jsondoc.Value, want node) {
 		}
 		a, b := found.Span()
 		if c, d := child.Span(); a != c || b != d {
-			t.Fatalf("Field(%q) lies from %d to %d, want %d to %d", name, a, b, c, d)
+			t.Fatalf("Field(%q) spans from %d to %d, want %d to %d", name, a, b, c, d)
 		}
 		i++
 	}
@@ -170,7 +171,7 @@ func wantChildren(t rapid.TB, v jsondoc.Value, want node) {
 	}
 	for _, name := range []string{"", "no such field", "a\"b", `\`, "\xff"} {
 		if _, ok := v.Field(name); ok != contains(v, name) {
-			t.Fatalf("Field(%q): got %v", name, ok)
+			t.Fatalf("Field(%q): got ok = %v, which disagrees with Fields", name, ok)
 		}
 	}
 }
@@ -189,17 +190,17 @@ func wantDocument(t rapid.TB, doc jsondoc.Doc, text []byte) {
 	t.Helper()
 	want, err := decode(text)
 	if err != nil {
-		t.Fatalf("encoding/json refuses %q: %v", text, err)
+		t.Fatalf("encoding/json rejects %q: %v", text, err)
 	}
 	wantNode(t, doc.Root(), want)
 	fromText, err := decode(doc.Text())
 	if err != nil {
-		t.Fatalf("encoding/json refuses the canonical text %q: %v", doc.Text(), err)
+		t.Fatalf("encoding/json rejects the canonical text %q: %v", doc.Text(), err)
 	}
 	wantNode(t, doc.Root(), fromText)
 	again, err := jsondoc.Parse(doc.Text())
 	if err != nil || !bytes.Equal(again, doc) {
-		t.Fatalf("canonical text %q parses to other bytes (err %v)", doc.Text(), err)
+		t.Fatalf("canonical text %q does not parse to the same document (error %v)", doc.Text(), err)
 	}
 	if _, err := jsondoc.Check(doc); err != nil {
 		t.Fatal(err)
@@ -276,7 +277,7 @@ func drawString(t *rapid.T) string {
 	).Draw(t, "string")
 }
 
-// appendSpelled appends s as a JSON string, randomly choosing which characters to escape.
+// appendRandomlyEscaped appends s as a JSON string, randomly choosing which characters to escape.
 func appendSpelled(t *rapid.T, dst []byte, s string) []byte {
 	if rapid.IntRange(0, 2).Draw(t, "spelling") > 0 {
 		return jsondoc.AppendString(dst, s)
@@ -295,6 +296,7 @@ func appendSpelled(t *rapid.T, dst []byte, s string) []byte {
 	return append(dst, '"')
 }
 
+// escapeRune returns the JSON escape of r, which must be a slash or a character above U+FFFF.
 func asJSON(r rune) string {
 	if r == '/' {
 		return `\/`

@@ -41,6 +41,7 @@ func fingerprintString(s string) byte {
 	return mixFingerprint(a, a, n)
 }
 
+// loadString64 loads the first eight bytes of s as a little-endian integer.
 func string64(s string) uint64 { return uint64(string32(s)) | uint64(string32(s[4:]))<<32 }
 
 func string32(s string) uint32 {
@@ -48,8 +49,9 @@ func string32(s string) uint32 {
 	return uint32(s[0]) | uint32(s[1])<<8 | uint32(s[2])<<16 | uint32(s[3])<<24
 }
 
-// shortString64 loads a string of fewer than eight bytes, padded with zeros. It uses overlapping
-// loads, so the middle bytes may be loaded twice into the same position.
+// loadShortString64 loads a string of fewer than eight bytes as a little-endian integer, padded
+// with zeros. It uses overlapping loads, so the middle bytes may be loaded twice into the same
+// position.
 func shortString64(s string) uint64 {
 	n := len(s)
 	if n >= 4 {
@@ -142,6 +144,8 @@ func (p *Parser) isDuplicate(base, start, n int, fp byte, i int) bool {
 	return false
 }
 
+// sameName reports whether the field in the given slot has the name that begins at start and has n
+// bytes between its quotes. The input has been scanned up to offset i.
 func (p *Parser) sameName(slot, start, n, i int) bool {
 	p.compactTo(i) // both names must be at their canonical offsets
 	other := p.entryStart(p.slots[slot])
@@ -179,6 +183,8 @@ func (p *Parser) sortNames(base int) (duplicate int) {
 	return duplicate
 }
 
+// nameBytes returns the name that n refers to, with its closing quote but without its opening
+// quote.
 func (p *Parser) bytesOf(n nameRef) []byte { return p.buf[n.start+1 : n.start+n.n] }
 
 // stringEnd returns the offset after the closing quote of the canonical string that begins at

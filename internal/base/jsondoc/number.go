@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// digitsSafe is a number of integer digits that cannot overflow a float64, whose maximum is about
-// 1.8e308.
+// safeDigitsMax is the number of integer digits up to which the range check is skipped. Such a
+// number cannot overflow a float64, whose maximum is about 1.8e308.
 const digitsSafe = 300
 
 // scanNumber scans the number at offset i (RFC 8259, section 6), and returns the offset after it.

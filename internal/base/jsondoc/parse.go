@@ -17,12 +17,13 @@ type Parser struct {
 	buf  []byte // copy of text, followed by padBytes; made canonical in place
 	n    int    // len(text)
 
-	// buf is compacted lazily. buf[:done-gap] is finished canonical text, and gap is the number of
-	// bytes removed so far. The input from offset done on has not been moved yet; its byte at
-	// offset i belongs at i-gap.
+	// buf is compacted lazily. buf[:compacted-gap] is finished canonical text, and gap is the
+	// number of bytes removed so far. The input from offset compacted on has not been moved yet;
+	// its byte at offset i belongs at i-gap.
 	gap  int
 	done int
 
+	// size of an offset in the index, in bytes
 	width int
 	index []byte
 	// slots is a stack of the entries of all open arrays and objects, outermost first. Each is

@@ -82,11 +82,11 @@ func TestParse_KeepsEveryCodePoint(t *testing.T) {
 		t.Error("AppendString and Parse do not agree on the canonical form")
 	}
 	if doc.Root().Str() != all {
-		t.Error("the decoded string is not what was quoted")
+		t.Error("Str() differs from the string that was quoted")
 	}
 	var decoded string
 	if err := json.Unmarshal(quoted, &decoded); err != nil || decoded != all {
-		t.Errorf("encoding/json reads another string (err %v)", err)
+		t.Errorf("encoding/json does not decode the original string (error %v)", err)
 	}
 	for r := rune(0); r <= 0xFFFF; r++ {
 		text := fmt.Sprintf(`"\u%04X"`, r)
@@ -113,7 +113,7 @@ func TestParse_AcceptsDepth128(t *testing.T) {
 			v = v.At(0)
 		}
 		if n, ok := v.Int64(); !ok || n != 1 {
-			t.Errorf("%s: innermost value is %q", pair, v.Raw())
+			t.Errorf("%s: innermost value = %q, want 1", pair, v.Raw())
 		}
 		deeper := open + text + end
 		if _, err := jsondoc.Parse([]byte(deeper)); err == nil {
@@ -122,7 +122,7 @@ func TestParse_AcceptsDepth128(t *testing.T) {
 		// An empty array or object counts toward the depth too.
 		empty := strings.Repeat(open, jsondoc.DepthMax) + pair + strings.Repeat(end, jsondoc.DepthMax)
 		if _, err := jsondoc.Parse([]byte(empty)); err == nil {
-			t.Errorf("%s: depth %d with an empty one innermost was accepted", pair, jsondoc.DepthMax+1)
+			t.Errorf("%s: depth %d with an empty innermost container was accepted, want an error", pair, jsondoc.DepthMax+1)
 		}
 		mustParse(t, strings.Repeat(open, jsondoc.DepthMax-1)+pair+strings.Repeat(end, jsondoc.DepthMax-1))
 	}
@@ -161,10 +161,10 @@ func TestAppend_LeavesDstOnError(t *testing.T) {
 	}
 	got, err = p.Append(got, []byte(`{"a": 1}`))
 	if err != nil || string(got[:6]) != "before" {
-		t.Fatalf("got %q, %v", got, err)
+		t.Fatalf("Append = %q, %v; want the prefix before and no error", got, err)
 	}
 	if v, ok := jsondoc.Doc(got[6:]).Root().Field("a"); !ok || string(v.Raw()) != "1" {
-		t.Errorf("document appended after other bytes: got %q", v.Raw())
+		t.Errorf("field a of a document appended after other bytes = %q, want 1", v.Raw())
 	}
 }
 
@@ -205,7 +205,7 @@ func TestParse_EncodingIsUnique(t *testing.T) {
 	for _, text := range widthTexts() {
 		doc := mustParse(t, text)
 		if got := string(doc.Text()); got != text {
-			t.Fatalf("%.20s... of %d bytes: text is not kept", text, len(text))
+			t.Fatalf("%.20s... of %d bytes: Text() differs from the input", text, len(text))
 		}
 		spaced := mustParse(t, "\n\n"+strings.ReplaceAll(text, ",", " , ")+"   ")
 		if !bytes.Equal(doc, spaced) {
@@ -214,7 +214,7 @@ func TestParse_EncodingIsUnique(t *testing.T) {
 		root := doc.Root()
 		last := root.At(root.Len() - 1)
 		if last.Kind() == jsondoc.Array && last.At(0).Kind() != jsondoc.Number {
-			t.Errorf("%.20s... of %d bytes: last element is %q", text, len(text), last.Raw())
+			t.Errorf("%.20s... of %d bytes: last element = %q, want an array that starts with a number", text, len(text), last.Raw())
 		}
 		if len(text) < 1<<20 {
 			wantDocument(t, doc, []byte(text))

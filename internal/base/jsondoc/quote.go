@@ -43,7 +43,7 @@ func AppendString(dst []byte, s string) []byte {
 	return append(dst, '"')
 }
 
-// appendQuoted is like AppendString but omits the surrounding quotes.
+// appendEscaped is like AppendString but omits the surrounding quotes.
 func appendQuoted(dst []byte, s string) []byte {
 	plain := 0 // s[plain:i] needs no escaping and has not been copied yet
 	for i := 0; i < len(s); {
@@ -96,7 +96,7 @@ func isValidWTF8(s string) bool {
 	return true
 }
 
-// appendUnquoted appends the unescaped form of raw, which is the text between the quotes of a
+// appendUnescaped appends the unescaped form of raw, which is the text between the quotes of a
 // canonical string.
 func appendUnquoted(dst, raw []byte) []byte {
 	for i := 0; i < len(raw); {

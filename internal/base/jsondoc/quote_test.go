@@ -38,7 +38,7 @@ func TestAppendString_IsCanonical(t *testing.T) {
 			t.Fatalf("AppendString(%q) = %s: %v", s, quoted, err)
 		}
 		if string(doc.Text()) != string(quoted) {
-			t.Fatalf("AppendString(%q) = %s, canonical is %s", s, quoted, doc.Text())
+			t.Fatalf("AppendString(%q) = %s, want the canonical form %s", s, quoted, doc.Text())
 		}
 	})
 }

@@ -50,7 +50,7 @@ func ReplaceLast(d, value Doc) (Doc, bool) {
 	return append(out, d[slots+(n-1)*w:]...), true
 }
 
-// entryStartOf returns the text offset of the entry that holds v. v must have a table, and d must
+// entryOffset returns the text offset of the entry that contains v. v must have a table, and d must
 // use the smallest offset width.
 func (d Doc) entryStartOf(v Value) int {
 	return getUint(d, int(v.table)-countBytes(v.Len())-widthMin, widthMin)

@@ -6,6 +6,7 @@ import (
 )
 
 const (
+	// ones has the low bit of each byte set, and highs has the high bit of each byte set.
 	ones  = 0x0101010101010101
 	highs = 0x8080808080808080
 )

@@ -81,7 +81,7 @@ func (p *Parser) badUTF8(i int) error {
 	return p.syntaxError(i, msg, "send the text in UTF-8")
 }
 
-// controlInString returns the error for the byte below 0x20 at offset i, in the string that begins
+// controlCharError returns the error for the byte below 0x20 at offset i, in the string that begins
 // at start. The byte is either a control character or the padding after the end of the text.
 func (p *Parser) controlInString(i, start int) error {
 	if i >= p.n {
@@ -102,7 +102,7 @@ func (p *Parser) unclosed(start int) error {
 	return p.syntaxError(start, "the string that begins here is not closed", "close it with a double quote")
 }
 
-// badEscape returns the error for the invalid escape at offset i, in the string that begins at
+// escapeError returns the error for the invalid escape at offset i, in the string that begins at
 // start.
 func (p *Parser) badEscape(i, start int) error {
 	if i+1 >= p.n {
@@ -120,7 +120,7 @@ func (p *Parser) badEscape(i, start int) error {
 	return p.syntaxError(i, fmt.Sprintf(`there is no escape \%c`, r), `a backslash itself is written \\`)
 }
 
-// badNumber returns the error for the number at start, whose scan failed at offset i.
+// numberError returns the error for the number at start, whose scan failed at offset i.
 func (p *Parser) badNumber(start, i int) error {
 	number := p.shorten(p.text[start:i])
 	first := start
@@ -136,19 +136,19 @@ func (p *Parser) badNumber(start, i int) error {
 	return p.syntaxError(start, "number "+number+" ends without digits", "")
 }
 
-// numberOutOfRange returns the error for the number from start to end, which overflows a float64.
+// numberRangeError returns the error for the number from start to end, which overflows a float64.
 func (p *Parser) numberOutOfRange(start, end int) error {
 	number := p.shorten(p.text[start:end])
 	return p.syntaxError(start, "number "+number+" is too large for a float64", "make it a string")
 }
 
-// duplicate returns the error for a duplicate name at offset i of the input. In the canonical text,
-// the name begins at start and has n bytes between its quotes.
+// duplicateNameError returns the error for a duplicate name at offset i of the input. In the
+// canonical text, the name begins at start and has n bytes between its quotes.
 func (p *Parser) duplicate(i, start, n int) error {
 	return p.syntaxError(i, fmt.Sprintf(`property "%s" appears twice in one object`, p.shorten(p.buf[start+1:start+1+n])), "")
 }
 
-// duplicateAtClose returns the error for a duplicate name that was detected when the innermost
+// duplicateSlotError returns the error for a duplicate name that was detected when the innermost
 // object was closed. slot is the index of its entry in p.slots.
 func (p *Parser) duplicateAtClose(slot int) error {
 	start := p.entryStart(p.slots[slot])
@@ -156,7 +156,7 @@ func (p *Parser) duplicateAtClose(slot int) error {
 	return p.duplicate(originalOff(p.text, start), start, n)
 }
 
-// originalOff converts an offset in the canonical form of text to an offset in text. The text must
+// inputOffset converts an offset in the canonical form of text to an offset in text. The text must
 // be valid up to that point.
 func originalOff(text []byte, off int) int {
 	inString := false
@@ -180,7 +180,7 @@ func originalOff(text []byte, off int) int {
 	}
 }
 
-// escapeBytes returns the length of the escape at the start of text, and the length of its
+// escapeLengths returns the length of the escape at the start of text, and the length of its
 // canonical form.
 func escapeBytes(text []byte) (size, canonical int) {
 	switch text[1] {

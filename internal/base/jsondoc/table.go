@@ -60,6 +60,7 @@ func (p *Parser) appendTable(base, n int, object, large bool, start uint32) {
 	p.index = appendCount(index, n)
 }
 
+// countBytes returns the encoded size of the entry count n.
 func countBytes(n int) int {
 	if n < countLong {
 		return 1

@@ -85,7 +85,7 @@ func (v Value) Kind() Kind {
 // IsNull reports whether v is null.
 func (v Value) IsNull() bool { return v.Kind() == Null }
 
-// Whole returns the document that contains v, and reports whether v is its root.
+// EnclosingDoc returns the document that contains v, and reports whether v is its root.
 func (v Value) Whole() (d Doc, ok bool) {
 	root := v.doc.Root()
 	return v.doc, v.start == root.start && v.end == root.end

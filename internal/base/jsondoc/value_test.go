@@ -42,11 +42,11 @@ func TestField(t *testing.T) {
 	// other kinds have no fields
 	for _, text := range []string{`null`, `"a"`, `["a"]`, `[]`, `{}`, `1`} {
 		if v, ok := mustParse(t, text).Root().Field("a"); ok || v.Kind() != jsondoc.Null {
-			t.Errorf("%s has a field: %q", text, v.Raw())
+			t.Errorf("Field(a) of %s = %q, want no field", text, v.Raw())
 		}
 	}
 	if _, ok := (jsondoc.Value{}).Field("a"); ok {
-		t.Error("the zero Value has a field")
+		t.Error("Field(a) of the zero Value succeeded, want no field")
 	}
 }
 
@@ -76,7 +76,7 @@ func TestField_FindsEachOfMany(t *testing.T) {
 		}
 		for _, name := range []string{"", "f", "e", "g", "f-1", "f0x", fmt.Sprint("f", n)} {
 			if v, ok := root.Field(name); ok {
-				t.Fatalf("%d fields: Field(%q) = %q", n, name, v.Raw())
+				t.Fatalf("%d fields: Field(%q) = %q, want no field", n, name, v.Raw())
 			}
 		}
 	}
@@ -88,18 +88,18 @@ func TestField_FindsNamesWithEscapesAnywhere(t *testing.T) {
 			name := strings.Repeat("x", n) + awkward + strings.Repeat("y", 39-n)
 			doc := mustParse(t, `{"x":0,`+string(jsondoc.AppendString(nil, name))+`:1}`)
 			if v, ok := doc.Root().Field(name); !ok || string(v.Raw()) != "1" {
-				t.Errorf("Field(%q): got %q, %v", name, v.Raw(), ok)
+				t.Errorf("Field(%q) = %q, %v; want 1, true", name, v.Raw(), ok)
 			}
 			if got, _ := doc.Root().Entry(1); got.Str() != name {
-				t.Errorf("field is called %q, want %q", got.Str(), name)
+				t.Errorf("field name = %q, want %q", got.Str(), name)
 			}
 			short := strings.Repeat("x", n) + awkward
 			doc = mustParse(t, `{"x":0,`+string(jsondoc.AppendString(nil, short))+`:1}`)
 			if v, ok := doc.Root().Field(short); !ok || string(v.Raw()) != "1" {
-				t.Errorf("Field(%q): got %q, %v", short, v.Raw(), ok)
+				t.Errorf("Field(%q) = %q, %v; want 1, true", short, v.Raw(), ok)
 			}
 			if got, _ := doc.Root().Entry(1); got.Str() != short {
-				t.Errorf("field is called %q, want %q", got.Str(), short)
+				t.Errorf("field name = %q, want %q", got.Str(), short)
 			}
 		}
 	}
@@ -117,10 +117,10 @@ func TestField_FindsLongNamesAmongMany(t *testing.T) {
 	root := mustParse(t, "{"+b.String()+`"zz":0}`).Root()
 	for i := range 26 {
 		if v, ok := root.Field(long(i)); !ok || string(v.Raw()) != fmt.Sprint(i) {
-			t.Errorf("Field(%.5q...): got %q, %v", long(i), v.Raw(), ok)
+			t.Errorf("Field(%.5q...) = %q, %v; want the field's position, true", long(i), v.Raw(), ok)
 		}
 		if _, ok := root.Field(long(i) + "er"); ok {
-			t.Errorf("Field(%.5q...er) is there", long(i))
+			t.Errorf("Field(%.5q...er) succeeded, want no field", long(i))
 		}
 	}
 }
@@ -132,7 +132,7 @@ func TestField_DoesNotAllocate(t *testing.T) {
 		v, _ = v.Field("third")
 		for item := range v.Items() {
 			if _, ok := item.Int64(); !ok {
-				t.Fatal("not a number")
+				t.Fatal("Int64 failed for an integer element")
 			}
 		}
 		if n, _ := v.At(2).Float64(); n != 3 {
@@ -166,10 +166,10 @@ func TestValue_Numbers(t *testing.T) {
 	for _, text := range []string{`"1"`, `null`, `[1]`, `true`} {
 		v := mustParse(t, text).Root()
 		if _, ok := v.Int64(); ok {
-			t.Errorf("%s is an int64", text)
+			t.Errorf("Int64() of %s succeeded, want ok = false", text)
 		}
 		if _, ok := v.Float64(); ok {
-			t.Errorf("%s is a float64", text)
+			t.Errorf("Float64() of %s succeeded, want ok = false", text)
 		}
 	}
 }
@@ -178,31 +178,31 @@ func TestValue_Bytes(t *testing.T) {
 	doc := mustParse(t, `["plain","with\nescapes \ud800",7]`)
 	plain, escaped, number := doc.Root().At(0), doc.Root().At(1), doc.Root().At(2)
 	if got := plain.Bytes(nil); &got[0] != &plain.Raw()[1] {
-		t.Error("a string without escapes is not returned in place")
+		t.Error("Bytes copied a string without escapes, want it to alias the document")
 	}
 	buf := make([]byte, 3, 100)
 	if got := escaped.Bytes(buf); string(got) != "with\nescapes \xED\xA0\x80" || &got[0] != &buf[0] {
-		t.Errorf("got %q, or not in the buffer", got)
+		t.Errorf("Bytes(buf) = %q, want the unescaped string, stored in buf", got)
 	}
 	if got := number.Bytes(buf); got != nil {
-		t.Errorf("a number has content %q", got)
+		t.Errorf("Bytes() of a number = %q, want nil", got)
 	}
 	if got := append(plain.Bytes(nil), "xyz"...); string(doc.Text()[:8]) != `["plain"` {
-		t.Errorf("appending to %q has written into the document: %s", got, doc.Text())
+		t.Errorf("appending to %q overwrote the document: %s", got, doc.Text())
 	}
 }
 
 func TestValue_Zero(t *testing.T) {
 	for name, v := range map[string]jsondoc.Value{"zero": {}, "root of nil": jsondoc.Doc(nil).Root()} {
 		if v.Kind() != jsondoc.Null || !v.IsNull() || v.Len() != 0 || len(v.Raw()) != 0 || v.Str() != "" {
-			t.Errorf("%s: %v %q", name, v.Kind(), v.Raw())
+			t.Errorf("%s: got kind %v and text %q, want an empty null value", name, v.Kind(), v.Raw())
 		}
 		if start, end := v.Span(); start != 0 || end != 0 {
-			t.Errorf("%s: span %d to %d", name, start, end)
+			t.Errorf("%s: Span() = %d, %d; want 0, 0", name, start, end)
 		}
 	}
 	if jsondoc.Doc(nil).Text() != nil {
-		t.Error("nil has a text")
+		t.Error("Text() of a nil Doc is not nil")
 	}
 }
 
@@ -211,7 +211,7 @@ func TestAt_PanicsOutOfRange(t *testing.T) {
 		func() {
 			defer func() {
 				if recover() == nil {
-					t.Errorf("At(%d) of two elements returns", i)
+					t.Errorf("At(%d) of two elements returned, want a panic", i)
 				}
 			}()
 			mustParse(t, `[1,2]`).Root().At(i)
@@ -223,13 +223,13 @@ func TestItems_StopsOnBreak(t *testing.T) {
 	root := mustParse(t, `{"a":1,"b":2}`).Root()
 	for v := range root.Items() {
 		if string(v.Raw()) != "1" {
-			t.Errorf("got %q", v.Raw())
+			t.Errorf("first iteration yielded %q, want the first entry (a: 1)", v.Raw())
 		}
 		break
 	}
 	for name := range root.Fields() {
 		if name != "a" {
-			t.Errorf("got %q", name)
+			t.Errorf("first iteration yielded %q, want the first entry (a: 1)", name)
 		}
 		break
 	}

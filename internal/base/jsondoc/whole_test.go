@@ -13,15 +13,15 @@ func TestWhole(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, ok := d.Root().Whole(); !ok || string(got) != string(d) {
-			t.Errorf("%s: Whole failed for the root", text)
+			t.Errorf("%s: EnclosingDoc() of the root did not return the document and true", text)
 		}
 		for part := range d.Root().Items() {
 			if _, ok := part.Whole(); ok {
-				t.Errorf("%s: Whole succeeded for the nested value %s", text, part.Raw())
+				t.Errorf("%s: EnclosingDoc() of the nested value %s reported true, want false", text, part.Raw())
 			}
 		}
 	}
 	if _, ok := (jsondoc.Value{}).Whole(); !ok {
-		t.Error("Whole failed for the zero Value")
+		t.Error("EnclosingDoc() of the zero Value reported false, want true")
 	}
 }

@@ -79,7 +79,7 @@ func TestApply_RejectsInvalidPatches(t *testing.T) {
 		t.Helper()
 		got, err := apply(t, `{"foo":"bar","list":[1,2],"big":9007199254740993}`, patch)
 		if err == nil || fault.Of(err) != kind || !strings.Contains(err.Error(), part) {
-			t.Errorf("%s: %s, %v; want %q", patch, got, err, part)
+			t.Errorf("applying %s = %s, %v; want an error of the given kind that contains %q", patch, got, err, part)
 		}
 	}
 	f(fault.Conflict, "operation 1", `[{"op":"add","path":"/x","value":1},{"op":"test","path":"/foo","value":"baz"}]`)

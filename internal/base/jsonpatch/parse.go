@@ -79,8 +79,8 @@ func (o *Operation) read(v jsondoc.Value) (err error) {
 	return err
 }
 
-// pointer parses the JSON Pointer in the named field of v. The empty pointer, which refers to the
-// whole document, has no elements.
+// parsePointer parses the JSON Pointer in the named field of v. The empty pointer, which refers to
+// the whole document, has no elements.
 func (o *Operation) pointer(v jsondoc.Value, name string) ([]string, error) {
 	f, _ := v.Field(name)
 	if f.Kind() != jsondoc.String {

@@ -48,7 +48,8 @@ func addressLimit(root fs.FS, wordBits int) int64 {
 }
 
 // An AddressMonitor decides when to warn that the address space is nearly exhausted, because the
-// process dies when a mapping or a thread no longer fits. It is a step function.
+// process dies when a mapping or a thread no longer fits. It does no I/O: the caller passes
+// readings to Step.
 type AddressMonitor struct{ warned bool }
 
 // Warned reports whether the warning was active after the last reading.

@@ -2,13 +2,13 @@ package memory
 
 import "io/fs"
 
-// ProfileFor is like ProfileOf for a program with the given word size.
+// NewProfileWithWordSize is like NewProfile for a program with the given word size.
 func ProfileFor(bytes int64, wordBits int) Profile { return profileOf(bytes, wordBits) }
 
 // AddressLimit returns the limit that ReadAddressSpace would report for the given word size.
 func AddressLimit(root fs.FS, wordBits int) int64 { return addressLimit(root, wordBits) }
 
-// ReportOf returns the report for the mappings in the given smaps text.
+// ParseReport returns the report for the mappings in the given smaps text.
 func ReportOf(smaps, dataDir string) Report {
 	var r Report
 	r.readMappings(smaps, dataDir+"/")

@@ -32,6 +32,8 @@ func SetHeapFloor(l Limit) {
 	f.adjust()
 }
 
+// A heapFloor keeps the garbage collector from running before the heap has reached a minimum size.
+// percent is the GOGC value that it set last.
 type heapFloor struct {
 	bytes   uint64
 	percent int
@@ -49,7 +51,7 @@ func (f *heapFloor) adjust() {
 	runtime.AddCleanup(new(*heapFloor), (*heapFloor).adjust, f)
 }
 
-// percentFor returns the GOGC value at which a heap with live bytes of live data is collected at
+// gcPercent returns the GOGC value at which a heap with live bytes of live data is collected at
 // about floor bytes. The result is a multiple of 100, so that it rarely changes, because setting it
 // stops the world.
 func percentFor(floor, live uint64) int {

@@ -7,7 +7,7 @@ func TestPercentFor_TargetsFloorOrDefault(t *testing.T) {
 	f := func(floor, live uint64, want int) {
 		t.Helper()
 		if got := percentFor(floor, live); got != want {
-			t.Errorf("floor %d, %d alive: got %d, want %d", floor, live, got, want)
+			t.Errorf("gcPercent(%d, %d) = %d, want %d", floor, live, got, want)
 		}
 	}
 	f(32*mib, 0, 800) // scales Go's minimum heap size up to the floor

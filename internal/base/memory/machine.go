@@ -106,7 +106,7 @@ func (m Machine) AvailableBytes() (available int64, ok bool) {
 	return available, true
 }
 
-// machineBytes returns the physical memory of the machine, or 0 if that is unknown.
+// physicalMemoryBytes returns the physical memory of the machine, or 0 if that is unknown.
 func machineBytes(root fs.FS) int64 {
 	if kib, ok := lookupNumber(readFile(root, "proc/meminfo"), "MemTotal:"); ok {
 		return kib << 10
@@ -167,8 +167,8 @@ func readLimit(root fs.FS, dir string, v2 bool) (int64, bool) {
 	return bytes, ok && bytes > 0 && bytes < unlimitedBytes
 }
 
-// A mount describes a mounted cgroup hierarchy: its subtree at root is visible at the directory
-// point.
+// A mount describes a mounted cgroup hierarchy. root is the subtree of the hierarchy that is
+// mounted, and point is the mount point.
 type mount struct{ root, point string }
 
 // findMount finds the mount of cgroup v2, or of the v1 memory controller, in mountinfo. The fields

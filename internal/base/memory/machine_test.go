@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/memory"
 )
 
-// tree returns a file system with the given file names and contents.
+// fakeRoot returns a file system with the given file names and contents.
 func tree(files map[string]string) fstest.MapFS {
 	root := fstest.MapFS{}
 	for name, text := range files {
@@ -34,20 +34,20 @@ func TestDetect_FindsLowestLimit(t *testing.T) {
 	f := func(name string, files map[string]string, bytes int64, source memory.Source) {
 		t.Helper()
 		if got := memory.Detect(tree(files)).Limit(); got.Bytes != bytes || got.Source != source {
-			t.Errorf("%s: %d from %v, want %d from %v", name, got.Bytes, got.Source, bytes, source)
+			t.Errorf("%s: got limit %d from %v, want %d from %v", name, got.Bytes, got.Source, bytes, source)
 		}
 	}
 	const machine = 16000000 << 10
-	f("no groups", map[string]string{"proc/meminfo": meminfo}, machine, memory.Physical)
+	f("no cgroups", map[string]string{"proc/meminfo": meminfo}, machine, memory.Physical)
 	f("version 2", map[string]string{
 		"proc/meminfo": meminfo, "proc/self/cgroup": "0::/app\n", "proc/self/mountinfo": mountV2,
 		"sys/fs/cgroup/app/memory.max": "536870912\n",
 	}, 512<<20, memory.CgroupV2)
-	f("version 2, the group above is tighter", map[string]string{
+	f("version 2, parent cgroup has a lower limit", map[string]string{
 		"proc/meminfo": meminfo, "proc/self/cgroup": "0::/slice/app\n", "proc/self/mountinfo": mountV2,
 		"sys/fs/cgroup/slice/app/memory.max": "max\n", "sys/fs/cgroup/slice/memory.max": "1073741824\n",
 	}, gib, memory.CgroupV2)
-	f("version 2 in a container of its own", map[string]string{
+	f("version 2, root cgroup of a container", map[string]string{
 		"proc/meminfo": meminfo, "proc/self/cgroup": "0::/\n", "proc/self/mountinfo": mountV2,
 		"sys/fs/cgroup/memory.max": "268435456\n",
 	}, 256<<20, memory.CgroupV2)
@@ -75,17 +75,17 @@ func TestDetect_FindsLowestLimit(t *testing.T) {
 		"proc/meminfo": meminfo, "proc/self/cgroup": "0::/app\n", "proc/self/mountinfo": mountV2,
 		"sys/fs/cgroup/app/memory.max": "1099511627776\n",
 	}, machine, memory.Physical)
-	f("only a group", map[string]string{
+	f("cgroup without meminfo", map[string]string{
 		"proc/self/cgroup": "0::/app\n", "proc/self/mountinfo": mountV2, "sys/fs/cgroup/app/memory.max": "536870912\n",
 	}, 512<<20, memory.CgroupV2)
-	f("nonsense", map[string]string{
+	f("malformed files", map[string]string{
 		"proc/meminfo": "MemTotal: lots\n", "proc/self/cgroup": "a\n::\n0::\n4:memory\n", "proc/self/mountinfo": "x - y\n\n - \n" + mountV2,
 		"sys/fs/cgroup/memory.max": "some\n",
 	}, systemBytes(), sourceWithoutFiles())
 }
 
-// systemBytes returns the limit that is detected without any files. It is not 0 on darwin, which
-// uses sysctl.
+// limitWithoutFiles returns the limit that is detected without any files. It is not 0 on darwin,
+// which uses sysctl.
 func systemBytes() int64 { return memory.Detect(tree(nil)).Limit().Bytes }
 
 func sourceWithoutFiles() memory.Source {
@@ -102,7 +102,7 @@ func TestDetect_FindsThisMachine(t *testing.T) {
 	m := memory.Detect(os.DirFS("/"))
 	available, ok := m.AvailableBytes()
 	if limit := m.Limit(); limit.Bytes < 16<<20 || limit.Source == memory.Unknown || !ok || available <= 0 || available > limit.Bytes {
-		t.Errorf("limit %+v, available %d, %v", limit, available, ok)
+		t.Errorf("Limit() = %+v, AvailableBytes() = %d, %v; want a known limit of at least 16 MiB, with a part of it available", limit, available, ok)
 	}
 }
 
@@ -111,7 +111,7 @@ func TestWithLimit_OnlyLowersLimit(t *testing.T) {
 	f := func(bytes int64, want memory.Source) {
 		t.Helper()
 		if got := m.WithLimit(bytes).Limit(); got.Source != want || want == memory.Setting && got.Bytes != bytes {
-			t.Errorf("WithLimit(%d): %+v", bytes, got)
+			t.Errorf("WithLimit(%d).Limit() = %+v, want the setting only if it is positive and below the detected limit", bytes, got)
 		}
 	}
 	f(0, memory.Physical)
@@ -123,7 +123,7 @@ func TestAvailableBytes_CountsCachedFilesAsFree(t *testing.T) {
 	f := func(name string, files map[string]string, want int64, wantOK bool) {
 		t.Helper()
 		if got, ok := memory.Detect(tree(files)).AvailableBytes(); got != want || ok != wantOK {
-			t.Errorf("%s: %d, %v; want %d, %v", name, got, ok, want, wantOK)
+			t.Errorf("%s: AvailableBytes() = %d, %v; want %d, %v", name, got, ok, want, wantOK)
 		}
 	}
 	v2 := map[string]string{
@@ -139,10 +139,10 @@ func TestAvailableBytes_CountsCachedFilesAsFree(t *testing.T) {
 		"sys/fs/cgroup/memory/memory.limit_in_bytes": "1000000\n", "sys/fs/cgroup/memory/memory.usage_in_bytes": "900000\n",
 		"sys/fs/cgroup/memory/memory.stat": "inactive_file 1\ntotal_inactive_file 300000\n",
 	}, 400000, true)
-	f("the machine", map[string]string{"proc/meminfo": meminfo}, 8000000<<10, true)
-	f("nothing", nil, 0, false)
+	f("meminfo only", map[string]string{"proc/meminfo": meminfo}, 8000000<<10, true)
+	f("no files", nil, 0, false)
 	if _, ok := (memory.Machine{}).AvailableBytes(); ok {
-		t.Error("the zero machine knows what is available")
+		t.Error("AvailableBytes() of the zero Machine reported ok, want false")
 	}
 }
 
@@ -151,13 +151,13 @@ func TestSetGCLimit_KeepsExistingLimit(t *testing.T) {
 	defer debug.SetMemoryLimit(before)
 	debug.SetMemoryLimit(math.MaxInt64)
 	if got := memory.SetGCLimit(memory.Limit{}); got != 0 {
-		t.Errorf("an unknown limit set %d", got)
+		t.Errorf("SetGCLimit(unknown limit) = %d, want 0", got)
 	}
 	if got, want := memory.SetGCLimit(memory.Limit{Bytes: 40 << 30}), int64(40<<30)/100*85; got != want || debug.SetMemoryLimit(-1) != want {
-		t.Errorf("got %d, in force %d, want %d", got, debug.SetMemoryLimit(-1), want)
+		t.Errorf("SetGCLimit = %d, and the runtime's limit is %d; want %d for both", got, debug.SetMemoryLimit(-1), want)
 	}
 	if got := memory.SetGCLimit(memory.Limit{Bytes: 20 << 30}); got != 0 || debug.SetMemoryLimit(-1) == 17<<30 {
-		t.Errorf("an existing limit was replaced: %d", got)
+		t.Errorf("second SetGCLimit = %d, want 0 and the existing limit unchanged", got)
 	}
 }
 
@@ -184,7 +184,7 @@ func TestProfileOf_GrowsWithTheMachine(t *testing.T) {
 		p := memory.ProfileOf(bytes)
 		if p.FlushAboveBytes < before.FlushAboveBytes || p.MaxUnflushedBytes < before.MaxUnflushedBytes || p.PulseBytes < before.PulseBytes ||
 			p.BatchBytesMax < before.BatchBytesMax || p.FlushAboveBytes > p.MaxUnflushedBytes || p.LowBytes > bytes {
-			t.Errorf("%d bytes: %+v after %+v", bytes, p, before)
+			t.Errorf("NewProfile(%d) = %+v, want consistent sizes no smaller than the previous profile %+v", bytes, p, before)
 		}
 		before = p
 	}
@@ -198,7 +198,7 @@ func TestAddressSpace(t *testing.T) {
 	f := func(files map[string]string, wordBits int, want int64) {
 		t.Helper()
 		if got := memory.AddressLimit(tree(files), wordBits); got != want {
-			t.Errorf("%v, %d bits: %d, want %d", files, wordBits, got, want)
+			t.Errorf("AddressLimit(%v, %d bits) = %d, want %d", files, wordBits, got, want)
 		}
 	}
 	f(nil, 64, 128<<40)
@@ -207,15 +207,17 @@ func TestAddressSpace(t *testing.T) {
 	f(limits("1073741824"), 64, gib)
 	f(map[string]string{"proc/self/limits": "Max address space\n"}, 64, 128<<40)
 	if a := memory.ReadAddressSpace(tree(map[string]string{"proc/self/statm": "1000 5 4 1 0 9 0\n"})); a.UsedBytes != 1000*int64(os.Getpagesize()) {
-		t.Errorf("%+v", a)
+		t.Errorf("ReadAddressSpace = %+v, want 1000 pages used", a)
 	}
 	for _, text := range []string{"", "many"} {
 		if a := memory.ReadAddressSpace(tree(map[string]string{"proc/self/statm": text})); a != (memory.AddressSpace{}) {
-			t.Errorf("%q: %+v", text, a)
+			t.Errorf("ReadAddressSpace with statm %q = %+v, want the zero value", text, a)
 		}
 	}
 }
 
+// The expected string has one character for each reading: "!" if a warning starts, "w" if it is
+// still active, and "." otherwise.
 func TestAddressMonitor_WarnsOnceForEachCrossing(t *testing.T) {
 	var w memory.AddressMonitor
 	var got strings.Builder
@@ -232,6 +234,6 @@ func TestAddressMonitor_WarnsOnceForEachCrossing(t *testing.T) {
 		t.Errorf("got %s, want %s", got.String(), want)
 	}
 	if w.Step(memory.AddressSpace{}) {
-		t.Error("an unknown address space warns")
+		t.Error("Step(unknown address space) = true, want false")
 	}
 }

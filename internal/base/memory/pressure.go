@@ -50,8 +50,8 @@ func (h *StatusHolder) Status() Status {
 // Publish replaces the status.
 func (h *StatusHolder) Publish(s Status) { h.status.Store(&s) }
 
-// A PressureMonitor decides from readings of the available memory whether memory is low. It is a
-// step function, so it reads neither the clock nor any file.
+// A PressureMonitor decides from readings of the available memory whether memory is low. It reads
+// neither the clock nor any file: the caller passes both to Step.
 //
 // The severity rises with the first reading below a threshold. It falls only after three
 // consecutive readings of at least 1.5 times that threshold. This hysteresis keeps a machine near

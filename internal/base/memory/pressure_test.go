@@ -9,9 +9,11 @@ import (
 	"pgregory.net/rapid"
 )
 
-// second returns the time of step i.
+// stepTime returns the time of step i. Steps are one second apart.
 func second(i int) time.Time { return time.Unix(1_700_000_000+int64(i), 0).UTC() }
 
+// The expected strings have one character for the severity after each reading: "." for normal, "l"
+// for low and "e" for extremely low. A change of severity is marked with "N", "L" or "E" instead.
 func TestPressureMonitor_RisesImmediatelyAndFallsSlowly(t *testing.T) {
 	f := func(readings []int64, want string) {
 		t.Helper()
@@ -52,14 +54,14 @@ func TestPressureMonitor_RecordsChanges(t *testing.T) {
 	}
 	s := w.Status()
 	if len(s.Changes) != 32 || s.LowBytes != 400 || s.AvailableBytes != 1000 || s.Severity != memory.Normal {
-		t.Errorf("%d changes, %+v", len(s.Changes), s)
+		t.Errorf("got %d changes in status %+v, want 32 changes, threshold 400, 1000 bytes available and normal severity", len(s.Changes), s)
 	}
 	if last := s.Changes[31]; last.Severity != memory.Normal || !last.At.Equal(second(398)) || last.AvailableBytes != 1000 {
-		t.Errorf("last change %+v", last)
+		t.Errorf("last change = %+v, want a change to normal at step 398 with 1000 bytes available", last)
 	}
 	for i := 1; i < len(s.Changes); i++ {
 		if !s.Changes[i-1].At.Before(s.Changes[i].At) || s.Changes[i-1].Severity == s.Changes[i].Severity {
-			t.Errorf("changes %d and %d: %+v", i-1, i, s.Changes[i-1:i+1])
+			t.Errorf("changes %d and %d = %+v, want ascending times and different severities", i-1, i, s.Changes[i-1:i+1])
 		}
 	}
 }
@@ -72,10 +74,10 @@ func TestPressureMonitor_NeverNormalBelowThreshold(t *testing.T) {
 			changed := w.Step(available, second(i))
 			now := w.Status().Severity
 			if available < 400 && now == memory.Normal || available < 100 && now != memory.ExtremelyLow {
-				t.Fatalf("%d bytes are %v", available, now)
+				t.Fatalf("with %d bytes available, severity = %v; want at least low below 400, and extremely low below 100", available, now)
 			}
 			if changed != (before != now) {
-				t.Fatalf("changed is %v, from %v to %v", changed, before, now)
+				t.Fatalf("Step = %v, but the severity went from %v to %v", changed, before, now)
 			}
 		}
 	})
@@ -84,14 +86,16 @@ func TestPressureMonitor_NeverNormalBelowThreshold(t *testing.T) {
 func TestStatusHolder_ReturnsLatest(t *testing.T) {
 	var b memory.StatusHolder
 	if got := b.Status(); got.Severity != memory.Normal || got.Changes != nil {
-		t.Errorf("zero StatusHolder: %+v", got)
+		t.Errorf("Status() of the zero StatusHolder = %+v, want normal severity and no changes", got)
 	}
 	b.Publish(memory.Status{Severity: memory.Low})
 	if got := b.Status().Severity; got != memory.Low {
-		t.Errorf("got %v", got)
+		t.Errorf("severity after Publish = %v, want low", got)
 	}
 }
 
+// The expected string has one character for each second, "!" for a release and "." otherwise, and a
+// space after each call of run.
 func TestScavenger_ReleasesOnceAfterEachPeak(t *testing.T) {
 	const mib = 1 << 20
 	g := memory.NewScavenger(5 * time.Second)
@@ -135,7 +139,7 @@ func TestAllocatedBytes_Grows(t *testing.T) {
 	before := memory.AllocatedBytes()
 	sink = make([]byte, 1<<20)
 	if grown := memory.AllocatedBytes() - before; grown < 1<<20 {
-		t.Errorf("grew by %d", grown)
+		t.Errorf("AllocatedBytes grew by %d, want at least 1 MiB", grown)
 	}
 }
 

@@ -17,7 +17,7 @@ type Profile struct {
 	LowBytes      int64 // memory is low if less than this is available
 }
 
-// ProfileOf returns the profile for a memory limit in bytes. A limit of 0 selects the profile of a
+// NewProfile returns the profile for a memory limit in bytes. A limit of 0 selects the profile of a
 // large machine. A 32-bit program gets at most the sizes for just under 1 GiB, because its address
 // space is the tighter constraint.
 func ProfileOf(bytes int64) Profile { return profileOf(bytes, strconv.IntSize) }

@@ -21,7 +21,7 @@ type Reading struct {
 	Paused        time.Duration // total time for which those collections paused the program
 }
 
-// ReadNow takes a reading. root is the root of the file system.
+// TakeReading samples the process's memory statistics. root is the root of the file system.
 func ReadNow(root fs.FS) Reading {
 	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 	metrics.Read(heap)

@@ -19,7 +19,7 @@ type Report struct {
 	StackBytes        int64 // stacks of goroutines and threads
 	CollectorBytes    int64 // runtime metadata: mark bits, spans, caches and profiles
 
-	OffHeapBytes int64 // memory outside the Go heap, as passed to ReportNow
+	OffHeapBytes int64 // memory outside the Go heap, as passed to NewReport
 
 	// UntouchedBytes is how much of the memory above is not resident. The runtime counts memory
 	// that it has mapped or reused, whereas the operating system counts only memory that has been
@@ -46,7 +46,7 @@ type File struct {
 }
 
 // ExplainedBytes returns the sum of all known resident parts, which should be close to
-// ResidentBytes. Any shortfall is off-heap memory that was not reported to ReportNow.
+// ResidentBytes. Any shortfall is off-heap memory that was not reported to NewReport.
 func (r Report) ExplainedBytes() int64 {
 	return r.knownAnonymous() - r.UntouchedBytes + r.DataResidentBytes + r.BinaryResidentBytes + r.OtherResidentBytes
 }
@@ -76,9 +76,10 @@ var runtimeParts = []struct {
 	{"/memory/classes/profiling/buckets:bytes", func(r *Report) *int64 { return &r.CollectorBytes }},
 }
 
-// ReportNow returns a breakdown of the process's memory. root is the root of the file system. Files
-// under dataDir, an absolute path, count as data files. offHeap is the off-heap memory that the
-// caller knows of. ReportNow reads the list of mappings, which takes a few milliseconds.
+// NewReport returns a breakdown of the process's current memory. root is the root of the file
+// system. Files under dataDir, an absolute path, count as data files. offHeap is the off-heap
+// memory that the caller knows of. NewReport reads the list of mappings, which takes a few
+// milliseconds.
 func ReportNow(root fs.FS, dataDir string, offHeap int64) Report {
 	r := Report{OffHeapBytes: offHeap, AddressSpace: ReadAddressSpace(root)}
 	samples := make([]metrics.Sample, len(runtimeParts))

@@ -25,7 +25,7 @@ func TestReport_AccountsForResidentMemory(t *testing.T) {
 		t.Helper()
 		r := memory.ReportNow(root, dir, 0)
 		if off := r.ExplainedBytes() - r.ResidentBytes; off > r.ResidentBytes/10 || off < -r.ResidentBytes/10 {
-			t.Errorf("%s: the parts explain %d of %d bytes: %+v", when, r.ExplainedBytes(), r.ResidentBytes, r)
+			t.Errorf("%s: ExplainedBytes() = %d, want within a tenth of the %d resident bytes: %+v", when, r.ExplainedBytes(), r.ResidentBytes, r)
 		}
 		return r
 	}
@@ -57,20 +57,20 @@ func TestReport_AccountsForResidentMemory(t *testing.T) {
 	peak := wantExplained("at the peak")
 	if peak.HeapInUseBytes < heapBytes || peak.DataMappedBytes != fileBytes ||
 		peak.DataResidentBytes < fileBytes/2 || len(peak.Files) != 1 || peak.Files[0].Path != name {
-		t.Errorf("at the peak: %+v", peak)
+		t.Errorf("report at the peak = %+v, want 96 MiB of heap in use and one data file of 32 MiB, at least half resident", peak)
 	}
 	runtime.KeepAlive(keep)
 	clear(keep)
 	runtime.GC()
 	if free := wantExplained("after a collection"); free.HeapIdleBytes+free.HeapReturnedBytes < heapBytes/10*9 {
-		t.Errorf("after a collection: %+v", free)
+		t.Errorf("report after a collection = %+v, want nine tenths of the heap idle or returned", free)
 	}
 	debug.FreeOSMemory()
 	after := memory.ReportNow(root, dir, 0)
 	if fallen := peak.ResidentBytes - after.ResidentBytes; fallen < heapBytes/10*9 {
-		t.Errorf("resident fell by %d bytes: %+v", fallen, after)
+		t.Errorf("resident memory fell by %d bytes, want at least nine tenths of the heap: %+v", fallen, after)
 	}
 	if after.HeapReturnedBytes < heapBytes/10*9 {
-		t.Errorf("given back: %+v", after)
+		t.Errorf("report after FreeOSMemory = %+v, want nine tenths of the heap returned", after)
 	}
 }

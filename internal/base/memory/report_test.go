@@ -63,10 +63,10 @@ func TestReport_AddsUpMappings(t *testing.T) {
 func TestReport_IncludesRuntimeMetrics(t *testing.T) {
 	r := memory.ReportNow(os.DirFS("/"), t.TempDir(), 123)
 	if r.HeapInUseBytes <= 0 || r.StackBytes <= 0 || r.CollectorBytes <= 0 || r.OffHeapBytes != 123 {
-		t.Errorf("%+v", r)
+		t.Errorf("NewReport = %+v, want positive heap, stack and collector sizes, and 123 off-heap bytes", r)
 	}
 	if sum := r.ExplainedBytes(); sum < r.HeapInUseBytes+r.StackBytes+r.CollectorBytes {
-		t.Errorf("explained %d of %+v", sum, r)
+		t.Errorf("ExplainedBytes() = %d, want at least the heap, stack and collector bytes of %+v", sum, r)
 	}
 }
 
@@ -78,7 +78,7 @@ func FuzzReport_ReadsAnyText(f *testing.F) {
 			return
 		}
 		if r := memory.ReportOf(smaps, "/data"); len(r.Files) > 256 {
-			t.Errorf("%d files", len(r.Files))
+			t.Errorf("report lists %d files, want at most 256", len(r.Files))
 		}
 	})
 }

@@ -6,8 +6,8 @@ import (
 )
 
 // A Scavenger decides when to return memory to the operating system after a peak: once, after the
-// process has been idle for some time. It is a step function, so it neither reads the clock nor
-// runs the garbage collector.
+// process has been idle for some time. It only decides, and neither reads the clock nor runs the
+// garbage collector.
 //
 // The Go runtime releases memory on its own, but it retains what it expects to need again, and an
 // amount of garbage that is too small to trigger a collection can stay for minutes. An idle process
@@ -20,7 +20,7 @@ type Scavenger struct {
 	sinceRelease uint64 // bytes allocated since memory was last released
 }
 
-// NewScavenger returns a Scavenger that considers the process idle after idleFor without load.
+// NewScavenger returns a Scavenger that considers the process idle after idleTimeout without load.
 func NewScavenger(idleFor time.Duration) *Scavenger { return &Scavenger{idleFor: idleFor} }
 
 // Step takes the total number of bytes that the process has allocated, and reports whether memory

@@ -1,6 +1,7 @@
 package mutation
 
-// Fault names a deliberate bug that can be enabled.
+// A Fault is a deliberate bug that can be enabled. Its string value is the name that selects it on
+// the command line and that the scorecard prints.
 type Fault string
 
 // Faults in the storage engine. Each is named after the mistake that it simulates.

@@ -30,21 +30,21 @@ func TestValue_IsNeverPrinted(t *testing.T) {
 		}
 		for line := range strings.Lines(out.String()) {
 			if strings.Contains(line, secret) || strings.Contains(line, fmt.Sprintf("%x", secret)) || !strings.Contains(line, redact.Mask) {
-				t.Errorf("%T is printed as %s", subject, line)
+				t.Errorf("%T is printed as %s, want the mask and no secret", subject, line)
 			}
 		}
 	}
 	if v.Reveal() != secret || (redact.Value{}).Reveal() != "" {
-		t.Errorf("revealed %q", v.Reveal())
+		t.Errorf("Reveal() = %q, want the secret (and an empty string for the zero Value)", v.Reveal())
 	}
 }
 
 func TestValue_UnmarshalRejectsMask(t *testing.T) {
 	var in struct{ Password redact.Value }
 	if err := json.Unmarshal([]byte(`{"Password":"a"}`), &in); err != nil || in.Password.Reveal() != "a" {
-		t.Errorf("got %q, %v", in.Password.Reveal(), err)
+		t.Errorf("after Unmarshal, Reveal() = %q with error %v; want a and no error", in.Password.Reveal(), err)
 	}
 	if err := json.Unmarshal([]byte(`{"Password":"***"}`), &in); err == nil {
-		t.Error("the mask replaced the secret")
+		t.Error("Unmarshal accepted the mask, want an error")
 	}
 }

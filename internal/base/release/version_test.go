@@ -23,7 +23,7 @@ func TestFromStamp_MatchesGoModuleVersions(t *testing.T) {
 		"":                                    "",
 	} {
 		if got := fromStamp(stamp); got != want {
-			t.Errorf("%q: got %q, want %q", stamp, got, want)
+			t.Errorf("fromStamp(%q) = %q, want %q", stamp, got, want)
 		}
 	}
 }
@@ -32,7 +32,7 @@ func TestFromBuildInfo_FindsModule(t *testing.T) {
 	f := func(want string, main debug.Module, deps ...*debug.Module) {
 		t.Helper()
 		if got := fromBuildInfo(&debug.BuildInfo{Main: main, Deps: deps}); got != want {
-			t.Errorf("got %q, want %q", got, want)
+			t.Errorf("fromBuildInfo = %q, want %q", got, want)
 		}
 	}
 	shop := debug.Module{Path: "example.com/shop", Version: "v9.0.0"}

@@ -1,12 +1,13 @@
-// Package sortkey turns values into bytes that sort like the values, so that trees that only
-// compare bytes keep them in order.
+// Package sortkey encodes values as byte strings that sort in the same order as the values, so that
+// B-trees that compare only bytes keep them in order.
 //
-// Start at AppendString (string.go) and AppendFloat64 (number.go). Each AppendX has its DecodeX,
-// which also returns what follows, so that keys can be joined of parts: a joined key sorts by its
-// first part, then the second, and so on. This holds because no encoding of a kind is the beginning
-// of another of the same kind. For parts whose kind varies from key to key, put a marker before
-// each (kind.go): null sorts first, then false, true, numbers, strings.
+// Start at [AppendString] (string.go) and [AppendFloat64] (number.go). The matching Decode
+// functions also return the remaining bytes, so encodings can be concatenated into composite keys.
+// A composite key sorts by its first part, then by its second, and so on, because no encoding is a
+// prefix of another encoding of the same kind. If the kind of a part varies from key to key, put a
+// [Kind] marker before it (kind.go). Null sorts first, followed by false, true, numbers and
+// strings.
 //
-// It is pure. What keys look like is a part of every table's and index's format: never change an
-// encoding, add another.
+// The package has no state. Its encodings are part of the on-disk format of every table and index,
+// so never change an encoding; add a new one instead.
 package sortkey

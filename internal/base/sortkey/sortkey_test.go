@@ -29,11 +29,11 @@ func TestAppendFloat64_TotalOrder(t *testing.T) {
 	for _, bits := range []uint64{0x7FF0000000000001, 0xFFF8000000000000, 0xFFFFFFFFFFFFFFFF} {
 		got := sortkey.AppendFloat64(nil, math.Float64frombits(bits))
 		if !bytes.Equal(got, sortkey.AppendFloat64(nil, math.NaN())) {
-			t.Errorf("NaN %x has a key of its own", bits)
+			t.Errorf("NaN with bits %x is encoded differently from math.NaN()", bits)
 		}
 	}
 	if x, _, err := sortkey.DecodeFloat64(sortkey.AppendFloat64(nil, math.NaN())); err != nil || !math.IsNaN(x) {
-		t.Errorf("NaN decodes to %v, %v", x, err)
+		t.Errorf("NaN decodes to %v, %v; want NaN and no error", x, err)
 	}
 }
 
@@ -150,7 +150,7 @@ func TestKeys_SortLikeTheirParts(t *testing.T) {
 		}
 		got := bytes.Compare(a.appendTo(nil), b.appendTo(nil))
 		if want := a.compare(b); got != want {
-			t.Fatalf("%+v to %+v: got %d, want %d", a, b, got, want)
+			t.Fatalf("comparing the encodings of %+v and %+v: got %d, want %d", a, b, got, want)
 		}
 	})
 }
@@ -161,10 +161,10 @@ func TestKeys_Decode(t *testing.T) {
 		src := append(k.appendTo([]byte("before")), "after"...)
 		got, rest, err := decodeKey(src[len("before"):])
 		if err != nil || string(rest) != "after" || got.compare(k) != 0 {
-			t.Fatalf("%+v decodes to %+v, rest %q, err %v", k, got, rest, err)
+			t.Fatalf("%+v decodes to %+v, rest %q, error %v; want the same key and the rest after", k, got, rest, err)
 		}
 		if _, _, err := decodeKey(k.appendTo(nil)[:rapid.IntRange(0, len(k.appendTo(nil))-1).Draw(t, "cut")]); fault.Of(err) != fault.Corrupt {
-			t.Fatalf("%+v cut short: got error %v", k, err)
+			t.Fatalf("decoding a truncated %+v: got error %v, want kind corrupt", k, err)
 		}
 	})
 }
@@ -178,15 +178,15 @@ func TestKinds_SortAsListed(t *testing.T) {
 		sortkey.AppendString(sortkey.AppendKind(nil, sortkey.String), "a"),
 	}
 	if !slices.IsSortedFunc(ascending, bytes.Compare) {
-		t.Errorf("not sorted: %x", ascending)
+		t.Errorf("encodings are not in ascending order: %x", ascending)
 	}
 	rest, err := sortkey.DecodeNull(append(ascending[0], 9))
 	if err != nil || string(rest) != "\x09" {
-		t.Errorf("null: rest %x, err %v", rest, err)
+		t.Errorf("DecodeNull = rest %x, error %v; want rest 09", rest, err)
 	}
 	k, rest, err := sortkey.DecodeKind(ascending[6])
 	if err != nil || k != sortkey.String || len(rest) != 3 {
-		t.Errorf("kind %x, rest %x, err %v", k, rest, err)
+		t.Errorf("DecodeKind = %x, rest %x, error %v; want String and a rest of 3 bytes", k, rest, err)
 	}
 }
 
@@ -208,7 +208,7 @@ func TestDecode_RejectsInvalidInput(t *testing.T) {
 	dst, rest, err := sortkey.DecodeString([]byte("d"), []byte("a\x00\xFFb"))
 	f(err, "sort key, string: the bytes end too early")
 	if string(dst) != "d" || len(rest) != 4 {
-		t.Errorf("after an error: dst %q, rest %q", dst, rest)
+		t.Errorf("failed DecodeString returned dst %q, rest %q; want both inputs unchanged", dst, rest)
 	}
 	_, _, err = sortkey.DecodeString(nil, []byte("a\x00"))
 	f(err, "sort key, string: the bytes end too early")
@@ -235,7 +235,7 @@ func FuzzDecode(f *testing.F) {
 			var corrupt *sortkey.CorruptError
 			if err != nil {
 				if !errors.As(err, &corrupt) || len(rest) != len(src) {
-					t.Fatalf("%s: rest %x, error %v", what, rest, err)
+					t.Fatalf("decoding %s: got rest %x, error %v; want the whole input and a *CorruptError", what, rest, err)
 				}
 			} else if again := append(encode(), rest...); !bytes.Equal(again, src) {
 				t.Fatalf("%s: %x encodes again as %x", what, src, again)

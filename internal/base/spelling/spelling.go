@@ -8,7 +8,7 @@ package spelling
 import "strings"
 
 // Nearest returns the candidate with the smallest edit distance from word, or "" if none is within
-// editDistanceMax edits. Ties go to the earlier candidate.
+// editsMax edits. Ties go to the earlier candidate.
 func Nearest(word string, editsMax int, candidates ...string) string {
 	word = strings.ToLower(word) // lowering the case can change the length
 	nearest, best := editsMax+1, ""

@@ -10,7 +10,7 @@ func TestDistance(t *testing.T) {
 	f := func(a, b string, want int) {
 		t.Helper()
 		if got, back := spelling.Distance(a, b), spelling.Distance(b, a); got != want || back != want {
-			t.Errorf("%q and %q: %d, and %d the other way round, want %d", a, b, got, back, want)
+			t.Errorf("Distance(%q, %q) = %d, and %d with the arguments swapped; want %d", a, b, got, back, want)
 		}
 	}
 	f("", "", 0)
@@ -28,7 +28,7 @@ func TestNearest(t *testing.T) {
 	f := func(word string, editsMax int, want string, candidates ...string) {
 		t.Helper()
 		if got := spelling.Nearest(word, editsMax, candidates...); got != want {
-			t.Errorf("%q: got %q, want %q", word, got, want)
+			t.Errorf("Nearest(%q) = %q, want %q", word, got, want)
 		}
 	}
 	f("datadri", 1, "DataDir", "ServerUrl", "DataDir")

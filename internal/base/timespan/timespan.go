@@ -21,7 +21,7 @@ const (
 	Max = 36_500 * day
 )
 
-// Of returns n times unit, limited to the range from -Max to Max. The unit must be positive.
+// FromUnits returns n times unit, limited to the range from -Max to Max. The unit must be positive.
 func Of(n int64, unit time.Duration) time.Duration {
 	switch limit := int64(Max / unit); {
 	case n > limit:
@@ -133,7 +133,7 @@ func split(text string) (p parts, ok bool) {
 	return p, true
 }
 
-// wholeParts returns the parts that cannot have a fraction.
+// integerParts returns the parts that cannot have a fraction.
 func (p parts) wholeParts() []part {
 	return []part{{p.days, day}, {p.hours, time.Hour}, {p.minutes, time.Minute}}
 }

@@ -15,6 +15,7 @@ const (
 	invalid = time.Duration(-1)
 )
 
+// parseCases lists texts with the expected results of Parse, ParseClock and ParseStored.
 var cases = []struct {
 	text                 string
 	parse, clock, stored time.Duration
@@ -72,7 +73,7 @@ func TestOf_Saturates(t *testing.T) {
 		math.MaxInt64: timespan.Max, math.MinInt64: -timespan.Max,
 	} {
 		if got := timespan.Of(n, day); got != want {
-			t.Errorf("Of(%d, day) = %v, want %v", n, got, want)
+			t.Errorf("FromUnits(%d, day) = %v, want %v", n, got, want)
 		}
 	}
 }
@@ -104,10 +105,10 @@ func FuzzParse(f *testing.F) {
 			t.Errorf("ParseClock(%q) = %v, want %v", text, got, want)
 		}
 		if got, _ := timespan.ParseStored(text); got < 0 || got > timespan.Max || want != invalid && got != want {
-			t.Errorf("ParseStored(%q) = %v, and Parse returns %v", text, got, want)
+			t.Errorf("ParseStored(%q) = %v, want a value from 0 to Max that equals the result of Parse, %v, if that is valid", text, got, want)
 		}
 		if got, _ := timespan.ParseClock(timespan.Format(want)); got != max(want, 0).Truncate(100) {
-			t.Errorf("%v is written as %q, which reads as %v", want, timespan.Format(want), got)
+			t.Errorf("Format(%v) = %q, which parses as %v; want the original value, truncated to ticks", want, timespan.Format(want), got)
 		}
 	})
 }

@@ -6,7 +6,7 @@ const (
 	// TextBytes is the length of the text that Append and AppendCanonical append.
 	TextBytes = len("2006-01-02T15:04:05.0000000Z")
 
-	secondsBytes   = len("2006-01-02T15:04:05") // without fraction and zone
+	secondsBytes   = len("2006-01-02T15:04:05") // length of the date and time, without fraction and zone
 	fractionDigits = 7
 )
 

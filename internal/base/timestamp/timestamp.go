@@ -40,7 +40,7 @@ func Append(dst []byte, t time.Time) []byte {
 	return dst
 }
 
-// putPair writes the last two digits of n, which must not be negative, at text[at].
+// putTwoDigits writes the last two digits of n, which must not be negative, at text[at].
 func putPair(text *[28]byte, at, n int) {
 	pair := uint32(n) % 100
 	text[at], text[at+1] = '0'+byte(pair/10), '0'+byte(pair%10)

@@ -28,17 +28,17 @@ func TestParse(t *testing.T) {
 		written := func(at time.Time, err error) string {
 			if err != nil {
 				if !at.IsZero() {
-					t.Errorf("%q: got %v together with an error", text, at)
+					t.Errorf("%q: got %v together with an error, want the zero time", text, at)
 				}
 				return ""
 			}
 			return string(timestamp.Append(nil, at))
 		}
 		if got := written(timestamp.Parse(text)); got != want {
-			t.Errorf("Parse(%q) is %q, want %q", text, got, want)
+			t.Errorf("Parse(%q) = %q, want %q", text, got, want)
 		}
 		if got := written(timestamp.ParseDate(text)); got != wantDate {
-			t.Errorf("ParseDate(%q) is %q, want %q", text, got, wantDate)
+			t.Errorf("ParseDate(%q) = %q, want %q", text, got, wantDate)
 		}
 	}
 	f("2024-03-08T10:20:30.1234567Z", "2024-03-08T10:20:30.1234567Z", "2024-03-08T10:20:30.1234567Z")
@@ -85,7 +85,7 @@ func TestAppendCanonical_MatchesReference(t *testing.T) {
 // the offset.
 var timestampPattern = regexp.MustCompile(`^(\d{4}-\d\d-\d\d)[Tt](\d\d:\d\d:\d\d)(?:\.(\d+))?([Zz]|[+-](?:[01]\d|2[0-3]):[0-5]\d)?$`)
 
-// canonical is a simple reference implementation of AppendCanonical.
+// referenceCanonical is a simple reference implementation of AppendCanonical.
 func canonical(text string) (string, bool) {
 	parts := timestampPattern.FindStringSubmatch(text)
 	if parts == nil {

@@ -16,10 +16,10 @@ func TestAlignedBytes_AreAligned(t *testing.T) {
 		for range 20 {
 			p := vfs.AlignedBytes(n)
 			if len(p) != n || cap(p) != n {
-				t.Fatalf("got %d of %d bytes, want %d", len(p), cap(p), n)
+				t.Fatalf("got length %d and capacity %d, want %d for both", len(p), cap(p), n)
 			}
 			if n > 0 && uintptr(unsafe.Pointer(&p[0]))%vfs.AlignBytes != 0 {
-				t.Fatalf("%d bytes at %p", n, p)
+				t.Fatalf("AlignedBytes(%d) starts at %p, want a multiple of AlignBytes", n, p)
 			}
 		}
 	}
@@ -68,7 +68,7 @@ func TestWriteFileDurable_AnyStepMayFail(t *testing.T) {
 		disk.Fail(nil)
 		got, err := vfs.ReadFile(disk, "f")
 		if err != nil || string(got) != "old and long" && string(got) != "new" {
-			t.Fatalf("operation %d: got %q, %v", n, got, err)
+			t.Fatalf("after operation %d failed, ReadFile = %q, %v; want the old or the new contents", n, got, err)
 		}
 		if err := vfs.WriteFileDurable(disk, "f", []byte("newer")); err != nil {
 			t.Fatal(err)

@@ -4,7 +4,8 @@ package vfs
 
 import "golang.org/x/sys/unix"
 
-// FreeBytes provides the result of the function FreeBytes, using statfs(2).
+// FreeBytes implements the optional method that the package-level FreeBytes calls. It uses
+// statfs(2).
 func (osFS) FreeBytes(dir string) (int64, bool) {
 	var stat unix.Statfs_t
 	// some network file systems report no blocks

@@ -6,7 +6,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// FreeBytes provides the result of the function FreeBytes, using GetDiskFreeSpaceEx.
+// FreeBytes implements the optional method that the package-level FreeBytes calls. It uses
+// GetDiskFreeSpaceEx.
 func (osFS) FreeBytes(dir string) (int64, bool) {
 	name, err := windows.UTF16PtrFromString(filepath.FromSlash(dir))
 	var free uint64

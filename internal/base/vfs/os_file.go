@@ -53,7 +53,7 @@ func openFlags(mode Mode) int {
 	return flags
 }
 
-// refuseDirectory returns an error if f is a directory. Opening a directory for reading then fails
+// rejectDirectory returns an error if f is a directory. Opening a directory for reading then fails
 // on every platform, as opening one for writing already does.
 func (f *osFile) refuseDirectory() error {
 	info, err := f.file.Stat()

@@ -43,7 +43,7 @@ func TestOS_FullDiskIsErrNoSpace(t *testing.T) {
 	defer f.Close()
 	_, err = f.WriteAt([]byte("x"), 0)
 	if !errors.Is(err, vfs.ErrNoSpace) || !errors.Is(err, unix.ENOSPC) {
-		t.Errorf("got %v, want vfs.ErrNoSpace over ENOSPC", err)
+		t.Errorf("got %v, want vfs.ErrNoSpace wrapping ENOSPC", err)
 	}
 }
 
@@ -66,7 +66,7 @@ func TestOS_ShortageIsErrExhausted(t *testing.T) {
 	_, locked := vfs.OS().Lock(dir + "/lock")
 	for what, err := range map[string]error{"open": opened, "list": listed, "lock": locked, "sync of a directory": vfs.OS().SyncDir(dir)} {
 		if !errors.Is(err, vfs.ErrExhausted) || !errors.Is(err, unix.EMFILE) || !vfs.IsTransient(err) {
-			t.Errorf("%s: got %v, want vfs.ErrExhausted over EMFILE", what, err)
+			t.Errorf("%s: got %v, want vfs.ErrExhausted wrapping EMFILE", what, err)
 		}
 	}
 }
@@ -96,11 +96,11 @@ func TestOS_LimitsDirtyPages(t *testing.T) {
 		t.Skip("page cache statistics are not available: ", err)
 	}
 	if waiting := int64(in.Dirty+in.Writeback) * int64(os.Getpagesize()); waiting > 5*mebi {
-		t.Errorf("%d MiB of 32 wait to be written, want 5 at most", waiting/mebi)
+		t.Errorf("%d of 32 MiB are dirty or under writeback, want at most 5", waiting/mebi)
 	}
 }
 
-// A lock held by another process blocks Lock until that process exits.
+// Lock fails while another process holds the lock, and succeeds after that process has exited.
 func TestOS_LockOfAnotherProcess(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "lock")
 	flock, err := exec.LookPath("flock")

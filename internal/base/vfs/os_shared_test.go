@@ -16,7 +16,7 @@ func TestStat_ReportsSharedPermissions(t *testing.T) {
 		t.Helper()
 		info, err := vfs.OS().Stat(name)
 		if err != nil || info.Shared != shared {
-			t.Errorf("got %v, %v, want %v", info.Shared, err, shared)
+			t.Errorf("Stat: Shared = %v with error %v, want %v", info.Shared, err, shared)
 		}
 	}
 	if err := vfs.WriteFileDurable(vfs.OS(), name, []byte("x")); err != nil {

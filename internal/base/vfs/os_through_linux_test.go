@@ -24,7 +24,7 @@ func TestWriteThrough_FallsBackToBufferedWrites(t *testing.T) {
 	}
 	for i := range int64(3) {
 		if n, err := w.writeAt(p, i*AlignBytes); n != len(p) || err != nil {
-			t.Fatalf("write %d: %d bytes, %v", i, n, err)
+			t.Fatalf("write %d = %d, %v; want a full block and no error", i, n, err)
 		}
 	}
 	got, err := os.ReadFile(name)
@@ -41,13 +41,13 @@ func TestWriteThrough_SyncsAfterEachWriteWithoutDSync(t *testing.T) {
 	}
 	w := &writeThrough{file: file, syncAfter: true}
 	if n, err := w.writeAt([]byte("bytes"), 0); n != 5 || err != nil {
-		t.Fatalf("%d bytes, %v", n, err)
+		t.Fatalf("writeAt = %d, %v; want 5 and no error", n, err)
 	}
 	if err := w.close(); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := w.writeAt([]byte("bytes"), 0); err == nil {
-		t.Error("a closed file was written to")
+		t.Error("writeAt succeeded on a closed file, want an error")
 	}
 }
 

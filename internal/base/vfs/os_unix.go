@@ -10,6 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// openShared opens a file with the given flags and extra platform-specific flags. Other processes
+// can still use the file, which is the default on Unix but not on Windows.
 func openShared(name string, flags, extra int) (*os.File, error) {
 	return os.OpenFile(name, flags|extra, 0o600)
 }

@@ -90,8 +90,9 @@ func isNoSpace(err error) bool {
 		errors.Is(err, windows.ERROR_DISK_QUOTA_EXCEEDED)
 }
 
-// isExhausted also accepts sharing and lock violations, which occur when a virus scanner or a
-// backup program briefly holds a file.
+// isExhausted reports whether err indicates a temporary shortage of resources. That includes
+// sharing and lock violations, which occur when a virus scanner or a backup program briefly has a
+// file open.
 func isExhausted(err error) bool {
 	for _, passing := range [...]error{
 		windows.ERROR_TOO_MANY_OPEN_FILES, windows.ERROR_NOT_ENOUGH_MEMORY, windows.ERROR_OUTOFMEMORY, windows.ERROR_NO_SYSTEM_RESOURCES,

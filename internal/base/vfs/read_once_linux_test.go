@@ -38,7 +38,7 @@ func TestReadOnce_DoesNotPollutePageCache(t *testing.T) {
 	check(errors.Join(err, f.Close()))
 	// the kernel may evict the cached half at any time, so that is not checked
 	if !bytes.Equal(got, want) || cachedPages(half) > 0 {
-		t.Errorf("equal: %t; %d pages stay in the cache", bytes.Equal(got, want), cachedPages(half))
+		t.Errorf("contents equal = %t with %d newly cached pages, want true with 0", bytes.Equal(got, want), cachedPages(half))
 	}
 	t.Logf("%d previously cached pages are still cached", cachedPages(0))
 }

@@ -14,7 +14,7 @@ func TestPattern_Matches(t *testing.T) {
 	check := func(text, s string, want bool) {
 		t.Helper()
 		if got := wildcard.Parse(text).Matches([]byte(s)); got != want {
-			t.Errorf("%q on %q: got %v, want %v", text, s, got, want)
+			t.Errorf("Parse(%q).Matches(%q) = %v, want %v", text, s, got, want)
 		}
 	}
 	// "*" matches any sequence of characters, including the empty one.
@@ -48,7 +48,7 @@ func TestPattern_AgreesWithRegexp(t *testing.T) {
 		text := string(rapid.SliceOfN(rapid.SampledFrom(letters), 0, 8).Draw(t, "pattern"))
 		s := string(rapid.SliceOfN(rapid.SampledFrom([]rune("abéAB")), 0, 8).Draw(t, "s"))
 		if got, want := wildcard.Parse(text).Matches([]byte(s)), matchByRegexp(text, s); got != want {
-			t.Fatalf("%q on %q: got %v, want %v", text, s, got, want)
+			t.Fatalf("Parse(%q).Matches(%q) = %v, want %v", text, s, got, want)
 		}
 	})
 }

@@ -164,6 +164,8 @@ func newStream() *stream {
 	return s
 }
 
+// directionIndex returns the index into stream.deadlines and stream.timers: 0 for the reader, 1 for
+// the writer.
 func directionIndex(reads bool) int {
 	if reads {
 		return 0
@@ -171,8 +173,8 @@ func directionIndex(reads bool) int {
 	return 1
 }
 
-// wait blocks until the stream changes, or until the time until if that is not zero. s.mu must be
-// held.
+// wait blocks until the stream changes or the time until is reached. A zero until means no timeout.
+// s.mu must be held.
 func (s *stream) wait(reads bool, until time.Time) {
 	if i := directionIndex(reads); !until.IsZero() {
 		left := time.Until(until)

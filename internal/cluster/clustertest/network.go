@@ -14,7 +14,7 @@ import (
 type Network struct {
 	mu     sync.Mutex // guards the fields below
 	ports  map[string]*port
-	cuts   map[[2]string]bool // by direction {from, to}; "" matches any address
+	cuts   map[[2]string]bool // links that drop all traffic, as {from, to}; "" matches any address
 	dials  map[string]int
 	rates  map[[2]string]int // bytes per second, by direction
 	faults Faults
@@ -96,7 +96,8 @@ func (n *Network) CutLink(from, to string) {
 	n.cuts[[2]string{from, to}] = true
 }
 
-// Heal removes the cuts that name address. Connections that lost data in the meantime are reset.
+// Heal restores the links that were cut by naming address. Connections that lost data in the
+// meantime are reset.
 func (n *Network) Heal(address string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -107,7 +108,7 @@ func (n *Network) Heal(address string) {
 	}
 }
 
-// HealAll removes all cuts.
+// HealAll restores all links.
 func (n *Network) HealAll() {
 	n.mu.Lock()
 	defer n.mu.Unlock()

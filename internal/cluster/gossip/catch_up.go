@@ -4,12 +4,12 @@ package gossip
 type CatchUp struct {
 	ID      string // database ID
 	Stamp   uint64 // index of the topology that the report is based on
-	Data    bool   `json:",omitempty"` // it has all the data that its mentor had a moment ago
+	Data    bool   `json:",omitempty"` // the replica has all the data that its mentor had a moment ago
 	Indexes bool   `json:",omitempty"` // its indexes have processed that data too
 }
 
-// catchUpsMax limits how many entries of Record.CatchingUp are sent, to about 4 KB. The others
-// follow once the first ones are members.
+// catchUpsMax limits how many entries of Record.CatchingUp are sent, to about 4 KB. The remaining
+// replicas are reported once the first ones have become members.
 const catchUpsMax = 50
 
 // DigestMessage returns a message that starts an exchange with one node outside a round. It returns

@@ -10,7 +10,7 @@ const (
 	// messageBytesMax limits the total size of the payloads in one message. At least two payloads
 	// fit.
 	messageBytesMax = 64 << 10
-	// RoundBytesMax limits the bytes that a node sends per round, including responses. That is less
-	// than one heartbeat per millisecond would take.
+	// RoundBytesMax limits the bytes that a node sends per round, including responses. For
+	// comparison, one heartbeat per millisecond would take more.
 	RoundBytesMax = 256 << 10
 )

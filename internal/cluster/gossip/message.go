@@ -44,6 +44,7 @@ type update struct {
 	payload []byte
 }
 
+// message is a decoded gossip message; messageVersion describes its encoding.
 type message struct {
 	fullDigest bool // versions lists every status that the sender has
 	versions   []digestEntry
@@ -112,7 +113,7 @@ func decodeMessage(b []byte) (m message, err error) {
 // ageMillisMax limits the age of an update to ten years.
 const ageMillisMax = 10 * 365 * 24 * 3600 * 1000
 
-// reader consumes the bytes of a message. short is set once a read runs past the end.
+// reader consumes the bytes of a message. truncated is set once a read runs past the end.
 type reader struct {
 	b     []byte
 	short bool
@@ -128,8 +129,8 @@ func (r *reader) uvarint() uint64 {
 	return v
 }
 
-// length reads a count of elements that take at least each bytes apiece. If that many cannot fit in
-// the remaining bytes, it sets short and returns 0.
+// count reads the number of elements that follow, each of which takes at least elementBytesMin
+// bytes. If that many cannot fit in the remaining bytes, it sets truncated and returns 0.
 func (r *reader) length(each int) int {
 	n := r.uvarint()
 	if n > uint64(len(r.b)/each) {

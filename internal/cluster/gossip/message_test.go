@@ -19,11 +19,11 @@ func TestDecodeMessage_Damaged(t *testing.T) {
 	whole := sample()
 	if m, err := decodeMessage(whole); err != nil || len(m.versions) != 2 || string(m.updates[0].payload) != "fine" ||
 		m.updates[0].age != 1500*time.Millisecond {
-		t.Fatalf("%+v, %v", m, err)
+		t.Fatalf("decodeMessage(sample) = %+v, %v, want 2 versions and the first update intact", m, err)
 	}
 	for n := range whole {
 		if _, err := decodeMessage(whole[:n]); !errors.As(err, new(*MessageError)) {
-			t.Errorf("cut after %d bytes: error %v", n, err)
+			t.Errorf("decodeMessage(first %d bytes) = %v, want a *MessageError", n, err)
 		}
 	}
 	later := bytes.Clone(whole)

@@ -21,7 +21,8 @@ type Record struct {
 	Load       Load
 	Databases  []Database
 	CatchingUp []CatchUp `json:",omitempty"`
-	// number of databases that did not fit; those with problems are kept first
+	// Omitted is the number of databases that did not fit. Databases with replication problems are
+	// kept first.
 	Omitted int `json:",omitempty"`
 }
 
@@ -30,7 +31,7 @@ type Problem struct {
 	Kind     ProblemKind
 	Database string `json:",omitempty"` // empty if the problem affects the whole node
 	Text     string
-	// for SlowDisk: the disk is so slow that the node effectively accepts no writes
+	// Hangs is set for SlowDisk if the disk is so slow that the node effectively accepts no writes.
 	Hangs bool `json:",omitempty"`
 }
 
@@ -84,7 +85,8 @@ type Link struct {
 	Bytes  int64         `json:",omitempty"` // approximate size of those items
 	Lag    time.Duration `json:",omitempty"` // how long the destination has lacked the oldest of them
 	Error  string        `json:",omitempty"` // why replication makes no progress
-	Relays bool          `json:",omitempty"` // the link also relays the changes of other replicas in time
+	// the link also relays the changes of other replicas, and keeps up with them
+	Relays bool `json:",omitempty"`
 }
 
 // recordFormat is raised when older nodes would misinterpret a record, but not when fields are
@@ -164,7 +166,7 @@ func (d *Database) priority() (items int64) {
 	return items
 }
 
-// truncate shortens text to errorBytesMax at a rune boundary, and appends an ellipsis.
+// truncate shortens text to stringBytesMax at a rune boundary, and appends an ellipsis.
 func truncate(text string) string {
 	if len(text) <= errorBytesMax {
 		return text

@@ -36,10 +36,10 @@ func TestRecord(t *testing.T) {
 	got, err := gossip.DecodeRecord(text)
 	r.Format = got.Format
 	if diff := cmp.Diff(r, got); err != nil || diff != "" {
-		t.Errorf("%v\n%s", err, diff)
+		t.Errorf("DecodeRecord: error %v, record (-want +got):\n%s", err, diff)
 	}
 	if _, err := gossip.DecodeRecord([]byte(`{"Format":2}`)); !errors.As(err, new(*gossip.RecordError)) {
-		t.Errorf("of a later format: error %v", err)
+		t.Errorf("DecodeRecord(newer format) = %v, want a *RecordError", err)
 	}
 }
 
@@ -49,17 +49,17 @@ func TestRecord_Large(t *testing.T) {
 	r.Databases[1998].Links[0] = gossip.Link{To: "B", Items: 500, Error: strings.Repeat("ü", 1000)}
 	text, err := r.Encode()
 	if err != nil || len(text) > gossip.PayloadBytesMax {
-		t.Fatalf("%d bytes, error %v", len(text), err)
+		t.Fatalf("Encode() = %d bytes, %v, want at most PayloadBytesMax", len(text), err)
 	}
 	got, err := gossip.DecodeRecord(text)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(got.Databases) < 200 || got.Omitted != 2000-len(got.Databases) || got.Databases[0].Name != "Database 1998" {
-		t.Errorf("%d databases, %d omitted, first %s", len(got.Databases), got.Omitted, got.Databases[0].Name)
+		t.Errorf("%d databases, %d omitted, first %s; want at least 200, the rest omitted, and Database 1998 first", len(got.Databases), got.Omitted, got.Databases[0].Name)
 	}
 	if r.Databases[0].Name != "Database 0" {
-		t.Error("the record itself was changed")
+		t.Error("Encode modified the caller's record")
 	}
 }
 
@@ -74,10 +74,10 @@ func FuzzDecodeRecord(f *testing.F) {
 		}
 		again, err := r.Encode()
 		if err != nil || len(again) > gossip.PayloadBytesMax {
-			t.Fatalf("%d bytes, error %v", len(again), err)
+			t.Fatalf("Encode() = %d bytes, %v, want at most PayloadBytesMax", len(again), err)
 		}
 		if _, err := gossip.DecodeRecord(again); err != nil {
-			t.Errorf("%s\n%v", again, err)
+			t.Errorf("DecodeRecord(%s) failed after a round trip: %v", again, err)
 		}
 	})
 }
@@ -89,6 +89,6 @@ func TestRecord_DropsBackupProblemsFirst(t *testing.T) {
 	r := gossip.Record{Problems: append(slices.Repeat([]gossip.Problem{{Kind: gossip.BackupKindPrefix + "Failed", Database: "shop"}}, 100), hangs)}
 	text, err := r.Encode()
 	if got := gossip.DecodeProblems(text).Problems; err != nil || !slices.Contains(got, hangs) || len(got) < 2 {
-		t.Errorf("got %v and %+v", err, got)
+		t.Errorf("error %v, problems %+v; want the stalled disk and some backup problems", err, got)
 	}
 }

@@ -28,7 +28,7 @@ type sim struct {
 // node is a simulated node. Its payload consists of its status, padding and a sequence number.
 type node struct {
 	id         uint64
-	table      *gossip.Table // nil while it is down
+	table      *gossip.Table // nil while the node is down
 	clock      time.Duration
 	status     string
 	padding    int
@@ -47,6 +47,7 @@ type event struct {
 	do  func()
 }
 
+// eventQueue is a heap of events, ordered by time and then by sequence number.
 type events []event
 
 func (e events) Len() int { return len(e) }
@@ -63,6 +64,7 @@ func (e *events) Pop() any {
 
 const round = time.Second
 
+// newSim starts count nodes, whose payloads have paddingBytes bytes of padding.
 func newSim(t *testing.T, seed uint64, count, fill int) *sim {
 	t.Helper()
 	s := &sim{t: t, rand: rand.New(rand.NewPCG(seed, 0)), now: time.Unix(1_800_000_000, 0), loss: 0.1, delayMax: 300 * time.Millisecond}
@@ -238,7 +240,7 @@ func TestTable_HundredNodes(t *testing.T) {
 		s.nodes[0].latestSeen = map[uint64]uint64{}
 		t.Log("converged after", s.roundsUntil(within, s.divergence), "rounds")
 		s.nodes[7].status = "changed"
-		t.Log("a change has reached all after", s.roundsUntil(within, s.divergence), "rounds")
+		t.Log("a change reached all nodes after", s.roundsUntil(within, s.divergence), "rounds")
 
 		// Some nodes crash. One restarts with its clock set back by an hour, and its status still
 		// spreads.
@@ -273,7 +275,7 @@ func TestTable_HundredNodes(t *testing.T) {
 		s.roundsUntil(1, s.divergence)
 		t.Log("at most", s.sentMax, "bytes sent in a round")
 		if s.sentMax > gossip.RoundBytesMax {
-			t.Errorf("a node sent %d bytes in a round", s.sentMax)
+			t.Errorf("a node sent %d bytes in a round, want at most RoundBytesMax", s.sentMax)
 		}
 	})
 }
@@ -309,7 +311,7 @@ func TestTable_LargePayloads(t *testing.T) {
 		for _, n := range s.nodes {
 			known := n.table.Statuses()
 			if len(known) != len(s.nodes) {
-				t.Fatalf("a node knows %d of %d", len(known), len(s.nodes))
+				t.Fatalf("a node has %d statuses, want %d", len(known), len(s.nodes))
 			}
 			for _, k := range known {
 				oldest = max(oldest, s.now.Sub(k.At))
@@ -317,10 +319,10 @@ func TestTable_LargePayloads(t *testing.T) {
 		}
 		t.Log("the oldest status is", oldest, "old; at most", s.sentMax, "bytes sent in a round")
 		if oldest > 40*round {
-			t.Errorf("a status is %v old", oldest)
+			t.Errorf("the oldest status is %v old, want at most 40 rounds", oldest)
 		}
 		if s.sentMax > gossip.RoundBytesMax {
-			t.Errorf("a node sent %d bytes in a round", s.sentMax)
+			t.Errorf("a node sent %d bytes in a round, want at most RoundBytesMax", s.sentMax)
 		}
 	})
 }

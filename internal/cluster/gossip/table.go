@@ -55,7 +55,8 @@ func (t *Table) Self() uint64 { return t.self }
 
 // Round starts a round of gossip, and returns the messages to post. payload is this node's current
 // status; it has at most PayloadBytesMax bytes, and must not be modified afterwards. members lists
-// the Raft IDs of all nodes of the cluster. The statuses of other nodes are dropped.
+// the Raft IDs of all nodes of the cluster. The statuses of nodes that are not in members are
+// dropped.
 func (t *Table) Round(now time.Time, payload []byte, members []uint64) []Message {
 	invariant.Assert(len(payload) <= PayloadBytesMax, "gossip payload of %d bytes is too large", len(payload))
 	t.members = slices.Clone(members)
@@ -151,7 +152,7 @@ func (t *Table) merge(now time.Time, u update) {
 	}
 	e := t.known[u.id]
 	switch {
-	case !slices.Contains(t.members, u.id): // it was removed, or this node has not applied its addition yet
+	case !slices.Contains(t.members, u.id): // the node was removed, or this node has not applied its addition yet
 		return
 	case e != nil && !u.isNewerThan(e.version) && !mutation.Is(mutation.TakeOlder):
 		return
@@ -178,6 +179,8 @@ type delta struct {
 	gap uint64
 }
 
+// versionGap returns how many versions remote is behind local. A different generation counts as the
+// largest possible gap.
 func gap(ours, theirs version) uint64 {
 	if ours.generation != theirs.generation {
 		return math.MaxUint64

@@ -61,8 +61,9 @@ func (g *group) decide() *state.Change {
 	return nil
 }
 
-// finishReplacement removes a replica once its counterpart in a replacement is a healthy member. If
-// an operator has promoted both, the older replica stays.
+// finishReplacement removes a replica once its counterpart in a replacement is a healthy member. A
+// replacement pairs a lost replica with a new one, and the first of the two to become a member
+// stays. If an operator has promoted both, the older replica stays.
 func (g *group) finishReplacement() *state.Change {
 	for _, tag := range g.t.Members {
 		counterpart := g.t.Counterpart(tag)
@@ -95,7 +96,7 @@ func (g *group) promote() *state.Change {
 }
 
 // rescue promotes a rehab when all members have failed, because stale data serves clients better
-// than none. It prefers the most recently demoted rehab, which is missing the least.
+// than none. It prefers the most recently demoted rehab, which lacks the fewest writes.
 func (g *group) rescue() *state.Change {
 	for _, tag := range g.t.Members {
 		if _, ok := g.failure(tag, g.o.RotateAfter); !ok {
@@ -143,8 +144,8 @@ func (g *group) rotate() *state.Change {
 	return nil
 }
 
-// replace adds a replica on another node in place of a lost one. If a replacement is lost too, it
-// is removed to make way for the next one.
+// replace adds a replica on another node in place of a lost replica. If the replacement is lost
+// too, it is removed so that another replacement can be added.
 func (g *group) replace() *state.Change {
 	if !g.t.Dynamic || !slices.ContainsFunc(g.t.Members, g.isHealthy) {
 		return nil
@@ -197,8 +198,8 @@ func (g *group) isHealthy(tag string) bool {
 
 // failure describes the failure of a replica, if it is failing now and has been for atLeast. The
 // reason is a verb phrase, such as "has not responded for 5s". A node that is marked away but
-// responds is recovering, and gets the benefit of the doubt. If it flaps, its next silence counts
-// from the time when it was marked away.
+// responds is recovering, and does not count as failed. If it becomes silent again, the silence
+// counts from the time when it was marked away.
 func (g *group) failure(tag string, atLeast time.Duration) (f state.Demotion, ok bool) {
 	sample := g.Nodes[tag]
 	if elapsed := g.Now.Sub(sample.AwaySince); !sample.AwaySince.IsZero() && sample.Silent && elapsed >= atLeast {
@@ -217,10 +218,10 @@ func (g *group) failure(tag string, atLeast time.Duration) (f state.Demotion, ok
 	}, true
 }
 
-// lag returns a member that the member tag lags behind, and the number of missing changes, if there
-// have been too many for too long. Otherwise it returns 0. A link that is down counts only if all
-// links to the member are down, because changes also travel through the other members. Reports from
-// before the last change of the group do not count.
+// lag reports whether the member with the given tag has lacked too many changes for too long. If
+// so, it returns the member whose changes are missing and their number; otherwise missing is 0. A
+// link that is down counts only if all links to the member are down, because changes also travel
+// through the other members. Reports from before the last change of the group do not count.
 func (g *group) lag(tag string) (from string, missing int64) {
 	if !g.isHealthy(tag) || g.Now.Sub(g.Changed[g.d.ID]) < max(g.o.Stabilization, g.o.ReportAgeMax()) {
 		return "", 0
@@ -263,8 +264,9 @@ func (g *group) isBehind(l gossip.Link) bool {
 	return l.Items > g.o.DistanceMax && l.Lag >= max(g.o.Stabilization, reportAgeMin)
 }
 
-// hasRelay reports whether the changes of one member reach another one in time through a third. The
-// backlog of a slow link between the two then says nothing about what the receiver lacks.
+// hasRelay reports whether the changes of member from reach member to without delay through a third
+// member. The backlog of a slow direct link then does not mean that the receiver lacks those
+// changes.
 func (g *group) hasRelay(from, to string) bool {
 	return slices.ContainsFunc(g.t.Members, func(via string) bool {
 		first, ok := g.link(from, via)

@@ -42,6 +42,8 @@ type node struct {
 	links         []gossip.Link
 }
 
+// newTestCluster returns a cluster with a node for each letter of tags, and a database whose group
+// has a member for each letter of members. dynamic enables the replacement of lost replicas.
 func newTestCluster(t *testing.T, o observer.Options, tags, members string, dynamic bool) *testCluster {
 	t.Helper()
 	s, err := state.New("cluster", state.Node{Tag: "A"})
@@ -139,15 +141,24 @@ func (c *testCluster) text() string {
 	return text
 }
 
-// play runs a script. Each step is either a duration followed by the expected group, or a verb
-// followed by a tag.
+// runScript runs steps that are separated by "; ". A step such as "5s CB" lets the duration pass,
+// and then expects that group, in the form of formatGroup. Any other step is a verb, usually
+// followed by a tag:
+//   - stop, start: the node stops or resumes responding.
+//   - break, repair: the node's database fails or recovers.
+//   - slow, hang, fast: the node's disk becomes slow, stalls, or recovers.
+//   - filled, current: the replica's data, or its data and indexes, are up to date.
+//   - lags, cut, reaches, relays: the link between two nodes has a backlog, is down, is healthy, or
+//     also relays changes.
+//   - elect: a new leader takes over.
+//   - The remaining verbs apply an operator's command.
 func (c *testCluster) play(script string) {
 	c.t.Helper()
 	for step := range strings.SplitSeq(script, "; ") {
 		verb, arg, _ := strings.Cut(step, " ")
 		if d, err := time.ParseDuration(verb); err == nil {
 			if c.advance(d); c.text() != arg {
-				c.t.Fatalf("%q: the group is %q, after %+v", step, c.text(), c.state.Decisions())
+				c.t.Fatalf("step %q: group = %q, want the group in the step; decisions: %+v", step, c.text(), c.state.Decisions())
 			}
 			continue
 		}
@@ -214,13 +225,13 @@ func TestDecide(t *testing.T) {
 	f("a fixed order stays", "ABC", "BC", "fix BC; stop B; 30s BC; 40s C ~B; start B; current B; 6s BC")
 	f("a database fails", "ABC", "BC", "break B; 4s BC; 2s CB; 56s C ~B; current B; 10s C ~B; repair B; 1s CB")
 	f("all members are down", "ABC", "BC", "stop B; stop C; 16m BC")
-	f("a rehab is all that is left", "ABC", "BC", "stop B; 90s C ~B; start B; 10s C ~B; stop C; 4s C ~B; 3s BC; 1m B ~C")
+	f("a rehab is promoted when all members are down", "ABC", "BC", "stop B; 90s C ~B; start B; 10s C ~B; stop C; 4s C ~B; 3s BC; 1m B ~C")
 	f("a promotable does not rescue the group", "ABC", "C", "add A; stop C; 2m C +A")
 	f("a member lags", "ABC", "ABC", "lags AC; reaches BC; 1s AB ~C")
-	f("a member gets changes by a detour", "ABC", "ABC", "cut AC; reaches BC; 1m ABC")
-	f("a detour avoids a slow link", "ABC", "ABC", "lags AC; reaches AB; relays BC; 1m ABC")
+	f("a member gets changes through another member", "ABC", "ABC", "cut AC; reaches BC; 1m ABC")
+	f("a relay bypasses a slow link", "ABC", "ABC", "lags AC; reaches AB; relays BC; 1m ABC")
 	f("a slow link between followers", "ABC", "ABC", "lags BC; lags CB; reaches BA; reaches CA; relays AB; relays AC; 1m ABC")
-	f("a detour that lags does not count", "ABC", "ABC", "lags AC; lags AB; relays BC; 1s AB ~C")
+	f("a relay that lags does not count", "ABC", "ABC", "lags AC; lags AB; relays BC; 1s AB ~C")
 	f("two members are cut off from each other", "ABC", "AB", "cut AB; cut BA; 1m A ~B")
 	f("a flapping node stays away", "ABC", "BC", "fix BC; "+strings.Repeat("stop B; 1s BC; start B; 3s BC; ", 15)+"stop B; 1s C ~B")
 	f("a new leader waits, and keeps counting", "ABC", "CB", "stop B; 59s CB; elect; 4s CB; 2s C ~B")
@@ -255,7 +266,7 @@ func TestDecide_RestoresReplicationFactor(t *testing.T) {
 				all := slices.Concat(g.Nodes(), w.state.DeletingNodes("db"))
 				if slices.Sort(all); len(g.Members) == 0 || len(slices.Compact(slices.Clone(all))) != len(all) || g.ReplicationFactor != len(members) ||
 					len(g.Nodes()) != len(members)+len(g.Replacements) || len(g.Demotions) != len(g.Rehabs) {
-					t.Fatalf("the group is %+v", g)
+					t.Fatalf("the group is inconsistent: %+v", g)
 				}
 				if !bytes.Equal(state.AppendState(nil, before), stored) {
 					t.Fatal("an earlier State has changed")
@@ -267,12 +278,12 @@ func TestDecide_RestoresReplicationFactor(t *testing.T) {
 			w.advance(8 * time.Second)
 			if g := w.group(); len(g.Members) != len(members) || len(g.Nodes()) != len(members) ||
 				slices.ContainsFunc(w.state.Nodes, func(n state.Node) bool { return n.IsAway() }) {
-				t.Errorf("the group is %s, the nodes are %+v", w.text(), w.state.Nodes)
+				t.Errorf("group = %s, nodes = %+v; want the original number of members and no away nodes", w.text(), w.state.Nodes)
 			}
 			stored := state.AppendState(nil, w.state)
 			if read, err := state.DecodeState(stored); err != nil || !bytes.Equal(state.AppendState(nil, read), stored) ||
 				!slices.Equal(read.Decisions(), w.state.Decisions()) {
-				t.Errorf("a snapshot is not the same: %v", err)
+				t.Errorf("the State changed in a snapshot round trip (error: %v)", err)
 			}
 		})
 	}
@@ -286,7 +297,7 @@ func TestRegroup_IgnoresStaleChanges(t *testing.T) {
 		cmd := state.Regroup{Term: term, Changes: []state.Change{{Database: "db", Stamp: w.group().Stamp.Index, Action: state.ActionRehab, Node: node}}}
 		w.apply(meanwhile)
 		if got := w.apply(cmd).Outcomes[0]; got.Done != want || len(w.group().Rehabs) > 0 != want {
-			t.Errorf("after %+v: %+v, and the group is %s", meanwhile, got, w.text())
+			t.Errorf("after %+v: outcome = %+v, group = %s; want a demotion only if the change is still valid", meanwhile, got, w.text())
 		}
 	}
 	f(1, "B", nil, true)
@@ -329,7 +340,7 @@ func TestDecisions_AreBounded(t *testing.T) {
 		w.apply(state.SetAway{Tag: "B", Away: i%2 == 0})
 	}
 	if list := w.state.Decisions(); len(list) != 256 || list[255].Index != w.state.Index || !strings.HasPrefix(list[255].Text(), "Node B is back: ") {
-		t.Errorf("%d decisions, the last is %+v", len(list), list[len(list)-1])
+		t.Errorf("%d decisions, the last is %+v; want 256, ending with the return of node B", len(list), list[len(list)-1])
 	}
 }
 

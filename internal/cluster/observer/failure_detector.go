@@ -18,6 +18,7 @@ type FailureDetector struct {
 	groups       map[string]groupStamp   // by database ID
 }
 
+// nodeHistory is what the detector remembers about one node.
 type nodeHistory struct {
 	graceUntil  time.Time // silence before this time does not count
 	steadySince time.Time // since when the node has responded without a gap; zero if it is silent
@@ -26,6 +27,7 @@ type nodeHistory struct {
 	failed      map[string]time.Time
 }
 
+// groupStamp records the index of a group's topology, and when this node first saw that index.
 type groupStamp struct {
 	index uint64
 	at    time.Time
@@ -37,12 +39,13 @@ func NewFailureDetector(o Options, now time.Time, formerLeader string) *FailureD
 	return &FailureDetector{o: o, formerLeader: formerLeader, termStart: now, lastCheck: now}
 }
 
-// Check returns a command for each node that has gone away or come back. lastContact returns the
-// time of the last message from the node with a Raft ID; for the leader itself it must return the
-// current time. Call Check several times per election timeout.
+// Check returns a command for each node that must be marked away, or is no longer away. lastContact
+// returns the time of the last message from the node with a Raft ID; for the leader itself it must
+// return the current time. Call Check several times per election timeout.
 func (f *FailureDetector) Check(s *state.State, now time.Time, lastContact func(id uint64) time.Time) (list []state.SetAway) {
 	awayAfter := awayElectionTimeouts * f.o.ElectionTimeout
-	stalled := now.Sub(f.lastCheck) > f.o.ElectionTimeout // the leader itself was paused, and has sent no heartbeats
+	// the leader itself was paused, and has sent no heartbeats
+	stalled := now.Sub(f.lastCheck) > f.o.ElectionTimeout
 	nodes := make(map[uint64]*nodeHistory, len(s.Nodes))
 	for _, node := range s.Nodes {
 		n := f.nodes[node.ID()]
@@ -81,8 +84,8 @@ func (f *FailureDetector) grace(tag string) time.Duration {
 	case f.nodes != nil: // the node is joining, and has to connect first
 		return f.o.ReportAgeMax()
 	case tag == f.formerLeader:
-		// followers track their leader, so its silence is known: it only gets time to answer one
-		// heartbeat
+		// This node was tracking the former leader as its follower, and already knows that it was
+		// silent. The former leader only gets time to respond to one heartbeat.
 		return f.o.ElectionTimeout/2 - awayElectionTimeouts*f.o.ElectionTimeout
 	}
 	return 0
@@ -103,7 +106,7 @@ func (f *FailureDetector) View(s *state.State, reports map[string]*gossip.Record
 		}
 		if n.awaySince.IsZero() {
 			n.awaySince = node.AwaySince
-			if n.awaySince.After(now) { // it was set by an earlier leader's clock
+			if n.awaySince.After(now) { // the time was set by an earlier leader, whose clock was ahead
 				n.awaySince = now
 			}
 		}
@@ -121,8 +124,8 @@ func (f *FailureDetector) View(s *state.State, reports map[string]*gossip.Record
 	return v
 }
 
-// failedSince returns, for each database that rejects writes according to report, when that was
-// first seen. before is the result of the previous call.
+// updateFailedSince returns, for each database that rejects writes according to report, when that
+// was first seen. previous is the result of the previous call.
 func failedSince(report *gossip.Record, before map[string]time.Time, now time.Time) map[string]time.Time {
 	failed := map[string]time.Time{}
 	for _, p := range report.Problems {

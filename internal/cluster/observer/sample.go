@@ -29,7 +29,7 @@ func (o Options) ReportAgeMax() time.Duration { return max(o.SuspectAfter, repor
 
 // Sample holds the leader's knowledge of one node.
 type Sample struct {
-	Silent    bool                 // it has been silent long enough to be marked away
+	Silent    bool                 // the node has been silent long enough to be marked away
 	AwaySince time.Time            // zero unless it is marked away
 	Report    *gossip.Record       // nil if there is no recent report
 	Failed    map[string]time.Time // since when each database has rejected writes, by name; "" means all

@@ -6,9 +6,9 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// coalesce merges each MsgApp into the previous one for the same follower, if its entries directly
-// follow that one's. The library creates one message per proposal, and each message costs a
-// response and may cost the follower a durable write. coalesce does not modify messages.
+// coalesce merges each MsgApp into the previous MsgApp for the same follower, if their entries are
+// contiguous. The library creates one message per proposal, and each message costs a response and
+// may cost the follower a durable write. coalesce does not modify messages.
 func coalesce(messages []*raftpb.Message) []*raftpb.Message {
 	if len(messages) < 2 {
 		return messages
@@ -39,6 +39,7 @@ type openAppend struct {
 	bytes int
 }
 
+// extend adds the entries of next to a, and reports whether it could. It reports false if a is nil.
 func (a *openAppend) extend(next *raftpb.Message) bool {
 	size := entryBytes(next)
 	if a == nil || next.GetTerm() != a.m.GetTerm() || next.GetIndex() != a.m.GetIndex()+uint64(len(a.m.Entries)) ||

@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
+// The expected messages have the form to:prevIndex+entryCount@commit.
 func TestCoalesce_MergesOnlyContiguousAppends(t *testing.T) {
 	one := func(to, term, after uint64, bytes int) *raftpb.Message {
 		return &raftpb.Message{
@@ -20,7 +21,7 @@ func TestCoalesce_MergesOnlyContiguousAppends(t *testing.T) {
 			got = append(got, fmt.Sprintf("%d:%d+%d@%d", m.GetTo(), m.GetIndex(), len(m.Entries), m.GetCommit()))
 		}
 		if fmt.Sprint(got) != want || len(messages[0].Entries) != 1 {
-			t.Errorf("got %v, want %s and the messages unchanged", got, want)
+			t.Errorf("coalesce = %v, want %s and the messages unchanged", got, want)
 		}
 	}
 	f("[2:5+2@6 3:5+2@6]", one(2, 1, 5, 1), one(3, 1, 5, 1), one(2, 1, 6, 1), one(3, 1, 6, 1))

@@ -68,7 +68,7 @@ func (l *Log) applyWhatFits(durableIndex uint64) error {
 			err = l.apply(entries)
 		}
 		if err == nil && l.applied == committed && l.isAlone() {
-			committed, err = l.committedAlone() // committedAlone stops at each configuration change
+			committed, err = l.committedAlone() // soleVoterCommitIndex stops at each configuration change
 		}
 		if storage.IsDiskFull(err) {
 			break
@@ -80,8 +80,9 @@ func (l *Log) applyWhatFits(durableIndex uint64) error {
 	return l.startNode(committed)
 }
 
-// committedAlone returns the index up to which the stored log is committed if this node is the only
-// voter. That is the whole log, or the first unapplied configuration change, which may add voters.
+// soleVoterCommitIndex returns the index up to which the stored log is committed if this node is
+// the only voter. That is the end of the log, or the first unapplied configuration change, which
+// may add voters.
 func (l *Log) committedAlone() (uint64, error) {
 	last, _ := l.store.LastIndex() // never fails
 	for next := l.applied + 1; next <= last; {

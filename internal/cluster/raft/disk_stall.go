@@ -41,8 +41,8 @@ func (l *Log) tickDiskStall() {
 	if len(others) == 0 {
 		return
 	}
-	// The target may be down or stalled too, so the attempts go round all voters. They start with
-	// the voter that responded last.
+	// The target may be down or stalled too, so the attempts cycle through all voters. They start
+	// with the voter that responded last.
 	if s.attempts == 0 {
 		s.first = max(0, slices.IndexFunc(others, func(m Progress) bool { return m.RaftID == s.lastResponder }))
 	}

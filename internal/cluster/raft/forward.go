@@ -57,7 +57,7 @@ func (l *Log) forward(p *Proposal, status raft.BasicStatus) bool {
 
 // trackLeader updates the forwarder's term and leader. In a new term it drops the unacknowledged
 // proposals; their proposers learn the outcome from the log. A term has only one leader, so the
-// sequence numbers continue if this member loses contact with it for a while.
+// sequence numbers continue if this member loses contact with the leader for a while.
 func (l *Log) trackLeader(status raft.BasicStatus) {
 	w := &l.forwarder
 	if w.term != status.GetTerm() {

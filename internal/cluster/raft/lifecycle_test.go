@@ -113,7 +113,7 @@ func TestReceive_DropsMessagesForAnotherRaftID(t *testing.T) {
 	log.Receive(raft.Heartbeat(5, 9, 99))
 	processReady(t, log)
 	if !log.IsLeader() || log.Term() != before {
-		t.Errorf("it leads: %v, in term %d; want %d", log.IsLeader(), log.Term(), before)
+		t.Errorf("IsLeader() = %v, Term() = %d; want true and %d", log.IsLeader(), log.Term(), before)
 	}
 }
 
@@ -160,6 +160,6 @@ func TestLog_ForwardsAfterLostContact(t *testing.T) {
 	}
 	propose("after")
 	if !slices.Contains(leader.machine.Values, "between") {
-		t.Error("what was proposed during the gap is lost")
+		t.Error("the value that was proposed during the partition was not committed")
 	}
 }

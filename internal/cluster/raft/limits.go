@@ -8,7 +8,7 @@ const (
 	// time.
 	electionTicks = 10
 	// diskStallTicks is how long a node with a stalled disk leaves an election to the other nodes.
-	// It is also how long such a node keeps leading after no other node has taken over.
+	// It is also how long such a node keeps leading after a failed round of leadership transfers.
 	diskStallTicks = 10 * electionTicks
 	// reasonTicks is how long an expected reason for a leader change stays valid. It covers an
 	// election that starts as late as possible, and one more election.
@@ -24,8 +24,8 @@ const (
 	// uncommittedBytesDefault limits the uncommitted entries that a leader accumulates while it has
 	// no majority. Further proposals wait.
 	uncommittedBytesDefault = 256 << 20
-	// checkpointEveryDefault is the number of entries applied between snapshots. That many are
-	// replayed in milliseconds.
+	// checkpointEveryDefault is the number of entries applied between snapshots. Replaying that
+	// many entries takes milliseconds.
 	checkpointEveryDefault = 1024
 	// tailEntriesMax and tailBytesMax limit the entries that are kept in the log after compaction.
 	// A follower that is further behind needs a snapshot.

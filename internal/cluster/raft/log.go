@@ -44,7 +44,8 @@ type Options struct {
 
 	CheckpointEvery  int    // entries applied between snapshots; 0 means 1,024
 	InflightBytesMax uint64 // limit of the unacknowledged entries per follower; 0 means 64 MiB; at least 4 MiB
-	// limit of a leader's uncommitted entries, beyond which proposals wait; 0 means 256 MiB
+	// UncommittedBytesMax limits a leader's uncommitted entries; further proposals wait. 0 means
+	// 256 MiB.
 	UncommittedBytesMax uint64
 }
 
@@ -68,7 +69,7 @@ type Log struct {
 	appliedTerm       uint64            // term of the last applied entry
 	checkpoint        uint64            // index of the latest snapshot
 	checkpointEvery   uint64            // entries between snapshots
-	blocked           *Proposal         // waits because the leader has too many uncommitted entries
+	blocked           *Proposal         // a proposal that waits because the leader has too many uncommitted entries
 	unsaved           []unsavedProposal // accepted by the library, but not yet in the store
 	confChangeTerm    uint64            // term of an unapplied configuration change that was proposed here, or 0
 	snapshotsInFlight map[uint64]uint64 // snapshot index, by Raft ID of the receiver
@@ -76,7 +77,7 @@ type Log struct {
 	forwarded         forwardedProposals
 	reads             readIndexTracker
 	reported          Status
-	formerTerm        uint64 // term in which reported.Former was the leader
+	formerTerm        uint64 // term in which lastStatus.Former was the leader
 	expected          expectedReason
 	diskStall         diskStallState
 	diskFull          diskFullState

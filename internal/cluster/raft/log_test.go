@@ -63,7 +63,7 @@ func TestLog_ChangesMembersOnceOnAFullDisk(t *testing.T) {
 		case <-published:
 			waiting = false
 		case err := <-ended:
-			t.Fatalf("the log has ended: %v", err)
+			t.Fatalf("Run returned early: %v", err)
 		}
 	}
 	cancel()
@@ -94,7 +94,7 @@ func TestLog_LimitsInflightBytes(t *testing.T) {
 		t.Errorf("%d values were committed without the silent member, want 8", got)
 	}
 	if silent.sent < entry || silent.sent > bound+entry {
-		t.Errorf("%d bytes are in flight to a silent member, the bound is %d", silent.sent, bound)
+		t.Errorf("%d bytes are in flight to a silent member, want at least one entry and at most one entry above the limit of %d", silent.sent, bound)
 	}
 	s.runWithoutFaults(60)
 	if got := len(silent.machine.Values); got != 8 {
@@ -131,7 +131,7 @@ func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
 		s.deliverAll()
 	}
 	if leader.log.IsFull() || taken != before+1 || len(leader.machine.Values) != taken {
-		t.Errorf("%d accepted before, %d after, %d committed", before, taken, len(leader.machine.Values))
+		t.Errorf("%d accepted before, %d after, %d committed; want one more accepted, and all committed", before, taken, len(leader.machine.Values))
 	}
 }
 
@@ -204,7 +204,7 @@ func TestOpen_AppliesWhatFitsOnAFullDisk(t *testing.T) {
 	log, err = raft.Open(o)
 	must(err)
 	if machine.applied != "small " {
-		t.Errorf("applied %q on the full disk", machine.applied)
+		t.Errorf("applied %q on the full disk, want only the small entry", machine.applied)
 	}
 	machine.full = false
 	for range 100 {
@@ -212,6 +212,6 @@ func TestOpen_AppliesWhatFitsOnAFullDisk(t *testing.T) {
 		must(log.ProcessReady())
 	}
 	if machine.applied != "small large" || !log.IsLeader() {
-		t.Errorf("applied %q with free space again; is leader: %v", machine.applied, log.IsLeader())
+		t.Errorf("applied %q with free space again; is leader: %v; want both entries and true", machine.applied, log.IsLeader())
 	}
 }

@@ -74,7 +74,7 @@ func (l *Log) Campaign() {
 type Progress struct {
 	RaftID       uint64
 	IsVoter      bool
-	RecentActive bool   // it has responded within the election timeout
+	RecentActive bool   // the follower has responded within the election timeout
 	Match        uint64 // the highest index that is known to be in its log
 }
 

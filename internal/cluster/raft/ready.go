@@ -40,8 +40,8 @@ func (l *Log) handleReady(ready *raft.Ready) error {
 	return l.takeCheckpoint()
 }
 
-// send sends a subset of messages. If early is true, it sends the ones that may go out before this
-// node has saved the Ready; otherwise it sends the rest.
+// send sends a subset of messages. If beforeSave is true, it sends the messages that may go out
+// before this node has saved the Ready; otherwise it sends the rest.
 func (l *Log) send(messages []*raftpb.Message, early bool) {
 	for _, m := range messages {
 		kind := m.GetType()
@@ -104,9 +104,9 @@ func (l *Log) apply(committed []*raftpb.Entry) error {
 		return err
 	}
 	last := entries[len(entries)-1].Index
-	// A node that acts on a committed entry must still know it as committed after a restart. The
-	// only voter of a cluster needs no write for that, because it commits its log again before Open
-	// returns.
+	// A node that acts on a committed entry must still know after a restart that the entry is
+	// committed. The only voter of a cluster needs no write for that, because it commits its log
+	// again before Open returns.
 	if logOnly && !l.isAlone() && !mutation.Is(mutation.ForgetCommit) {
 		if err := l.store.RaiseCommit(last); err != nil {
 			return err

@@ -8,22 +8,24 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// Reason says why the previous leader lost leadership, as far as this node knows.
+// Reason explains why the previous leader lost leadership, as far as this node knows.
 type Reason string
 
 // The reasons.
 const (
 	FirstContact Reason = "FirstContact" // this node has known no leader since it started
-	Reconnected  Reason = "Reconnected"  // it did not: this node was out of contact, and there was no election
-	LeaderSilent Reason = "LeaderSilent" // it was silent for an election timeout
-	HandOver     Reason = "HandOver"     // it transferred leadership, for example before a shutdown
+	// the leader did not change: this node was out of contact, and there was no election
+	Reconnected  Reason = "Reconnected"
+	LeaderSilent Reason = "LeaderSilent" // the leader was silent for an election timeout
+	HandOver     Reason = "HandOver"     // the leader transferred leadership, for example before a shutdown
 	Requested    Reason = "Requested"    // an operator started an election on this node
-	DiskHangs    Reason = "DiskHangs"    // it transferred leadership because its disk is stalled
-	DiskFull     Reason = "DiskFull"     // it had no disk space for its log
-	// it is this node, whose Raft loop was blocked for longer than the others wait
+	DiskHangs    Reason = "DiskHangs"    // the leader transferred leadership because its disk is stalled
+	DiskFull     Reason = "DiskFull"     // the leader had no disk space for its log
+	// Stalled means that this node was the leader, and its Raft loop was blocked for longer than
+	// the other nodes wait.
 	Stalled    Reason = "Stalled"
-	NoMajority Reason = "NoMajority" // it is this node, which lost contact with the majority
-	NewerTerm  Reason = "NewerTerm"  // it is this node, and the others have moved to a newer term
+	NoMajority Reason = "NoMajority" // this node was the leader, and lost contact with the majority
+	NewerTerm  Reason = "NewerTerm"  // this node was the leader, and the others have moved to a newer term
 )
 
 // announcedReasons lists the reasons that a leader announces to its followers. A message contains
@@ -47,8 +49,8 @@ func (l *Log) expireReason() {
 	}
 }
 
-// announce notifies the followers why this node is about to give up leadership. Older builds drop
-// the message.
+// announceStepDown notifies the followers of the reason for which this node is about to give up
+// leadership. Older builds drop the message.
 func (l *Log) announce(reason Reason) {
 	l.expect(reason)
 	for code, r := range announcedReasons {
@@ -57,7 +59,7 @@ func (l *Log) announce(reason Reason) {
 		}
 		message := append(binary.BigEndian.AppendUint64([]byte{stepDownNotice}, l.reported.Term), byte(code))
 		for _, m := range l.Followers() {
-			l.transport.Send(m.RaftID, message, true) // if it is lost, they report LeaderSilent
+			l.transport.Send(m.RaftID, message, true) // if the message is lost, the followers report LeaderSilent
 		}
 	}
 }

@@ -69,9 +69,9 @@ type member struct {
 	log         *raft.Log
 	machine     *listMachine
 	partitioned bool
-	sent        int      // bytes of messages sent to it
+	sent        int      // total size of the messages that were sent to this member
 	acked       []string // values that were proposed and published on this member
-	joined      bool     // it was an initial member, or was added
+	joined      bool     // the node was an initial member, or was added
 	removed     bool
 	pending     []string // values that the log has accepted but that are not published yet
 }
@@ -90,7 +90,7 @@ type sim struct {
 	members            []*member
 	inFlight           []simMessage
 	delayed            []simMessage       // messages that arrive much later, some of them as duplicates
-	cuts               map[[2]uint64]bool // by direction {from, to}
+	cuts               map[[2]uint64]bool // links that drop messages, as {from, to}
 	proposed           int
 	crashes            int
 	rejected           map[string]bool // values that were rejected, and must never be applied
@@ -162,10 +162,11 @@ func join(t testing.TB, store *raftstore.Store, id uint64) {
 	}
 }
 
-// newSim starts a cluster of size members, and spares more nodes that may join later.
+// newSim starts a cluster with size members. spares is the number of further nodes that may join
+// later.
 func newSim(t *testing.T, seed uint64, size, spares int, tune func(*raft.Options)) *sim {
 	t.Helper()
-	cryptotest.SetGlobalRandom(t, seed) // the library draws election timeouts from it
+	cryptotest.SetGlobalRandom(t, seed) // the library draws election timeouts from the global random source
 	s := &sim{rejected: map[string]bool{}, cuts: map[[2]uint64]bool{}, t: t, rand: rand.New(rand.NewPCG(seed, 1)), trace: sha256.New(), tune: tune}
 	var ids []uint64
 	for i := range size {
@@ -323,12 +324,12 @@ func (s *sim) traceAndReceive(l simMessage) *member {
 	return s.members[l.to-1]
 }
 
-// isCut reports whether a partition drops l.
+// isCut reports whether a partition drops msg.
 func (s *sim) isCut(l simMessage) bool {
 	return s.members[l.to-1].partitioned || s.members[l.from-1].partitioned || s.cuts[[2]uint64{l.from, l.to}]
 }
 
-// receive passes l to its recipient.
+// receive passes msg to its recipient.
 func (s *sim) receive(l simMessage) {
 	s.t.Helper()
 	to := s.members[l.to-1]
@@ -374,7 +375,7 @@ func (s *sim) read(m *member) {
 	m.log.ReadIndex(func(index uint64) {
 		s.reads++
 		if index < published {
-			s.t.Errorf("a read at node %d was answered with index %d, and %d had been published before", m.id, index, published)
+			s.t.Errorf("ReadIndex on node %d = %d, want at least the published index %d", m.id, index, published)
 		}
 	})
 }
@@ -437,7 +438,7 @@ func (s *sim) processReady(m *member) {
 		}
 	}
 	if now := m.machine.Values; !slices.Equal(now, longest[:len(now)]) {
-		s.t.Fatalf("node %d has %q, another one %q", m.id, now, longest)
+		s.t.Fatalf("node %d has %q, want a prefix of %q", m.id, now, longest)
 	}
 }
 
@@ -515,7 +516,7 @@ func run(t *testing.T, seed uint64, steps int, seen *coverage) string {
 		acked += len(m.acked)
 		for _, value := range m.acked {
 			if !slices.Contains(all, value) {
-				t.Errorf("%s was acknowledged by node %d and is gone", value, m.id)
+				t.Errorf("%s was acknowledged by node %d, but is missing from the log", value, m.id)
 			}
 		}
 	}

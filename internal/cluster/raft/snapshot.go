@@ -67,7 +67,7 @@ func (l *Log) InstallSnapshot(message []byte) (err error) {
 	defer func() { err = cmp.Or(err, l.err) }()
 	defer recoverLibrary(&l.err)
 	if l.diskFull.retryTicks > 0 {
-		return l.diskFull.err // it would be installed later, when its staged values may have been dropped
+		return l.diskFull.err // the snapshot would be installed later, when its staged values may have been dropped
 	}
 	m := &raftpb.Message{}
 	if err := proto.Unmarshal(message, m); err != nil {

@@ -34,12 +34,12 @@ func FuzzDecodeEntry(f *testing.F) {
 		e, err := decodeEntry(7, b)
 		if err != nil {
 			if fault.Of(err) != fault.Corrupt {
-				t.Fatalf("kind of %v", err)
+				t.Fatalf("decodeEntry = %v, want an error of kind Corrupt", err)
 			}
 			return
 		}
 		if again := appendEntry(nil, e); !bytes.Equal(again, b) {
-			t.Fatalf("%q became %q", b, again)
+			t.Fatalf("entry %q became %q in a round trip", b, again)
 		}
 		if term, err := entryTerm(b); err != nil || term != e.GetTerm() {
 			t.Fatalf("term = %d, %v, want %d", term, err, e.GetTerm())

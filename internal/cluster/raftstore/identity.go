@@ -21,8 +21,8 @@ type Identity struct {
 	ClusterID string `json:",omitempty"`
 	// Recoveries lists the recoveries of that cluster, also for use until the first snapshot.
 	Recoveries []string `json:",omitempty"`
-	// Starts counts the node's incarnations, which are its starts with a network. Runs has a random
-	// number for each of the latest incarnations, oldest first.
+	// Starts counts the node's incarnations. An incarnation is a start of the node with networking
+	// enabled. Runs has a random number for each of the latest incarnations, oldest first.
 	Starts uint64   `json:",omitempty"`
 	Runs   []uint32 `json:",omitempty"`
 	// Former reports that the databases in the data directory date from before the node joined.

@@ -7,8 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Refusals lists the members that refuse this node's connections. The list applies to one
-// membership: it is void once the node has another Raft ID or its cluster was recovered.
+// Refusals lists the members that refuse this node's connections. The list no longer applies once
+// the node has another Raft ID or its cluster was recovered.
 type Refusals struct {
 	RaftID     uint64 // this node's Raft ID
 	Recoveries int    // how many recoveries the cluster had gone through
@@ -37,7 +37,7 @@ const (
 	RefusedOther    RefusalCause = "Other"    // anything else, such as an expired certificate
 )
 
-// Refusals returns what SaveRefusals has stored, or the zero value.
+// Refusals returns the refusals that SaveRefusals has stored, or the zero value.
 func (s *Store) Refusals() (r Refusals, err error) {
 	err = s.env.View(func(tx *storage.ReadTx) error {
 		b, ok, err := stateValue(tx, refusalsKey)

@@ -14,7 +14,7 @@ import (
 // Batch holds the parts of a Ready that must be made durable. Each part is optional.
 type Batch struct {
 	HardState *raftpb.HardState
-	Entries   []*raftpb.Entry  // follow the stored entries, or overwrite their tail
+	Entries   []*raftpb.Entry  // entries that follow the stored entries, or overwrite their tail
 	Snapshot  *raftpb.Snapshot // replaces the whole log
 	Identity  *Identity        // this node's new identity
 	// InTx runs in the same transaction, after the other parts are written.

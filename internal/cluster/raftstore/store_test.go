@@ -68,7 +68,7 @@ func TestStore_NewIsEmpty(t *testing.T) {
 	}
 	hard, members, err := s.InitialState()
 	if err != nil || !raft.IsEmptyHardState(hard) || members == nil || len(members.GetVoters()) > 0 {
-		t.Errorf("InitialState = %v, %v, %v", hard, members, err)
+		t.Errorf("InitialState = %v, %v, %v, want an empty hard state and no voters", hard, members, err)
 	}
 	first, _ := s.FirstIndex()
 	last, _ := s.LastIndex()
@@ -189,7 +189,7 @@ func (m *machine) checkpoint(t *rapid.T) {
 		_ = m.model.Compact(compactTo)
 	}
 	hard, _, _ := m.model.InitialState()
-	if hard.GetCommit() < index { // the store raises it, see Checkpoint
+	if hard.GetCommit() < index { // Checkpoint raises the commit index, so the model must do the same
 		_ = m.model.SetHardState(hardState(hard.GetTerm(), hard.GetVote(), index))
 	}
 }
@@ -253,8 +253,8 @@ func TestStore_SurvivesPowerCuts(t *testing.T) {
 		return b
 	}
 	const batches = 6
-	// work saves batches until the disk dies, with a checkpoint in the middle, and returns how many
-	// were confirmed.
+	// runWorkload saves batches until the disk dies, with a checkpoint in the middle, and returns
+	// how many were confirmed.
 	work := func(fs vfs.FS) (confirmed uint64) {
 		env, err := openEnv(fs)
 		if err != nil {
@@ -303,13 +303,13 @@ func wantBatches(t *testing.T, fs vfs.FS, confirmed uint64, batch func(uint64) r
 	hard, _, _ := s.InitialState()
 	have := hard.GetTerm() // batch i has term i+1; the initial snapshot also has term 1
 	if have < confirmed {
-		t.Fatalf("%s: %d batches, %d were confirmed", where, have, confirmed)
+		t.Fatalf("%s: %d batches survived, want at least the %d confirmed ones", where, have, confirmed)
 	}
 	first, _ := s.FirstIndex()
 	last, _ := s.LastIndex()
 	if s.IsEmpty() {
 		if confirmed > 0 {
-			t.Fatalf("%s: all is gone", where)
+			t.Fatalf("%s: the store is empty, although batches were confirmed", where)
 		}
 		return
 	}
@@ -321,7 +321,7 @@ func wantBatches(t *testing.T, fs vfs.FS, confirmed uint64, batch func(uint64) r
 	}
 	list, err := s.Entries(first, last+1, 1<<30)
 	if err != nil || uint64(len(list)) != last+1-first {
-		t.Fatalf("%s: entries: %v", where, err)
+		t.Fatalf("%s: Entries did not return the whole log (error: %v)", where, err)
 	}
 	for _, e := range list {
 		i := (e.GetIndex() - 2) / 3
@@ -377,9 +377,9 @@ func TestOpen_RefusesDamage(t *testing.T) {
 	f("compaction point", put("raft.state", "compacted", "short"))
 	f("metadata", put("raft.state", "snapshot-metadata", "\xff"))
 	f("identity", put("raft.state", "identity", `{"Tag":"A"}`))
-	f("identity's text", put("raft.state", "identity", "A"))
-	f("first entry gone", remove("\x05"))
-	f("entry gone", remove("\x06"))
+	f("identity is not JSON", put("raft.state", "identity", "A"))
+	f("first entry missing", remove("\x05"))
+	f("middle entry missing", remove("\x06"))
 	f("key", put("raft.log", "key", "value"))
 	f("short entry", put("raft.log", key+"\x06", "short"))
 	f("entry type", put("raft.log", key+"\x06", "\x00\x00\x00\x00\x00\x00\x00\x02\x09data"))
@@ -397,7 +397,7 @@ func TestStore_RaisesTheCommitIndex(t *testing.T) {
 		}
 	}
 	if err := s.RaiseCommit(3); fault.Of(err) != fault.Corrupt {
-		t.Errorf("commit beyond the log: %v", err)
+		t.Errorf("RaiseCommit beyond the log = %v, want kind Corrupt", err)
 	}
 	if err := env.Close(); err != nil {
 		t.Fatal(err)
@@ -413,7 +413,7 @@ func TestStore_IndexBeforeTail(t *testing.T) {
 	f := func(entries int, bytes, want uint64) {
 		t.Helper()
 		if got, err := s.IndexBeforeTail(entries, bytes); got != want || err != nil {
-			t.Errorf("before the newest %d entries of %d bytes is %d, %v, want %d", entries, bytes, got, err, want)
+			t.Errorf("IndexBeforeTail(%d, %d) = %d, %v, want %d", entries, bytes, got, err, want)
 		}
 	}
 	f(5, 100, 0)

@@ -86,8 +86,8 @@ func (s *State) OnlyProgressSince(index uint64) bool {
 	return index <= s.Index && s.Index-index <= s.progressSaves
 }
 
-// SameOwnersAs reports whether every task that is itself unchanged since the State earlier still
-// has the same owner. It may report false when it does not know.
+// SameOwnersAs reports whether each task has the same owner as in the State earlier, not counting
+// tasks that have themselves changed. It may report false when it does not know.
 func (s *State) SameOwnersAs(earlier *State) bool {
 	return s.ownersIndex == earlier.ownersIndex && s.ClusterID == earlier.ClusterID && s.TopologyEtag == earlier.TopologyEtag
 }
@@ -198,6 +198,7 @@ func applyCommand(s *State, e Entry) (*State, []Outcome, error) {
 	panic(fmt.Sprintf("BUG: no apply for %T", e.Command))
 }
 
+// doneOutcomes returns the outcomes of a command that has succeeded for the single item name.
 func done(name string) []Outcome { return []Outcome{{Name: name, Done: true}} }
 
 func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, error) {
@@ -251,9 +252,9 @@ func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, 
 	return s.withDatabase(d), done(d.Name), nil
 }
 
-// chooseMembers returns the nodes for a new database. If named is not empty, those are the nodes.
-// Otherwise it picks the preferred node, and then the nodes with the fewest databases. Nodes that
-// are away or draining come last.
+// chooseMembers returns the nodes for a new database. If requested is not empty, it returns these
+// nodes. Otherwise it picks the preferred node, and then the nodes with the fewest databases. Nodes
+// that are away or draining come last.
 func (s *State) chooseMembers(named []string, factor int, prefer string) ([]string, error) {
 	for i, tag := range named {
 		if _, ok := s.findNode(tag); !ok {
@@ -374,7 +375,8 @@ func (d *Database) withDeletion(e Entry, cmd DeleteDatabases) *Database {
 	}
 	next := d.modifiedBy(e)
 	next.Deletion = SoftDelete
-	// a later database with this name would take the partial restore for its own data
+	// The files of a partial restore are always erased, or a later database with this name would
+	// adopt them as its data.
 	if cmd.HardDelete || d.IsRestoring() {
 		next.Deletion = HardDelete
 	}

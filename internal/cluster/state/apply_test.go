@@ -76,7 +76,7 @@ func (f *fixture) database(name string) *state.Database {
 	f.t.Helper()
 	d, ok := f.state.Database(name)
 	if !ok {
-		f.t.Fatalf("there is no database %q", name)
+		f.t.Fatalf("database %q does not exist", name)
 	}
 	return d
 }
@@ -109,7 +109,7 @@ func TestApply_CreateDatabase(t *testing.T) {
 	}
 	d := s.database("sHOP") // names are case-insensitive
 	if d.Name != "Shop" || d.ID != id1 || d.Etag != 2 || d.Disabled || d.LockMode != state.Unlock {
-		t.Errorf("database = %+v", d)
+		t.Errorf("database = %+v, want Shop with the given ID and etag 2, enabled and unlocked", d)
 	}
 	if want := map[string]string{"Indexing.Static.SearchEngineType": "Lucene", "N": "7"}; !cmp.Equal(d.Settings, want) {
 		t.Errorf("settings = %v, want %v", d.Settings, want)
@@ -147,10 +147,10 @@ func TestApply_CreateDatabaseRefuses(t *testing.T) {
 	}
 	wantRejected[*state.InvalidCommandError](t, s.apply(state.CreateDatabase{Name: "b", DatabaseID: "short"}), fault.Invalid)
 	if got := s.names(); got != "Shop" {
-		t.Errorf("refused commands left %q", got)
+		t.Errorf("databases after the rejected commands = %q, want only Shop", got)
 	}
 	if s.state.Index < 10 {
-		t.Errorf("index = %d: a refused command must move it", s.state.Index)
+		t.Errorf("index = %d, want at least 10: rejected commands must advance it", s.state.Index)
 	}
 }
 
@@ -187,7 +187,7 @@ func TestApply_EncryptionIsFixedAtCreation(t *testing.T) {
 	for name, want := range map[string]bool{"secret": true, "silent": true, "plain": false} {
 		d, _ := again.Database(name)
 		if d == nil || d.Encrypted != want || !strings.Contains(string(d.AppendRecord(nil, nil)), fmt.Sprintf(`"Encrypted":%v`, want)) {
-			t.Errorf("%s: %+v", name, d)
+			t.Errorf("database %s = %+v, want Encrypted as it was at creation", name, d)
 		}
 	}
 }
@@ -195,11 +195,11 @@ func TestApply_EncryptionIsFixedAtCreation(t *testing.T) {
 func TestWantsEncryption(t *testing.T) {
 	for record, want := range map[string]bool{``: false, `{}`: false, `{"Encrypted":null}`: false, `{"Encrypted":false}`: false, `{"Encrypted":true}`: true} {
 		if got, err := state.WantsEncryption(json.RawMessage(record)); got != want || err != nil {
-			t.Errorf("%s: got %v, %v", record, got, err)
+			t.Errorf("WantsEncryption(%s) = %v, %v, want true only if Encrypted is true", record, got, err)
 		}
 	}
 	if _, err := state.WantsEncryption(json.RawMessage(`{"Encrypted":"yes"}`)); fault.Of(err) != fault.Invalid {
-		t.Errorf("got %v", err)
+		t.Errorf("WantsEncryption(non-boolean value) = %v, want kind Invalid", err)
 	}
 }
 
@@ -223,13 +223,13 @@ func TestApply_UpdateDatabase(t *testing.T) {
 	}
 	d := s.database("Shop")
 	if d.Name != "Shop" || d.ID != before.ID || d.Etag != r.Index || !d.Disabled || !cmp.Equal(d.Topology, before.Topology) {
-		t.Errorf("after update: %+v", d)
+		t.Errorf("database after the update = %+v, want it disabled with a new etag and the same name, ID and topology", d)
 	}
 	if d.Client.Etag != before.Client.Etag {
 		t.Errorf("client etag = %d, want %d", d.Client.Etag, before.Client.Etag)
 	}
 	if strings.Contains(string(d.AppendRecord(nil, nil)), `"Revisions":{}`) {
-		t.Error("a property that the new record lacks is still there")
+		t.Error("the update kept Revisions, which the new record lacks")
 	}
 	// A changed client configuration gets a new etag.
 	if r = update(`{"Client":{"MaxNumberOfRequestsPerSession":31}}`, 0); s.database("Shop").Client.Etag != r.Index {
@@ -257,7 +257,7 @@ func TestApply_DeleteDatabases(t *testing.T) {
 	wantRejected[*state.NodeMissingError](t, s.apply(state.DeleteDatabases{Names: []string{"a"}, FromNodes: []string{"B"}}), fault.Invalid)
 	wantRejected[*state.InvalidCommandError](t, del(), fault.Invalid)
 	if got := s.names(); got != "a b c" {
-		t.Fatalf("refused deletions left %q", got)
+		t.Fatalf("databases after the rejected deletions = %q, want a b c", got)
 	}
 
 	r = del("A", "a", "c") // the duplicate name counts once
@@ -280,14 +280,14 @@ func TestApply_DeleteDatabases(t *testing.T) {
 	confirm(id2, "A") // another database
 	confirm(id1, "B") // another node
 	if got := s.names(); got != "a* b c" {
-		t.Errorf("databases = %q after confirmations that do not match", got)
+		t.Errorf("databases = %q after confirmations that do not match, want a* b c", got)
 	}
 	confirm(id1, "A")
 	confirm(id1, "A") // a second confirmation is harmless
 	if got := s.names(); got != "b c" {
 		t.Errorf("databases = %q, want b c", got)
 	}
-	s.mustApply(state.ConfirmDeletion{Name: "b", DatabaseID: id1, Tag: "A"}) // it is not being deleted
+	s.mustApply(state.ConfirmDeletion{Name: "b", DatabaseID: id1, Tag: "A"}) // database b is not being deleted
 	if got := s.names(); got != "b c" {
 		t.Errorf("databases = %q, want b c", got)
 	}
@@ -313,13 +313,13 @@ func TestApply_SetDisabledReportsUnknownNames(t *testing.T) {
 	}
 	etag := s.database("a").Etag
 	if !s.database("a").Disabled || etag != r.Index {
-		t.Errorf("after disable: %+v", s.database("a"))
+		t.Errorf("database = %+v, want it disabled with a new etag", s.database("a"))
 	}
 	if set(true, "a"); s.database("a").Etag != etag {
 		t.Error("disabling a disabled database changed its record")
 	}
 	if set(false, "a"); s.database("a").Disabled {
-		t.Error("still disabled")
+		t.Error("the database is still disabled after it was enabled")
 	}
 	wantRejected[*state.InvalidCommandError](t, set(true), fault.Invalid)
 }
@@ -337,7 +337,7 @@ func TestApply_SetLockModeIsAllOrNone(t *testing.T) {
 		t.Error("a refused command changed the lock mode")
 	}
 	if r := set(state.PreventDeletesIgnore, "a", "b"); r.Err != nil || s.database("b").LockMode != state.PreventDeletesIgnore {
-		t.Errorf("lock mode = %v, %v", s.database("b").LockMode, r.Err)
+		t.Errorf("lock mode = %v, error %v, want PreventDeletesIgnore", s.database("b").LockMode, r.Err)
 	}
 }
 
@@ -378,7 +378,8 @@ func TestApply_PutClientConfiguration(t *testing.T) {
 	f("a", "none")
 	put("", ` { "Disabled" : false , "Etag" : 77 } `)
 	f("", `{"Etag":3,"Disabled":false}`)
-	f("a", `{"Etag":3,"Disabled":false}`) // the server-wide configuration applies while it has none of its own
+	// the server-wide configuration applies while the database has none of its own
+	f("a", `{"Etag":3,"Disabled":false}`)
 	put("A", `{"IdentityPartsSeparator":"<"}`)
 	f("a", `{"Etag":4,"IdentityPartsSeparator":"<"}`)
 	f("", `{"Etag":3,"Disabled":false}`)
@@ -408,7 +409,7 @@ func TestApply_PutIndexes(t *testing.T) {
 	want("AutoIndexes", `{"Auto/U/Byn":{}}`)
 	put(state.PutIndexes{Static: json.RawMessage(`{"i":{"v":2}}`), Remove: []string{"none"}})
 	if etag := s.database("a").Etag; etag != r.Index {
-		t.Errorf("the record changed with nothing to change: etag %d, want %d", etag, r.Index)
+		t.Errorf("a no-op command changed the record: etag %d, want %d", etag, r.Index)
 	}
 	put(state.PutIndexes{Remove: []string{"j", "auto/u/byn"}})
 	want("Indexes", `{"i":{"v":2}}`)
@@ -421,7 +422,7 @@ func TestApply_PutIndexes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := history["I"]; len(history) != 1 || len(got) != 10 || got[0].Definition.V != 19 || got[9].Definition.V != 10 {
-		t.Errorf("history: %+v", history)
+		t.Errorf("index history = %+v, want versions 19 down to 10 of index I", history)
 	}
 	wantRejected[*state.InvalidCommandError](t, put(state.PutIndexes{Static: json.RawMessage(`[]`)}), fault.Invalid)
 	wantRejected[*state.DatabaseMissingError](t, s.apply(state.PutIndexes{Name: "none"}), fault.NotFound)
@@ -436,7 +437,7 @@ func TestApply_PutCode(t *testing.T) {
 			t.Errorf("%s of the database: got %s, want %s", kind, got, own)
 		}
 		if got := string(s.state.Code(nil, kind)); got != all {
-			t.Errorf("%s of all: got %s, want %s", kind, got, all)
+			t.Errorf("server-wide %s: got %s, want %s", kind, got, all)
 		}
 	}
 	s.mustApply(state.PutCode{Kind: state.Analyzers, Put: json.RawMessage(`{"N":{"v":1},"M":{}}`)})
@@ -449,7 +450,7 @@ func TestApply_PutCode(t *testing.T) {
 	s.mustApply(state.PutCode{Name: "a", Kind: state.Analyzers, Remove: []string{"none"}})
 	s.mustApply(state.PutCode{Kind: state.Analyzers, Put: json.RawMessage(`{"M":{}}`)})
 	if etag := s.database("a").Etag; etag != r.Index || s.state.CodeEtag != before {
-		t.Errorf("something changed with nothing to change: etags %d and %d, want %d and %d", etag, s.state.CodeEtag, r.Index, before)
+		t.Errorf("no-op commands changed the record and code etags: got %d and %d, want %d and %d", etag, s.state.CodeEtag, r.Index, before)
 	}
 	s.mustApply(state.PutCode{Name: "a", Kind: state.Analyzers, Remove: []string{"N"}})
 	s.mustApply(state.PutCode{Kind: state.Analyzers, Remove: []string{"m"}})
@@ -486,11 +487,11 @@ func TestApply_SetNodeURL(t *testing.T) {
 	s.create("a", "")
 	d := s.database("a")
 	if r := s.apply(state.SetNodeURL{Tag: "A", URL: "http://a"}); r.Err != nil || s.state.TopologyEtag != 1 {
-		t.Errorf("the same URL again: %v, etag %d", r.Err, s.state.TopologyEtag)
+		t.Errorf("setting the same URL: error %v, topology etag %d, want nil and 1", r.Err, s.state.TopologyEtag)
 	}
 	r := s.mustApply(state.SetNodeURL{Tag: "A", URL: "http://b"})
 	if n, ok := s.state.Node("A"); !ok || n.URL != "http://b" || s.state.TopologyEtag != r.Index {
-		t.Errorf("node = %+v, etag %d", n, s.state.TopologyEtag)
+		t.Errorf("node = %+v, topology etag %d, want the new URL and a new etag", n, s.state.TopologyEtag)
 	}
 	if got := s.state.DatabaseTopologyEtag(d); got != r.Index {
 		t.Errorf("etag of the database's topology = %d, want %d: clients must learn the new URL", got, r.Index)
@@ -505,7 +506,7 @@ func TestApply_DeduplicatesRetriedRequest(t *testing.T) {
 	first := s.applyAs("r1", create)
 	again := s.applyAs("r1", create)
 	if !cmp.Equal(first, again) || first.Err != nil {
-		t.Errorf("first %+v, again %+v: want the same", first, again)
+		t.Errorf("first result %+v, retried result %+v, want equal results without an error", first, again)
 	}
 	if s.state.Index != 3 {
 		t.Errorf("index = %d, want 3", s.state.Index)
@@ -513,7 +514,7 @@ func TestApply_DeduplicatesRetriedRequest(t *testing.T) {
 	// A rejected request is not remembered: it had no effect, and may succeed later.
 	missing := state.SetLockMode{Names: []string{"b"}, Mode: state.Unlock}
 	if r := s.applyAs("r2", missing); r.Err == nil {
-		t.Fatal("want an error")
+		t.Fatal("SetLockMode of a missing database succeeded, want an error")
 	}
 	s.create("b", "")
 	if r := s.applyAs("r2", missing); r.Err != nil {
@@ -521,7 +522,7 @@ func TestApply_DeduplicatesRetriedRequest(t *testing.T) {
 	}
 	// An empty request ID is never deduplicated.
 	if r := s.applyAs("", create); r.Err == nil {
-		t.Error("a command without an id was taken for a repeated one")
+		t.Error("a command without a request ID was treated as a retry")
 	}
 }
 
@@ -542,7 +543,7 @@ func TestApply_ForgetsOldRequests(t *testing.T) {
 	}
 	apply(n) // evicts the oldest request
 	if r := apply(0); r.Index == 2 {
-		t.Error("a request beyond the bound is still known")
+		t.Error("the oldest request is still remembered beyond the limit")
 	}
 	if r := apply(n); r.Index != latest.Index-2 {
 		t.Errorf("the newest request was forgotten: index %d", r.Index)
@@ -579,7 +580,7 @@ func TestDatabase_RecordHasAllProperties(t *testing.T) {
 	}
 	if topology.Promotables == nil || topology.Rehabs == nil || !slices.Equal(topology.Members, []string{"A"}) ||
 		topology.NodesModifiedAt != "2030-01-02T12:00:00.0000000Z" || topology.Stamp.LeadersTicks != 640291824000000000 {
-		t.Errorf("topology = %s", record["Topology"])
+		t.Errorf("topology = %s, want member A, non-null lists, and timestamps at noon", record["Topology"])
 	}
 }
 
@@ -589,7 +590,7 @@ func TestDatabase_RecordShowsDeletion(t *testing.T) {
 	s.mustApply(state.DeleteDatabases{Names: []string{"a"}})
 	for d := range s.state.AllDatabases() {
 		if text := string(d.AppendRecord(nil, nil)); !strings.Contains(text, `"DeletionInProgress":{"A":"SoftDelete"}`) {
-			t.Errorf("record = %s", text)
+			t.Errorf("record = %s, want DeletionInProgress with SoftDelete for node A", text)
 		}
 	}
 }
@@ -605,7 +606,7 @@ func TestValidateName(t *testing.T) {
 		t.Helper()
 		err := state.ValidateName(name)
 		if err == nil || !strings.Contains(err.Error(), why) {
-			t.Errorf("name %q: %v, want %q", name, err, why)
+			t.Errorf("ValidateName(%q) = %v, want an error with %q", name, err, why)
 		}
 	}
 	good("Shop")

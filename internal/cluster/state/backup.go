@@ -23,7 +23,8 @@ const (
 	RecordBackups = "PeriodicBackups"
 )
 
-// Backup is a backup schedule. Its Task holds whether it is disabled, and where it runs.
+// Backup is a backup schedule. The corresponding Task records whether it is disabled, and where it
+// runs.
 type Backup struct {
 	ID         uint64 // the log index of its creation
 	Etag       uint64 // the log index of its last change
@@ -79,12 +80,12 @@ func (stored *storedState) checkBackups() error {
 	return nil
 }
 
-// assignBackupHomes assigns a home node to each backup task that lacks a valid one. The home is the
-// task's preferred node if that is available, or else the member with the fewest backup tasks. It
-// modifies s, which must not be shared yet.
+// assignBackupHomes assigns a home node (Task.Home) to each backup task that lacks a valid one. The
+// home is the task's preferred node if that is available, or else the member with the fewest backup
+// tasks. It modifies s, which must not be shared yet.
 //
-// Other tasks are assigned by hash, and move back when a node returns. A backup task does not,
-// because each move costs a full backup.
+// Other tasks are assigned by hash, and move back when a node returns. A backup task stays on its
+// new home, because each move costs a full backup.
 func (s *State) assignBackupHomes() {
 	if s.version < BackupsVersion {
 		return

@@ -83,9 +83,9 @@ func (s *State) putBackup(e Entry, cmd PutBackup) (*State, []Outcome, error) {
 	return s.withDatabase(d), done(b.Name), nil
 }
 
-// prepareBackup validates b against the existing schedules in others, one of which it may replace,
-// and returns it in the form to store. The Etag stays the same if nothing changes, so that a
-// running backup continues.
+// prepareBackup validates b against the existing schedules, one of which it may replace, and
+// returns it in the form to store. The Etag stays the same if nothing changes, so that a running
+// backup continues.
 func prepareBackup(e Entry, b Backup, others []Backup) (Backup, error) {
 	if err := b.check(); err != nil {
 		return b, err
@@ -142,8 +142,9 @@ func (d *Database) removeBackup(b Backup) {
 	}
 }
 
-// withoutOpaqueTask returns d without the named element in an opaque list of its record. Callers
-// use it when a task that really runs takes that name.
+// withoutOpaqueTask returns d without the element called name in the opaque list propertyName of
+// its record. Such an element is only stored and never runs, so callers remove it when a real task
+// takes its name.
 func (d *Database) withoutOpaqueTask(list, name string) *Database {
 	var items []json.RawMessage
 	if json.Unmarshal(d.Field(list), &items) != nil {
@@ -276,6 +277,7 @@ func (d *Database) withServerWideUnlessExcluded(e Entry, b ServerWideBackup) *Da
 	return d.withServerWide(e, b)
 }
 
+// withServerWideBackup returns a copy of d that has its own copy of a server-wide schedule.
 func (d *Database) withServerWide(e Entry, wide ServerWideBackup) *Database {
 	b := wide.Backup
 	// runs that were due before the database got the schedule do not count as missed

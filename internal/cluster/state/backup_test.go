@@ -19,7 +19,8 @@ func (f *fixture) putBackup(database string, b state.Backup) state.Result {
 	return f.apply(state.PutBackup{Name: database, DatabaseID: id1, Backup: b})
 }
 
-// backups lists the schedules of a database with their owners.
+// formatBackups lists the schedules of a database as name@owner, after a round trip through a
+// snapshot.
 func (f *fixture) backups(database string) string {
 	f.t.Helper()
 	again, err := state.DecodeState(state.AppendState(nil, f.state))
@@ -51,7 +52,7 @@ func TestBackup_KeepsItsProgressWhenRenamed(t *testing.T) {
 	s.wantBackups("a", "")
 	id := s.putBackup("a", backupNamed("old")).Index
 	if got := string(s.database("a").Field(state.RecordBackups)); got != `[{"Name":"other"}]` {
-		t.Errorf("the record keeps %s", got)
+		t.Errorf("opaque backups in the record = %s, want only the one named other", got)
 	}
 	wantRejected[*state.BackupConflictError](t, s.putBackup("a", backupNamed("OLD")), fault.Conflict)
 	wantRejected[*state.InvalidCommandError](t, s.putBackup("a", backupNamed(state.ServerWidePrefix+"x")), fault.Invalid)
@@ -68,7 +69,7 @@ func TestBackup_KeepsItsProgressWhenRenamed(t *testing.T) {
 	s.putBackup("a", b)
 	wantRejected[*state.BackupConflictError](t, s.putBackup("a", b), fault.Conflict)
 	if task := s.database("a").Task(b.Task()); string(task.Progress) != "p" || task.Holder != "" {
-		t.Errorf("the renamed task is %+v", task)
+		t.Errorf("renamed task = %+v, want progress p and no holder", task)
 	}
 	s.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: old}}})
 	s.mustApply(state.UpdateDatabase{Name: "a", Record: json.RawMessage(`{}`)})
@@ -106,7 +107,7 @@ func TestServerWideBackup_AppliesToAllButExcluded(t *testing.T) {
 		s.wantBackups(name, want)
 	}
 	if !s.database("c").Task(b.Task()).Paused {
-		t.Error("the copy is not disabled")
+		t.Error("the database's copy of the server-wide backup is not paused")
 	}
 	s.mustApply(state.DeleteServerWideBackup{ID: id})
 	s.wantBackups("c", "")

@@ -6,7 +6,7 @@ import (
 	"strconv"
 )
 
-// separatorDefault separates the parts of a document ID.
+// separatorDefault is the default separator of the parts of a document ID.
 const separatorDefault = '/'
 
 // ClientConfiguration holds the settings that the server sends to clients.

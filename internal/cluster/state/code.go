@@ -78,7 +78,7 @@ func (s *State) putCode(e Entry, cmd PutCode) (*State, []Outcome, error) {
 func (s *State) Code(d *Database, kind CodeKind) json.RawMessage {
 	all := s.code[kind]
 	if d != nil {
-		// a client may have put a record in which it is not an object
+		// a client may have put a record in which this property is not an object
 		if own, err := parseOptionalObject(d.Field(string(kind))); err == nil {
 			all, _ = mergeProperties(all, own, nil)
 		}

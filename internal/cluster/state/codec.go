@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// Format versions of storedState. A reader rejects a version above newestFormatVersion. AppendState writes
-// the lowest version from which older readers lose nothing.
+// Format versions of storedState. A reader rejects a version above newestFormatVersion. AppendState
+// writes the lowest version from which older readers lose nothing.
 const (
 	singleNodeFormatVersion    = 1 // one node, which never had peers
 	multiNodeFormatVersion     = 2
@@ -229,8 +229,8 @@ func (stored *storedDatabase) database() (*Database, error) {
 	}, nil
 }
 
-// checkTasks establishes the order of tasks, and checks the order of subscriptions, which binary
-// searches rely on. Older builds stored tasks in the order in which they were created.
+// checkTasks sorts the tasks and checks that the subscriptions are sorted, because binary searches
+// rely on both orders. Older builds stored tasks in the order in which they were created.
 func (stored *storedDatabase) checkTasks() error {
 	if slices.Contains(stored.Tasks, nil) {
 		return errors.New("a task is null")

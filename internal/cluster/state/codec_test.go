@@ -46,14 +46,14 @@ func FuzzDecodeState(f *testing.F) {
 		if err != nil {
 			var newer *state.NewerVersionError
 			if fault.Of(err) != fault.Corrupt && !errors.As(err, &newer) {
-				t.Fatalf("kind of %v is %v", err, fault.Of(err))
+				t.Fatalf("kind of %v is %v, want Corrupt or a *NewerVersionError", err, fault.Of(err))
 			}
 			return
 		}
 		text := state.AppendState(nil, s)
 		again, err := state.DecodeState(text)
 		if err != nil || !bytes.Equal(state.AppendState(nil, again), text) {
-			t.Fatalf("%s does not survive: %v", text, err)
+			t.Fatalf("%s changed in a round trip (error: %v)", text, err)
 		}
 	})
 }

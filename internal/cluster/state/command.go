@@ -45,13 +45,13 @@ type UpdateDatabase struct {
 // replica then closes it, erases its files if HardDelete is set, and proposes ConfirmDeletion.
 //
 // The command is atomic, and fails with a *DatabaseMissingError, *LockModeError or
-// *NodeMissingError. A database with the lock mode PreventDeletesIgnore is not deleted, and its
-// outcome says so.
+// *NodeMissingError. A database with the lock mode PreventDeletesIgnore is not deleted, which its
+// outcome reports.
 type DeleteDatabases struct {
 	Names      []string
 	HardDelete bool
 	FromNodes  []string // node tags; empty means all nodes
-	IgnoreLock bool     `json:",omitempty"` // the nodes are leaving the cluster, which no lock mode prevents
+	IgnoreLock bool     `json:",omitempty"` // ignore the lock mode, because the nodes are leaving the cluster
 }
 
 // ConfirmDeletion records that the node with the given Tag has deleted its replica. It has no

@@ -36,7 +36,8 @@ type ConnectionString struct {
 	// that uses it: access to a folder, running a program, or using a secret or the certificate of
 	// the server.
 	ByOperator bool `json:",omitempty"`
-	// it belongs to a ServerWideReplication, and targets the database of the same name
+	// ServerWide reports that the connection string belongs to a ServerWideReplication, and targets
+	// the database of the same name.
 	ServerWide bool            `json:",omitempty"`
 	Definition json.RawMessage // an opaque JSON object, with its secrets masked
 	Secrets    []byte          `json:",omitempty"` // sealed by the server
@@ -62,8 +63,9 @@ func (d *Database) UsersOf(name ConnectionName) (tasks []string) {
 // *InvalidCommandError.
 type PutConnectionString struct {
 	Name, DatabaseID string
-	// String has the Etag of the connection string that it replaces, if it inherits secrets or an
-	// approval from that one. Otherwise its Etag is 0.
+	// String is the new connection string. If it inherits secrets or an approval from the
+	// connection string that it replaces, it has the Etag of the replaced one. Otherwise its Etag
+	// is 0.
 	String ConnectionString
 }
 

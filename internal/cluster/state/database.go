@@ -46,7 +46,7 @@ func (m LockMode) valid() bool {
 	return m == Unlock || m == PreventDeletesIgnore || m == PreventDeletesError
 }
 
-// Deletion says whether, and how, a database is being deleted.
+// Deletion indicates whether, and how, a database is being deleted.
 type Deletion string
 
 // The deletion states.
@@ -60,27 +60,28 @@ const (
 type Topology struct {
 	Members     []string // node tags in the order of preference
 	Promotables []string `json:",omitempty"` // nodes with new replicas that are still catching up
-	// former members that were away or fell behind, until they catch up
+	// Rehabs lists former members that were away or fell behind, until they catch up.
 	Rehabs []string `json:",omitempty"`
-	// maps a promotable to the member that was assigned to feed it
+	// Mentors maps a promotable to the member that was assigned to bring it up to date.
 	Mentors map[string]string `json:",omitempty"`
-	// replicas that are being deleted while the database remains
+	// Leaving lists the replicas that are being deleted while the database remains.
 	Leaving              []Leaving `json:",omitempty"`
 	Order                []string  `json:",omitempty"` // the fixed order of the members, if there is one
 	ReplicationFactor    int
 	TopologyID           string // 22 characters of base64
 	ClusterTransactionID string // 22 characters of base64
 	Stamp                Stamp
-	// maps a draining node to the node that takes over its replica
+	// Moves maps a draining node to the node that takes over its replica.
 	Moves           map[string]string `json:",omitempty"`
 	NodesModifiedAt time.Time
 
 	Dynamic   bool                `json:",omitempty"` // whether the observer replaces lost replicas
 	Demotions map[string]Demotion `json:",omitempty"` // why each rehab was demoted
-	// maps a node that the observer added to the node that it replaces, until one of the two is
-	// removed
+	// Replacements maps a node that the observer added to the node that it replaces, until one of
+	// the two is removed.
 	Replacements map[string]string `json:",omitempty"`
-	// log index at which a node got its replica, if after the database's creation
+	// Added maps a node to the log index at which it got its replica. It omits the replicas that
+	// were created with the database.
 	Added map[string]uint64 `json:",omitempty"`
 }
 

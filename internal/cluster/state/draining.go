@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// MoveReplica adds a replica on To that takes over from the replica on From, which must be a
-// draining node that moves its replicas. The old replica stays until it is deleted in the usual
-// way. The command has no effect if the replica is already moving to some node. Errors: the errors
-// of AddReplica, and *InvalidCommandError.
+// MoveReplica adds a replica on node To that takes over from the replica on node From. From must be
+// draining with Node.MovesReplicas set. The old replica stays until it is deleted in the usual way.
+// The command has no effect if the replica is already moving to some node. Errors: the errors of
+// AddReplica, and *InvalidCommandError.
 type MoveReplica struct{ Name, From, To string }
 
 // Type returns the command's name in the log.
@@ -88,8 +88,9 @@ func (s *State) drainingLast(tags []string) []string {
 	return append(serving, draining...)
 }
 
-// withNewMembersFirst moves draining members to the end if d has gained a member. It leaves other
-// changes of the order alone, so a member that fails is still placed after the draining ones.
+// withNewMembersFirst returns d with its draining members moved to the end, if d has gained a
+// member. It does not undo other changes of the order, so a member that fails is still placed after
+// the draining members.
 func (s *State) withNewMembersFirst(d *Database) *Database {
 	if before := s.databases[Key(d.Name)]; before != nil && len(d.Topology.Members) <= len(before.Topology.Members) {
 		return d

@@ -143,8 +143,10 @@ func (e *DecodeError) Error() string { return fmt.Sprintf("decode %s: %v", e.Wha
 // NewerVersionError reports a log entry or a snapshot that a newer server wrote. This server must
 // stop, since it could only guess at the meaning.
 type NewerVersionError struct {
-	What           string
-	Version, Known int // both 0 if What itself is unknown to this build
+	What string
+	// the format version found, and the highest one known; both 0 if What itself is unknown to this
+	// build
+	Version, Known int
 }
 
 func (e *NewerVersionError) Kind() fault.Kind { return fault.Unavailable }

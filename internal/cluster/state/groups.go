@@ -36,8 +36,9 @@ func (ReorderMembers) Type() string { return "ReorderMembers" }
 type Leaving struct {
 	Tag  string
 	Hard bool // erase its files
-	// Replaced reports that the observer, and not an operator, removed the replica. Its files are
-	// then kept if they cannot be read for the handover.
+	// Replaced reports that the observer, and not an operator, removed the replica. Before a
+	// replica is deleted, its remaining writes are handed over to the other replicas. A replaced
+	// replica keeps its files if they cannot be read for that handover.
 	Replaced bool `json:",omitempty"`
 }
 
@@ -116,7 +117,7 @@ func (t *Topology) removeNodes(match func(tag string) bool) {
 	t.Demotions = mapWithout(t.Demotions, func(tag string, _ Demotion) bool { return match(tag) })
 }
 
-// finishLeaving drops the data that was kept about a replica until its node had deleted it.
+// finishLeaving removes a replica from Leaving and Added, once its node has deleted it.
 func (t *Topology) finishLeaving(tag string) {
 	t.Leaving = slices.DeleteFunc(slices.Clone(t.Leaving), func(l Leaving) bool { return l.Tag == tag })
 	t.Added = mapWithout(t.Added, func(other string, _ uint64) bool { return other == tag })
@@ -136,8 +137,8 @@ func (t *Topology) promote(tag string) {
 	t.Demotions = mapWithout(t.Demotions, func(other string, _ Demotion) bool { return other == tag })
 }
 
-// ensureMember promotes another replica if the group has no member, because that replica has
-// whatever data is left. It prefers the most recently demoted rehab, which has the most.
+// ensureMember promotes another replica if the group has no member, because that replica has the
+// only remaining data. It prefers the most recently demoted rehab, which is the most up to date.
 func (t *Topology) ensureMember() {
 	switch {
 	case len(t.Members) > 0:

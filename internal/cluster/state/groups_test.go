@@ -16,7 +16,7 @@ func TestDeletingNodes_ListsUnconfirmedNodes(t *testing.T) {
 	f := func(want ...string) {
 		t.Helper()
 		if diff := cmp.Diff(s.state.DeletingNodes("shop"), want); diff != "" {
-			t.Errorf("nodes that delete it (-got +want):\n%s", diff)
+			t.Errorf("DeletingNodes (-got +want):\n%s", diff)
 		}
 	}
 	f()
@@ -41,6 +41,6 @@ func TestNodes_IsACopy(t *testing.T) {
 	d, _ := s.state.Database("Shop")
 	d.Topology.Nodes()[0] = "X"
 	if d.Topology.Members[0] != "A" {
-		t.Errorf("the members are %v now", d.Topology.Members)
+		t.Errorf("Members = %v after the result of Nodes was modified, want [A B]", d.Topology.Members)
 	}
 }

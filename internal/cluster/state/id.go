@@ -28,8 +28,8 @@ func (d *Database) ReplicaID(n Node) string {
 		return d.ID
 	}
 	seed := binary.BigEndian.AppendUint64([]byte(d.ID), n.RaftID)
-	// the node may have had an earlier replica, whose etags the others remember; they would skip
-	// the new replica's writes
+	// The node may have had an earlier replica, whose etags the other replicas remember. Under the
+	// same ID, they would skip the new replica's writes.
 	if added > 0 {
 		seed = binary.BigEndian.AppendUint64(seed, added)
 	}

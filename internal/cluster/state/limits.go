@@ -38,7 +38,8 @@ const (
 	SubscriptionsMax = 4096
 	// subscriptionNameBytesMax leaves room for the kind in taskNameBytesMax.
 	subscriptionNameBytesMax = 256
-	// Queries are limited because they are in every node's memory and in every snapshot.
+	// subscriptionQueryBytesMax and allQueriesBytesMax limit one query and all queries of a
+	// database, because queries are in every node's memory and in every snapshot.
 	subscriptionQueryBytesMax = 64 << 10
 	allQueriesBytesMax        = 16 << 20
 	orderByBytesMax           = 512
@@ -82,8 +83,8 @@ const (
 	// node's memory and in every snapshot.
 	allOngoingBytesMax = 16 << 20
 	connectionBytesMax = 64 << 10
-	// OngoingHistoryMax limits how many definitions of a task are kept, and historyBytesMax the
-	// total size of the earlier ones.
+	// OngoingHistoryMax limits how many definitions of a task are kept, and historyBytesMax limits
+	// the total size of the earlier definitions.
 	OngoingHistoryMax = 5
 	historyBytesMax   = 128 << 10
 )

@@ -51,15 +51,15 @@ func TestRecover_LeavesOneNode(t *testing.T) {
 	}
 	s.state = next
 	if d := s.database("Here"); s.names() != "Here" || len(d.Topology.Nodes()) != 1 || d.Topology.ReplicationFactor != 1 || len(next.Nodes) != 1 {
-		t.Errorf("databases %s, %+v, nodes %+v", s.names(), d.Topology, next.Nodes)
+		t.Errorf("databases %s, topology %+v, nodes %+v; want only Here, with one replica on the only node", s.names(), d.Topology, next.Nodes)
 	}
 	text := state.AppendState(nil, next)
 	again, err := state.DecodeState(text)
 	if err != nil || !bytes.Equal(state.AppendState(nil, again), text) || !bytes.Contains(text, []byte(`{"Version":3,`)) {
-		t.Errorf("%s does not survive: %v", text, err)
+		t.Errorf("%s is not format version 3, or changed in a round trip (error: %v)", text, err)
 	}
 	if r := s.mustApply(state.AddNode{URL: "http://b", Address: "b", Instance: "B", RaftID: 200}); r.Outcomes[0].Name != "D" {
-		t.Errorf("a node that joins gets the tag %s of another one", r.Outcomes[0].Name)
+		t.Errorf("tag of a joining node = %s, want the unused tag D", r.Outcomes[0].Name)
 	}
 }
 
@@ -67,7 +67,7 @@ func TestCompareRecoveries(t *testing.T) {
 	f := func(a, b []string, want state.RecoveryOrder) {
 		t.Helper()
 		if got := state.CompareRecoveries(a, b); got != want {
-			t.Errorf("Compare(%v, %v) = %v, want %v", a, b, got, want)
+			t.Errorf("CompareRecoveries(%v, %v) = %v, want %v", a, b, got, want)
 		}
 	}
 	f(nil, nil, state.Same)

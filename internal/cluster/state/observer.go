@@ -15,7 +15,7 @@ const (
 	ActionRehab   Action = "Rehab"   // a member becomes a rehab
 	ActionReplace Action = "Replace" // a node gets a replica that is to replace another one
 	ActionPromote Action = "Promote" // a promotable or a rehab becomes a member
-	ActionRemove  Action = "Remove"  // of a replica and its replacement, this one is deleted
+	ActionRemove  Action = "Remove"  // one of a replica and its replacement is deleted
 	ActionAway    Action = "Away"
 	ActionBack    Action = "Back"
 	ActionSuspend Action = "Suspend"
@@ -107,8 +107,8 @@ func (s *State) suspendObserver(e Entry, cmd SuspendObserver) (*State, []Outcome
 	return next, nil, nil
 }
 
-// withPresenceDecision returns next. If the node with the given tag has gone away or come back
-// between s and next, it adds a decision that records this.
+// withPresenceDecision returns next. If the node with the given tag was marked away, or is no
+// longer away, between s and next, it adds a decision that records this.
 func (s *State) withPresenceDecision(e Entry, next *State, tag string) *State {
 	before, _ := s.Node(tag)
 	switch after, _ := next.Node(tag); {

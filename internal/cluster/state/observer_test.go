@@ -21,11 +21,11 @@ func TestCreateDatabase_DynamicDistribution(t *testing.T) {
 		if d, ok := s.state.Database("Shop"); ok {
 			got = map[bool]string{true: "on", false: "off"}[d.Topology.Dynamic]
 			if err := s.apply(state.SetDynamicDistribution{Name: "Shop", Enabled: true}).Err; (err != nil) != encrypted {
-				t.Errorf("enabling it: %v", err)
+				t.Errorf("SetDynamicDistribution = %v, want an error only for an encrypted database", err)
 			}
 		}
 		if got != want {
-			t.Errorf("got %s (%v), want %s", got, r.Err, want)
+			t.Errorf("dynamic distribution = %s (error: %v), want %s", got, r.Err, want)
 		}
 	}
 	f(2, 2, false, ``, "on")
@@ -43,7 +43,7 @@ func TestAddMentoredReplica(t *testing.T) {
 	s.mustApply(state.RaiseVersion{To: state.ObserverVersion})
 	s.create("Shop", `{"Topology":{"Members":["A","B"]}}`)
 	if _, ok := errors.AsType[*state.InvalidCommandError](s.apply(state.AddMentoredReplica{Name: "Shop", Mentor: "C"}).Err); !ok {
-		t.Error("a replica is its own mentor")
+		t.Error("AddMentoredReplica accepted the new replica as its own mentor")
 	}
 	var ids []string
 	for _, mentor := range []string{"A", "B"} {
@@ -51,12 +51,12 @@ func TestAddMentoredReplica(t *testing.T) {
 		d, _ := s.state.Database("Shop")
 		node, _ := s.state.Node("C")
 		if got := s.state.Mentor(d, "C"); got != mentor || slices.Contains(ids, d.ReplicaID(node)) {
-			t.Errorf("the mentor is %s, want %s; the replica is %s, after %v", got, mentor, d.ReplicaID(node), ids)
+			t.Errorf("mentor = %s, want %s; replica ID = %s, want none of the earlier IDs %v", got, mentor, d.ReplicaID(node), ids)
 		}
 		ids = append(ids, d.ReplicaID(node))
 		s.mustApply(state.DeleteDatabases{Names: []string{"Shop"}, FromNodes: []string{"C"}})
 		if d, _ = s.state.Database("Shop"); d.ReplicaID(node) != ids[len(ids)-1] {
-			t.Error("the replica hands over under another id")
+			t.Error("the replica's ID changed while it is being deleted")
 		}
 		s.mustApply(state.ConfirmDeletion{Name: "Shop", DatabaseID: id1, Tag: "C"})
 	}
@@ -77,18 +77,18 @@ func TestRehab_IsPartOfItsGroup(t *testing.T) {
 
 	s.mustApply(state.RemoveNode{Tag: "A"})
 	if d, _ = s.state.Database("Shop"); !slices.Equal(d.Topology.Members, []string{"B"}) || len(d.Topology.Demotions) > 0 || d.Topology.ReplicationFactor != 2 {
-		t.Errorf("the group is %+v", d.Topology)
+		t.Errorf("topology = %+v, want member B, no demotions and replication factor 2", d.Topology)
 	}
 
 	s.state = before
 	s.mustApply(state.DeleteDatabases{Names: []string{"Shop"}})
 	for _, tag := range []string{"A", "C", "B"} {
 		if s.state.DatabaseCount() == 0 {
-			t.Errorf("it is gone before node %s has confirmed", tag)
+			t.Errorf("the database was removed before node %s confirmed the deletion", tag)
 		}
 		s.mustApply(state.ConfirmDeletion{Name: "Shop", DatabaseID: id1, Tag: tag})
 	}
 	if s.state.DatabaseCount() != 0 {
-		t.Errorf("nodes %v still delete it", s.state.DeletingNodes("Shop"))
+		t.Errorf("DeletingNodes = %v after all confirmations, want the database removed", s.state.DeletingNodes("Shop"))
 	}
 }

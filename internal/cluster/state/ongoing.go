@@ -57,10 +57,12 @@ func (n TaskName) IsOngoing() bool {
 	return slices.ContainsFunc(OngoingKinds, func(k OngoingKind) bool { return k.Name == n.Kind })
 }
 
-// OngoingTask defines work that moves data between a database and another system. Its Task holds
-// whether it is disabled, and where it runs.
+// OngoingTask defines work that moves data between a database and another system. The corresponding
+// Task records whether it is disabled, and where it runs.
 type OngoingTask struct {
-	Key  uint64 // the log index of its creation; identifies it in positions, fences and dead letters
+	// the log index of its creation; identifies the task in saved positions, fencing records and
+	// dead letters
+	Key  uint64
 	ID   uint64 // the TaskId of clients; equals Key, except that an ETL task gets a new ID with each change
 	Etag uint64 // the log index of its last change
 

@@ -45,8 +45,9 @@ func (PutOngoingTask) ClusterVersion() int { return OngoingVersion }
 // ClusterVersion returns the lowest cluster version that supports the command.
 func (DeleteOngoingTask) ClusterVersion() int { return OngoingVersion }
 
-// StartsReplication reports whether cmd sets up replication with another cluster. That works at
-// OngoingVersion, but only DurabilityVersion protects users' writes from those of the server.
+// StartsReplication reports whether cmd sets up replication with another cluster. Such replication
+// works from OngoingVersion on, but only DurabilityVersion keeps the server's own writes from
+// overriding the writes of users.
 func StartsReplication(cmd Command) bool {
 	switch cmd := cmd.(type) {
 	case PutOngoingTask:
@@ -99,9 +100,9 @@ func (d *Database) checkConnectionOf(t OngoingTask, mayBeMissing bool) error {
 	return nil
 }
 
-// prepareOngoing validates t against the existing tasks in others, one of which it may replace, and
-// returns it in the form to store. Except for an ETL task, the Etag stays the same if nothing
-// changes, so that the task keeps running.
+// prepareOngoing validates t against the existing tasks, one of which it may replace, and returns
+// it in the form to store. Except for an ETL task, the Etag stays the same if nothing changes, so
+// that the task keeps running.
 func prepareOngoing(e Entry, t OngoingTask, others []OngoingTask, countMax int) (OngoingTask, error) {
 	if err := t.Check(); err != nil {
 		return t, err

@@ -16,7 +16,7 @@ const (
 // databases that are created later.
 type ServerWideReplication struct {
 	Task     OngoingTask
-	To       ConnectionString // has the same name as Task
+	To       ConnectionString // the destination; has the same name as Task
 	Paused   bool             `json:",omitempty"`
 	Assign   Assignment       `json:",omitzero"`
 	Excluded []string         `json:",omitempty"` // database names, case-insensitive
@@ -58,7 +58,7 @@ func (s *State) putServerWideReplication(e Entry, cmd PutServerWideReplication) 
 	if err = cmp.Or(err, r.To.Check(), s.checkServerWide(r.Assign, old.Assign, r.Excluded)); err != nil {
 		return nil, nil, err
 	}
-	// no history, because a snapshot would contain it once per database
+	// Keep no history, because a snapshot would contain it once per database.
 	r.To, r.Task.History = r.To.replacing(e, old.To), nil
 	r.Task.Etag = max(r.Task.Etag, r.To.Etag)
 	r.Task.ServerWide, r.To.ServerWide = true, true

@@ -61,10 +61,10 @@ func TestOngoing_KeepsKeyAndProgressWhenChanged(t *testing.T) {
 	s.mustApply(putString(dw, `{}`))
 	key := s.applyAs("r1", putOngoing(etlNamed("old"))).Index
 	if again := s.applyAs("r1", putOngoing(etlNamed("old"))); again.Err != nil || again.Index != key {
-		t.Errorf("the repeated request gave %+v", again)
+		t.Errorf("retried request = %+v, want the result of the first attempt", again)
 	}
 	if got := string(s.database("a").Field("SqlEtls")); got != `[{"Name":"other"}]` {
-		t.Errorf("the record keeps %s", got)
+		t.Errorf("opaque value in the record = %s, want it without the replaced or deleted element", got)
 	}
 	hub := state.OngoingTask{Kind: state.HubKind, Name: "OLD", Definition: json.RawMessage(`{}`)}
 	wantRejected[*state.OngoingConflictError](t, s.apply(putOngoing(hub)), fault.Conflict)
@@ -81,10 +81,10 @@ func TestOngoing_KeepsKeyAndProgressWhenChanged(t *testing.T) {
 	wantRejected[*state.OngoingConflictError](t, s.apply(putOngoing(etl)), fault.Conflict)
 	d := s.database("a")
 	if got, task := d.Ongoing[0], d.Task(etl.Task()); got.Key != key || got.ID != id || string(task.Progress) != "p" || task.Holder != "" {
-		t.Errorf("the renamed task is %+v with %+v", got, task)
+		t.Errorf("renamed task = %+v with state %+v, want the same key, a new ID, progress p and no holder", got, task)
 	}
 	if !bytes.Equal(old.SealedFor(), etl.Task().SealedFor()) {
-		t.Error("sealed progress does not survive the new name")
+		t.Error("the associated data of the sealed progress changed with the task's name")
 	}
 	s.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: old}}})
 	wantRejected[*state.OngoingMissingError](t, s.apply(state.ChangeTask{Name: "a", DatabaseID: id1, Task: old, Paused: new(true)}), fault.NotFound)
@@ -114,7 +114,7 @@ func TestOngoing_EtagChangesOnlyWithDefinition(t *testing.T) {
 	stale := putString(to, `{"x":2}`)
 	stale.String.Etag = s.database("a").ConnectionStrings[0].Etag
 	want(s.mustApply(putString(to, `{"x":1}`)).Index)
-	// the secrets that it inherits were for another host
+	// The stale put is rejected, because the secrets that it would inherit may be for another host.
 	wantRejected[*state.ConnectionConflictError](t, s.apply(stale), fault.Conflict)
 }
 
@@ -134,7 +134,7 @@ func TestOngoing_KeepsAShortHistory(t *testing.T) {
 			got += string(p.Definition[6])
 		}
 		if got != want {
-			t.Errorf("got %s, want %s", got, want)
+			t.Errorf("history = %s, want %s", got, want)
 		}
 	}
 	f("21", "1", "2", "2")
@@ -155,7 +155,7 @@ func TestConnectionString_MissingErrorSuggestsAlternatives(t *testing.T) {
 	}
 	s.mustApply(state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: state.ConnectionName{Type: "Sql", Name: "kept"}})
 	if got := string(s.database("a").Field("SqlConnectionStrings")); got != `{}` {
-		t.Errorf("the record keeps %s", got)
+		t.Errorf("opaque value in the record = %s, want it without the replaced or deleted element", got)
 	}
 }
 
@@ -184,7 +184,7 @@ func TestServerWideReplication_AppliesToAllButExcluded(t *testing.T) {
 		state.ChangeTask{Name: "a", DatabaseID: id1, Task: copied.Task(), Paused: new(false)},
 	} {
 		if err := s.apply(cmd).Err; fault.Of(err) != fault.Conflict {
-			t.Errorf("%s of one database: got %v", cmd.Type(), err)
+			t.Errorf("%s on a server-wide task of one database = %v, want kind Conflict", cmd.Type(), err)
 		}
 	}
 

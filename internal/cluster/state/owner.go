@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Work is something that one member of a database group does on behalf of the group: running a
-// task, or feeding a new replica.
+// Work is a responsibility that one member of a database group has on behalf of the group: running
+// a task, or bringing a new replica up to date.
 type Work struct {
 	Key    uint64 // distinguishes it from other work on the database; never changes
 	Mentor string // tag of the node that is preferred for it; may be empty
@@ -23,7 +23,7 @@ type Ownership struct {
 }
 
 // Owner returns the member of d that is responsible for w. It is a pure function of the State, so
-// all nodes agree without coordination, and work moves only when its owner goes away or comes back.
+// all nodes agree without coordination, and work moves only when its owner fails or returns.
 //
 // The preferred node owns the work if it is available. Otherwise the key is hashed onto the sorted
 // members and rehabs. If the chosen node is unavailable, it is removed from the candidates and the
@@ -33,7 +33,8 @@ func (s *State) Owner(d *Database, w Work) Ownership {
 	var skipped []string // why other nodes were skipped
 	if w.Mentor != "" {
 		reason := s.unavailableReason(d, w.Mentor)
-		// a node that has lost its replica will not come back for the work
+		// a pin to a node that has lost its replica is ignored, because that node will not return
+		// to the work
 		pinned := w.Pinned && d.Topology.Has(w.Mentor)
 		switch {
 		case pinned && (reason == "" || reason == isDraining):
@@ -74,8 +75,8 @@ func (s *State) Owner(d *Database, w Work) Ownership {
 	return Ownership{Why: strings.Join(skipped, ", ")}
 }
 
-// Mentor returns the member that feeds the promotable or rehab replica on the node with the given
-// tag, or "" if no member can.
+// Mentor returns the member that brings the promotable or rehab replica on the node with the given
+// tag up to date, or "" if no member can.
 func (s *State) Mentor(d *Database, tag string) string {
 	const feeding = 1 << 63 // keeps these keys distinct from the keys of tasks
 	return s.Owner(d, Work{Key: feeding | RaftID(tag), Mentor: d.Topology.Mentors[tag]}).Tag

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// group returns a cluster of the given members, some of them away or draining, and a database with
-// a replica on each.
+// newGroup returns a cluster and a database with a replica on each node. Each argument is a string
+// of one-letter tags: all members, the members that are away, and the members that are draining.
 func group(members, away, draining string) (*State, *Database) {
 	s, d := &State{}, &Database{ID: "kR0AAAAAAAAAAAAAAAAAAA"}
 	for tag := range strings.SplitSeq(members, "") {
@@ -50,10 +50,10 @@ func TestOwner_MovesOnlyWorkOfAwayNode(t *testing.T) {
 		if before == "B" {
 			moved[after]++
 		} else if after != before {
-			t.Fatalf("%d moved from %s to %s", key, before, after)
+			t.Fatalf("work with key %d moved from %s to %s", key, before, after)
 		}
 		if later := withoutB.Owner(demoted, w).Tag; later != after {
-			t.Fatalf("%d moved from %s to %s when B went to rehab", key, after, later)
+			t.Fatalf("work with key %d moved from %s to %s when B went to rehab", key, after, later)
 		}
 	}
 	if len(moved) != 2 || min(moved["A"], moved["C"]) < 1500 {
@@ -81,7 +81,7 @@ func TestOwner_ExplainsChoice(t *testing.T) {
 	} {
 		s, d := group("ABC", c.away, c.draining)
 		if got := s.Owner(d, c.work); got != c.want {
-			t.Errorf("%+v: got %+v", c, got)
+			t.Errorf("case %+v: Owner = %+v, want the case's want field", c, got)
 		}
 	}
 }

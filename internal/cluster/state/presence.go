@@ -48,8 +48,8 @@ func (s *State) setAway(e Entry, cmd SetAway) (*State, []Outcome, error) {
 	return s.withPresenceDecision(e, next, cmd.Tag), outcomes, nil
 }
 
-// updateNodeStatus changes fields of a node that clients do not need to know. It therefore keeps
-// TopologyEtag, which would make clients fetch the topology again.
+// updateNodeStatus changes fields of a node that clients do not need to know. It does not raise
+// TopologyEtag, because that would make clients fetch the topology again.
 func (s *State) updateNodeStatus(e Entry, tag string, change func(*Node)) (*State, []Outcome, error) {
 	node, ok := s.Node(tag)
 	if !ok {

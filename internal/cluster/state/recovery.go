@@ -2,8 +2,9 @@ package state
 
 import "slices"
 
-// epochEntries divides the log into epochs. Each recovery starts a new one. The size leaves room
-// for 16,000 recoveries in the TRXN entry of a change vector, which multiplies an index by 65,536.
+// epochEntries is the number of indexes in a log epoch. Each recovery starts a new log epoch; these
+// are unrelated to the epochs of replicas. The size leaves room for 16,000 recoveries in the TRXN
+// entry of a change vector, which multiplies an index by 65,536.
 const epochEntries = 1 << 32
 
 // IndexAfterRecovery returns the index at which a recovered log continues if it ended at last.
@@ -58,7 +59,7 @@ const (
 	Diverged                      // each was recovered without the other
 )
 
-// CompareRecoveries compares a node with the recoveries a to a node with the recoveries b.
+// CompareRecoveries compares the recovery histories a and b of two nodes (see State.Recoveries).
 func CompareRecoveries(a, b []string) RecoveryOrder {
 	n := min(len(a), len(b))
 	switch {

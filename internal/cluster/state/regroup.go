@@ -33,7 +33,7 @@ type ReplicaStatus string
 const (
 	StatusOK            ReplicaStatus = "Ok"
 	StatusNotResponding ReplicaStatus = "NotResponding"
-	StatusFaulted       ReplicaStatus = "Faulted" // it cannot be opened, or accepts no writes
+	StatusFaulted       ReplicaStatus = "Faulted" // the replica cannot be opened, or accepts no writes
 	StatusUnknown       ReplicaStatus = "WaitingForResponse"
 	StatusDataBehind    ReplicaStatus = "ChangeVectorNotMerged"
 	StatusIndexesBehind ReplicaStatus = "IndexNotUpToDate"
@@ -144,8 +144,8 @@ func (t *Topology) Counterpart(tag string) string {
 	return ""
 }
 
-// AddMentoredReplica is like AddReplica, but also names the member that feeds the new replica. It
-// has the same errors.
+// AddMentoredReplica is like AddReplica, but also names the member that brings the new replica up
+// to date. It has the same errors.
 type AddMentoredReplica struct{ Name, Tag, Mentor string }
 
 // Type returns the command's name in the log.

@@ -29,6 +29,6 @@ func (s *State) recordRequest(r request) {
 }
 
 // RequestResult returns the result of an earlier request with the given ID. Callers use it to
-// recognize a retry, which they cannot validate again if the first attempt has replaced the object
-// that it names.
+// recognize a retry before they validate the request, because validation may fail if the first
+// attempt has replaced the object that the request names.
 func (s *State) RequestResult(requestID string) (Result, bool) { return s.findRequest(requestID) }

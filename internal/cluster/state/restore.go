@@ -13,7 +13,8 @@ import (
 // complete.
 type Restore struct {
 	InProgress bool `json:",omitempty"`
-	// ID of the backup being read, while in progress; retention does not delete it
+	// Backup is the ID of the backup that is being read, so that retention does not delete it. It
+	// is set only while the restore is in progress.
 	Backup string    `json:",omitempty"`
 	From   Origin    `json:",omitzero"` // zero while in progress
 	At     time.Time // the start time while in progress, and then the end time
@@ -53,7 +54,8 @@ type FinishRestore struct {
 }
 
 // AbandonRestore starts to delete a database whose restore will not finish, regardless of its lock
-// mode. If the restore has finished or the database is gone, it has no effect and no outcome.
+// mode. If the restore has finished or the database no longer exists, it has no effect and no
+// outcome.
 type AbandonRestore struct{ Name, DatabaseID string }
 
 // ResumeTasks resumes the tasks that FinishRestore has paused. The result has an outcome for each

@@ -33,11 +33,11 @@ func TestRestore_OnlyFinishRestoreCompletesIt(t *testing.T) {
 	}
 	if record := string(s.database("db").AppendRecord(nil, nil)); strings.Count(record, "DatabaseState") != 1 ||
 		!strings.Contains(record, `"RestoreInProgress"`) {
-		t.Errorf("the record is %s", record)
+		t.Errorf("record = %s, want a single DatabaseState of RestoreInProgress", record)
 	}
 	s.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id2}) // for an earlier database with that name
 	if got := s.names(); got != "db" {
-		t.Fatalf("databases are %q", got)
+		t.Fatalf("databases = %q, want db", got)
 	}
 	s.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id1})
 	wantRejected[*state.DatabaseMissingError](t, s.apply(state.FinishRestore{Name: "db", DatabaseID: id1}), fault.NotFound)
@@ -48,7 +48,7 @@ func TestRestore_DeleteLeavesNoFiles(t *testing.T) {
 	s.mustApply(state.DeleteDatabases{Names: []string{"db"}})
 	for d := range s.state.AllDatabases() {
 		if d.Deletion != state.HardDelete {
-			t.Errorf("deletion is %s", d.Deletion)
+			t.Errorf("Deletion = %s, want HardDelete", d.Deletion)
 		}
 	}
 }
@@ -69,11 +69,11 @@ func TestRestore_ResumesOnlyWhatItPaused(t *testing.T) {
 	s.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id1}) // too late to have an effect
 	d := s.database("db")
 	if got := d.Topology.Nodes(); !cmp.Equal(got, []string{"B", "A", "C"}) || len(d.Topology.Members) != 1 || d.IsRestoring() || !d.KeepsExpired() {
-		t.Errorf("topology %+v, restore %+v", d.Topology, d.Restore)
+		t.Errorf("topology %+v, restore %+v; want member B, two new replicas, and a finished restore that keeps expired data", d.Topology, d.Restore)
 	}
 	for _, name := range finish.Pause {
 		if !d.Task(name).Paused {
-			t.Errorf("%v is on", name)
+			t.Errorf("task %v is not paused after the restore", name)
 		}
 	}
 	s.mustApply(state.DeleteSubscription{Name: "db", DatabaseID: id1, ID: goneID})
@@ -82,6 +82,6 @@ func TestRestore_ResumesOnlyWhatItPaused(t *testing.T) {
 		t.Errorf("resumed %v, want %v", got, want)
 	}
 	if d = s.database("db"); d.KeepsExpired() || !d.Task(off.Subscription.Task()).Paused || d.Restore.From != finish.From {
-		t.Errorf("restore %+v, tasks %v", d.Restore, d.Tasks)
+		t.Errorf("restore %+v, tasks %v; want TasksOff cleared, the origin kept, and the disabled subscription still paused", d.Restore, d.Tasks)
 	}
 }

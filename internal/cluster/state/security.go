@@ -40,7 +40,8 @@ func (ChangeSecurity) Type() string { return "ChangeSecurity" }
 type SecurityChange struct {
 	Kind, Name string
 	Value      json.RawMessage `json:",omitempty"` // if empty, the record is deleted
-	// the required etag, or 0 if the record must not exist; nil means any
+	// Expected is the etag that the record must have, or 0 if the record must not exist. If it is
+	// nil, the change is unconditional.
 	Expected *uint64 `json:",omitempty"`
 }
 
@@ -100,7 +101,8 @@ func (t *SecurityTable) apply(index uint64, c SecurityChange) error {
 	return nil
 }
 
-// SecurityConflictError reports a record that did not have the expected etag.
+// SecurityConflictError reports a record that did not have the expected etag. Of is the kind of the
+// record.
 type SecurityConflictError struct{ Of, Name string }
 
 func (e *SecurityConflictError) Kind() fault.Kind { return fault.Conflict }

@@ -22,7 +22,7 @@ func TestChangeSecurity_IsAtomicAndConditional(t *testing.T) {
 		return state.SecurityChange{Kind: "token", Name: name, Value: []byte(value)}
 	}
 	if err := apply(token("a", "1").If(0)); err != nil || !s.Secured() {
-		t.Fatalf("secured: %t, %v", s.Secured(), err)
+		t.Fatalf("Secured() = %t, error %v, want true and nil", s.Secured(), err)
 	}
 	first := s
 	if err := apply(token("b", "2"), token("a", "2").If(0)); fault.Of(err) != fault.Conflict || len(s.Security("token").Records) != 1 {
@@ -37,9 +37,9 @@ func TestChangeSecurity_IsAtomicAndConditional(t *testing.T) {
 	stored := state.AppendState(nil, s)
 	again, err := state.DecodeState(stored)
 	if err != nil || !bytes.HasPrefix(stored, []byte(`{"Version":4`)) {
-		t.Fatalf("%s: %v", stored, err)
+		t.Fatalf("snapshot = %s, error %v, want a decodable snapshot of format version 4", stored, err)
 	}
 	if got := again.Security("token").Records; len(got) != 1 || got["b"].Etag != s.Index {
-		t.Errorf("after a restart: %v", got)
+		t.Errorf("decoded tokens = %v, want only b with the latest etag", got)
 	}
 }

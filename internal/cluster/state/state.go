@@ -38,8 +38,9 @@ type State struct {
 
 	version       int    // the cluster version; 0 until it is first raised
 	progressSaves uint64 // how many of the latest entries only saved task progress; not stored
-	// at least the index of the last command of this package that was not about individual tasks;
-	// not stored
+	// ownersIndex lets SameOwnersAs detect that no task has changed its owner. It is at least the
+	// index of the last command that could affect owners, which is any command of this package that
+	// is not about individual tasks. It is not stored.
 	ownersIndex uint64
 	observer    observerState
 	reserved    []Reservation             // for nodes that are being rebuilt
@@ -61,7 +62,8 @@ type Node struct {
 	Address  string `json:",omitempty"` // host and port at which other nodes connect to it
 	Instance string `json:",omitempty"` // a GUID that identifies its data directory
 
-	// when the leader marked it as not responding; zero while it responds
+	// AwaySince is when the leader marked the node as not responding ("away"). It is zero while the
+	// node responds.
 	AwaySince     time.Time `json:",omitzero"`
 	Draining      bool      `json:",omitempty"` // an operator has taken it out of service
 	MovesReplicas bool      `json:",omitempty"` // it is draining, and its replicas move to other nodes

@@ -13,8 +13,8 @@ import (
 // SubscriptionKind is the Kind of the task that serves a subscription.
 const SubscriptionKind = "Subscription"
 
-// Subscription defines a feed of documents. It is not part of the record that clients put. Its Task
-// holds whether it is disabled, its preferred node, and its position.
+// Subscription defines a feed of documents. It is not part of the record that clients put. The
+// corresponding Task records whether it is disabled, its preferred node, and its position.
 type Subscription struct {
 	ID    uint64 // the log index of its creation; unchanged by updates
 	Etag  uint64 // the log index of the last change of the definition

@@ -28,7 +28,7 @@ func (f *fixture) subscription(name string) (state.Subscription, state.Task) {
 	f.t.Helper()
 	def, ok := f.database("db").Subscription(name)
 	if !ok {
-		f.t.Fatalf("there is no subscription %q", name)
+		f.t.Fatalf("subscription %q does not exist", name)
 	}
 	return def, f.database("db").Task(def.Task())
 }
@@ -56,7 +56,7 @@ func TestSubscription_CreatedAgainInheritsNothing(t *testing.T) {
 	wantErrorType[*state.SubscriptionExistsError](t, s.apply(createSubscription("orders / 100% 🐦", "")))
 	def, task := s.subscription("ORDERS / 100% 🐦")
 	if def.ID != id || def.Etag != id || task.Term != id || string(task.Progress) != "start" || !s.tryClaim(task) {
-		t.Fatalf("got %+v and %+v at index %d", def, task, id)
+		t.Fatalf("subscription %+v, task %+v; want a claimable task with progress start, and ID, etag and term %d", def, task, id)
 	}
 	_, held := s.subscription(def.Name)
 	s.trySave(held, "far")
@@ -73,7 +73,7 @@ func TestSubscription_CreatedAgainInheritsNothing(t *testing.T) {
 		t.Error("the holder of the deleted subscription can change the new one")
 	}
 	if again, task := s.subscription(def.Name); again.ID == id || len(task.Progress) > 0 {
-		t.Errorf("got %+v and %+v", again, task)
+		t.Errorf("recreated subscription %+v, task %+v; want a new ID and no progress", again, task)
 	}
 }
 
@@ -92,7 +92,7 @@ func TestSubscription_IsUpdated(t *testing.T) {
 
 	update(first, func(c *state.UpdateSubscription) { c.Assign = &state.Assignment{Mentor: "A"} })
 	if def, task := s.subscription("a"); def != first || task.Mentor != "A" {
-		t.Errorf("after a change of the task alone: %+v and %+v", def, task)
+		t.Errorf("after a change of only the task: %+v and %+v, want the same definition and mentor A", def, task)
 	}
 	update(first, func(c *state.UpdateSubscription) { c.Subscription.Query = "from Users" })
 	if !s.trySave(held, "far") {
@@ -108,11 +108,11 @@ func TestSubscription_IsUpdated(t *testing.T) {
 	renamed, task := s.subscription("z")
 	if renamed.ID != first.ID || string(task.Progress) != "far" || task.Mentor != "A" || task.Holder != "" ||
 		s.trySave(held, "late") || len(s.database("db").Tasks) != 2 {
-		t.Errorf("after a rename: %+v and %+v", renamed, task)
+		t.Errorf("after a rename: %+v and %+v, want the same ID, progress and mentor, and no holder", renamed, task)
 	}
 	index := update(renamed, func(c *state.UpdateSubscription) { c.Restart = []byte("again") }).Index
 	if def, task := s.subscription("z"); def.Etag != index || task.Term != index || string(task.Progress) != "again" {
-		t.Errorf("after a restart: %+v and %+v", def, task)
+		t.Errorf("after a restart: %+v and %+v, want a new etag, term and progress", def, task)
 	}
 }
 
@@ -121,7 +121,7 @@ func TestSubscription_GetsAFreeName(t *testing.T) {
 	next := fmt.Sprint(s.state.Index + 2)
 	s.mustApply(createSubscription(next, ""))
 	if got := s.mustApply(createSubscription("", "")).Outcomes[0].Name; got != next+"-2" {
-		t.Errorf("got %q", got)
+		t.Errorf("generated name = %q, want the ID followed by -2", got)
 	}
 }
 
@@ -139,7 +139,7 @@ func TestSubscriptions_SurviveARecordAndASnapshot(t *testing.T) {
 	text := state.AppendState(nil, s.state)
 	read, err := state.DecodeState(text)
 	if err != nil || !strings.HasPrefix(string(text), `{"Version":6,`) {
-		t.Fatalf("%s: %v", text, err)
+		t.Fatalf("snapshot = %s, error %v, want a decodable snapshot of format version 6", text, err)
 	}
 	got, _ := read.Database("db")
 	if diff := cmp.Diff([]any{want.Subscriptions, want.SubscriptionsEtag, want.Tasks}, []any{got.Subscriptions, got.SubscriptionsEtag, got.Tasks}); diff != "" {
@@ -153,7 +153,7 @@ func TestSubscription_HasLimits(t *testing.T) {
 		def := createSubscription("a", "").Subscription
 		change(&def)
 		if err, ok := errors.AsType[*state.InvalidCommandError](def.Check()); !ok || err.Field != field {
-			t.Errorf("got %v, want a refusal of %s", def.Check(), field)
+			t.Errorf("Check() = %v, want an error for field %s", def.Check(), field)
 		}
 	}
 	f("Name", func(s *state.Subscription) { s.Name = strings.Repeat("n", 257) })

@@ -52,7 +52,7 @@ type ChangeTask struct {
 	Restart []byte `json:",omitempty"`
 }
 
-// Assignment says where a task should run.
+// Assignment specifies where a task should run.
 type Assignment struct {
 	Mentor string // the preferred node; empty means any member
 	Pinned bool

@@ -76,7 +76,7 @@ func TestTasks_AreFencedByTheirTerm(t *testing.T) {
 
 	d, _ := s.Database("db")
 	if d.Etag != etag {
-		t.Errorf("the record's etag has gone from %d to %d", etag, d.Etag)
+		t.Errorf("task commands changed the record's etag from %d to %d", etag, d.Etag)
 	}
 	do(true, state.UpdateDatabase{Name: "db"})
 	read, err := state.DecodeState(state.AppendState(nil, s))
@@ -92,6 +92,6 @@ func TestTasks_AreFencedByTheirTerm(t *testing.T) {
 // Nodes of all builds compute the owner from the key, so it must never change.
 func TestTaskName_KeepsItsKey(t *testing.T) {
 	if got := (state.TaskName{Kind: "Expiration", Name: "Expiration"}).Key(); got != 5573482350376303 {
-		t.Errorf("got %d", got)
+		t.Errorf("Key() = %d, want 5573482350376303", got)
 	}
 }

@@ -51,7 +51,7 @@ func (c *idleTimeoutConn) Write(b []byte) (int, error) {
 
 func (e *Endpoint) newConn(conn net.Conn, r *bufio.Reader, idleTimeout time.Duration) *Conn {
 	c := &Conn{conn: &idleTimeoutConn{Conn: conn, timeout: idleTimeout}, probe: make(chan struct{}, 1), closed: make(chan struct{})}
-	r.Reset(c.conn) // nothing is buffered: a peer sends no more until its handshake is answered
+	r.Reset(c.conn) // nothing is buffered, because a peer sends no more data until it has the handshake response
 	c.r, c.w = r, bufio.NewWriterSize(c.conn, bufferBytes)
 	c.close = sync.OnceValue(func() error {
 		close(c.closed)

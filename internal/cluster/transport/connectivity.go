@@ -24,8 +24,9 @@ func (e *Endpoint) Refusals(after uint64) []Refusal {
 	return list
 }
 
-// recordRefusal records a refusal by this node. It ignores peers that merely hung up, and nodes of
-// other clusters, because members dial a joining node just before it knows them.
+// recordRefusal records a refusal by this node. It ignores peers that merely disconnected. It also
+// ignores nodes of other clusters, because members dial a joining node shortly before that node
+// learns of its new cluster.
 func (e *Endpoint) recordRefusal(from string, err error) {
 	if refused, ok := errors.AsType[*RefusedError](err); ok && !refused.foreign && refused.By == "" {
 		e.refusals.Add(Refusal{From: from, Reason: refused.Reason})
@@ -40,8 +41,8 @@ func (p *peer) recordAttempt(now time.Time, err error) {
 }
 
 // recordKeepalive records a keepalive from the peer. It clears the last failure only if no lane is
-// still retrying: behind a one-way cut, old connections still deliver keepalives while new ones
-// fail.
+// still retrying: during a one-way partition, old connections still deliver keepalives while new
+// connections fail.
 func (p *peer) recordKeepalive(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -10,8 +10,9 @@
 // node is refused with a reason and a remedy, which both nodes log. After the handshake, a
 // connection carries messages in checksummed frames (frame.go).
 //
-// Each kind of traffic has its own connection, so that a heartbeat never waits behind a large
-// message. Only the side that has something to send opens a connection.
+// Each kind of posted traffic has its own queue and connection to a peer, called a lane, so that a
+// heartbeat never waits behind a large message. Only the side that has something to send opens a
+// connection.
 //
 // # Concurrency
 //

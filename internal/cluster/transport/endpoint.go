@@ -30,16 +30,18 @@ type Options struct {
 	// Each handshake includes them, so none may be a secret.
 	Settings map[string]string
 	// EqualAtJoin names the settings that a node from another cluster must share to connect.
-	// Members may differ in them, or a rolling restart could never change one.
+	// Members may differ in these settings, because otherwise a rolling restart could never change
+	// them.
 	EqualAtJoin []string
 	// Addresses returns the last known addresses of a member of the cluster, best first.
 	Addresses func(raftID uint64) []string
 	// Admit returns a *RefusedError for a node of this cluster that no longer belongs to it. It is
 	// called for both incoming and outgoing connections.
 	Admit func(from Identity) error
-	// OnHandshakeResponse is called with the response of the member peer to a handshake that this
-	// node sent under the Raft ID self. A nil refusal means that the peer admitted it. It is called
-	// concurrently, and must not block.
+	// OnHandshakeResponse is called when a member responds to a handshake of this node. self is the
+	// Raft ID under which this node sent the handshake, and peer is the member's Raft ID. A nil
+	// refusal means that the member admitted this node. It is called concurrently, and must not
+	// block.
 	OnHandshakeResponse func(self, peer uint64, refusal *RefusedError)
 	// Receive is called with each message that another node has posted, and takes ownership of its
 	// bytes. It is called concurrently.
@@ -59,8 +61,9 @@ type Options struct {
 type Service struct {
 	// Open allows nodes of other clusters to use the service.
 	Open bool
-	// FromCopies accepts connections from a node that Admit refuses with RefusedError.MayHandOver.
-	// ToCopies allows this node to dial the service on such a node.
+	// FromCopies and ToCopies concern nodes that run on a copy of a member's data directory, which
+	// Admit refuses with RefusedError.MayHandOver. FromCopies accepts connections from such a node,
+	// and ToCopies allows this node to dial the service on such a node.
 	FromCopies, ToCopies bool
 	// Run serves one connection, which is closed when Run returns. ctx is canceled when the
 	// endpoint closes.
@@ -162,8 +165,8 @@ func (e *Endpoint) serve(conn net.Conn) {
 	if err != nil {
 		level := slog.LevelWarn
 		if refused, ok := errors.AsType[*RefusedError](err); ok && refused.foreign {
-			// members dial a joining node just before it knows them; if it is a real mistake, the
-			// other side logs a warning
+			// Members dial a joining node shortly before it learns of its new cluster. If the
+			// connection is a real mistake, the other side logs a warning.
 			level = slog.LevelInfo
 		}
 		from := conn.RemoteAddr().String()
@@ -354,15 +357,15 @@ func (e *Endpoint) tryMember(ctx context.Context, to uint64, service string, idl
 }
 
 // reportResponse calls Options.OnHandshakeResponse for the services that every build has and only
-// members may use. A response for any other service says nothing about this node's membership.
+// members may use. A response for any other service implies nothing about this node's membership.
 func (e *Endpoint) reportResponse(self, peer uint64, service string, refusal *RefusedError) {
 	if e.o.OnHandshakeResponse != nil && (service == messagesService || service == handshakeService) {
 		e.o.OnHandshakeResponse(self, peer, refusal)
 	}
 }
 
-// Handshake connects to a member of the cluster only to exchange addresses. A *RefusedError says
-// why the member refuses this node.
+// Handshake connects to a member of the cluster only to exchange addresses. If the member refuses
+// this node, the error is a *RefusedError with the reason.
 func (e *Endpoint) Handshake(ctx context.Context, to uint64) error {
 	_, err := e.Identify(ctx, to)
 	return err
@@ -452,7 +455,7 @@ func (e *Endpoint) dial(ctx context.Context, to uint64, address, service string,
 		}
 		err = &ClosedError{}
 	}
-	_ = conn.Close() // err has the reason
+	_ = conn.Close() // err already describes the failure
 	return nil, err
 }
 

@@ -33,8 +33,8 @@ type RefusedError struct {
 	Behind bool
 	// Copied reports that the node has the identity of a member, but not that member's latest data.
 	Copied bool
-	// MayHandOver reports that such a copy may still send its writes. It is not sent to the other
-	// node.
+	// MayHandOver reports that such a copy may still send its writes to the other replicas. This
+	// field is not sent to the other node.
 	MayHandOver bool
 	// Outdated reports that the node's build does not know the cluster version.
 	Outdated bool

@@ -22,14 +22,14 @@ func TestReadMessage_Damaged(t *testing.T) {
 	}
 	for _, n := range []int{1, frameHeaderBytes, 1000, frameBodyMax + frameHeaderBytes, whole.Len() - 1} {
 		if _, _, err := readMessage(bytes.NewReader(whole.Bytes()[:n]), nil, MessageBytesMax); !errors.Is(err, io.ErrUnexpectedEOF) {
-			t.Errorf("cut after %d bytes: error %v", n, err)
+			t.Errorf("readMessage(first %d bytes) = %v, want io.ErrUnexpectedEOF", n, err)
 		}
 	}
 	if _, _, err := readMessage(bytes.NewReader(nil), nil, MessageBytesMax); err != io.EOF { //nolint:errorlint // the error must not be wrapped
-		t.Errorf("nothing: error %v", err)
+		t.Errorf("readMessage(empty input) = %v, want io.EOF", err)
 	}
 	if _, _, err := readMessage(&whole, nil, 1_000_000); !errors.As(err, new(*MessageTooLargeError)) {
-		t.Errorf("a message above the bound: error %v", err)
+		t.Errorf("readMessage(message above the limit) = %v, want a *MessageTooLargeError", err)
 	}
 }
 

@@ -25,7 +25,8 @@ type Identity struct {
 	ClusterID string // a GUID
 	RaftID    uint64
 	Tag       string // such as A
-	// a GUID of the node's data; nodes with different ones are different nodes, whatever their tags
+	// Instance is a GUID of the node's data directory. Nodes with different instances are different
+	// nodes, even if their tags are equal.
 	Instance string
 	Address  string `json:",omitempty"` // host and port at which other nodes connect to it; empty if there is none
 	URL      string `json:",omitempty"` // URL of its HTTP API
@@ -57,11 +58,12 @@ type helloRequest struct {
 	Now                    time.Time
 	Settings               map[string]string // the settings that should be equal on all nodes
 	Book                   AddressBook       `json:",omitempty"`
-	// sent instead of all other fields: why the other side's credentials are not accepted
+	// Refused is the reason why the sender does not accept the other side's credentials. If it is
+	// set, all other fields are empty.
 	Refused string `json:",omitempty"`
 }
 
-// helloResponse is the JSON response to a helloRequest.
+// handshakeResponse is the JSON response to a handshakeRequest.
 type helloResponse struct {
 	Version int // the negotiated protocol version
 	From    Identity
@@ -70,6 +72,7 @@ type helloResponse struct {
 	Refused *helloRefusal `json:",omitempty"`
 }
 
+// handshakeRefusal is the wire form of a RefusedError.
 type helloRefusal struct {
 	Reason   string
 	Remedy   string `json:",omitempty"`
@@ -79,7 +82,7 @@ type helloRefusal struct {
 	Outdated bool   `json:",omitempty"`
 }
 
-// writeHello writes the preamble, followed by a helloRequest or a helloResponse.
+// writeHandshake writes the preamble, followed by a handshakeRequest or a handshakeResponse.
 func writeHello(w io.Writer, v any) error {
 	text, err := json.Marshal(v)
 	if err != nil {
@@ -91,7 +94,7 @@ func writeHello(w io.Writer, v any) error {
 	return writeMessage(w, kindHello, text)
 }
 
-// readHello reads what writeHello wrote.
+// readHandshake reads a message that writeHandshake has written into v.
 func readHello(r io.Reader, v any) error {
 	var first [len(preamble)]byte
 	if _, err := io.ReadFull(r, first[:]); err != nil {
@@ -116,8 +119,8 @@ func readHello(r io.Reader, v any) error {
 	return nil
 }
 
-// check returns the reason to refuse the request, or nil. open reports whether nodes of other
-// clusters may use the requested service.
+// check returns the reason to refuse the request, or nil. isOpenService reports whether nodes of
+// other clusters may use the requested service.
 func (req *helloRequest) check(self Identity, open bool) *RefusedError {
 	switch {
 	case req.From.Instance == self.Instance:

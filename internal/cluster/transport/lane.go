@@ -11,9 +11,10 @@ type Lane uint8
 
 // The lanes.
 const (
-	Heartbeat Lane = iota // small, urgent Raft messages, such as heartbeats and votes; a full queue drops the oldest
-	Log                   // all other Raft messages; a full queue rejects new ones
-	Gossip                // status gossip; a full queue drops the oldest
+	// small, urgent Raft messages, such as heartbeats and votes; a full queue drops the oldest
+	Heartbeat Lane = iota
+	Log            // all other Raft messages; a full queue rejects new ones
+	Gossip         // status gossip; a full queue drops the oldest
 
 	laneCount = iota
 )
@@ -107,7 +108,7 @@ func (l *lane) updateState(change func(*PeerState)) {
 // recordConnection records that the lane has connected (err is nil) or has failed.
 //
 // A lane only reconnects when it has something to send, and followers send each other nothing on
-// the Log lane. A failure of that lane would therefore never be corrected, so it does not count
+// the Log lane. A recorded failure of that lane would therefore never be cleared, so it is ignored
 // while the Heartbeat lane, which every node keeps busy, is connected.
 func (l *lane) recordConnection(now time.Time, err error) {
 	p := l.peer
@@ -207,7 +208,7 @@ func (e *Endpoint) runLane(l *lane) {
 			err = e.send(l, c)
 			start = e.o.Now()
 		} else if failures++; failures > 1 && err.Error() != lastLogged && e.ctx.Err() == nil && l.kind == Heartbeat {
-			// a joining node refuses the first attempt
+			// the first failure is not logged, because a joining node refuses the first attempt
 			lastLogged = err.Error()
 			e.o.Logger.Warn("cannot connect to a node", "raft_id", l.to, "err", err)
 		}
@@ -242,8 +243,8 @@ func (e *Endpoint) idleTimeoutOf(l Lane) time.Duration {
 	return e.o.IdleTimeout
 }
 
-// backOff rejects posts for a while, or until the peer is known to be up. It reports false if the
-// endpoint is closing.
+// backOff rejects posts for pause plus some jitter, or until the peer is known to be up. It reports
+// false if the endpoint is closing.
 func (e *Endpoint) backOff(l *lane, pause time.Duration) bool {
 	l.setDown(true)
 	defer l.setDown(false)
@@ -270,7 +271,8 @@ func (e *Endpoint) send(l *lane, c *Conn) error {
 	l.recordConnection(e.o.Now(), nil)
 	ctx, cancel := context.WithCancelCause(e.ctx)
 	defer cancel(nil)
-	e.wg.Go(func() { cancel(e.readKeepalives(l, c)) }) // either e.ctx is still active, or the connection is already closed
+	// either e.ctx is still active, or the connection is already closed
+	e.wg.Go(func() { cancel(e.readKeepalives(l, c)) })
 	for {
 		if err := c.sendAll(l.drain()); err != nil {
 			return err

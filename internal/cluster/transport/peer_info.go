@@ -2,8 +2,8 @@ package transport
 
 import "fmt"
 
-// PeerInfo is what a member reported in its last handshake. Its build and settings change only with
-// a restart, after which it performs a new handshake.
+// PeerInfo holds the information that a member sent in its last handshake. The member's build and
+// settings change only with a restart, after which it performs a new handshake.
 type PeerInfo struct {
 	Identity
 	Settings map[string]string // must not be modified
@@ -21,7 +21,8 @@ func (e *Endpoint) PeerInfo(id uint64) (PeerInfo, bool) {
 
 // recordPeerInfo records the handshake of an admitted member.
 func (e *Endpoint) recordPeerInfo(req *helloRequest) {
-	if e.o.Services[req.Service].Open { // Options.Admit was not called
+	// for an open service, Options.Admit has not checked that the node is a member
+	if e.o.Services[req.Service].Open {
 		return
 	}
 	e.mu.Lock()

@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// flakyNetwork fails new connections on request, and leaves existing ones alone.
+// flakyNetwork fails new connections while failing is set. It does not affect existing connections.
 type flakyNetwork struct {
 	transport.Network
 	failing atomic.Bool

@@ -9,11 +9,11 @@ import (
 )
 
 // Switch connects the nodes of one process over TCP, and can cut the links between them to
-// demonstrate partitions. The zero value has no cuts.
+// demonstrate partitions. In the zero value, all links work.
 type Switch struct {
 	mu     sync.Mutex // guards the fields below
 	names  map[string]string
-	cuts   map[[2]string]bool // by direction {from, to}
+	cuts   map[[2]string]bool // links that drop all traffic, as {from, to}
 	onHeal []func()
 }
 
@@ -47,7 +47,7 @@ func (s *Switch) CutOneWay(from, to string) {
 	s.cuts[[2]string{from, to}] = true
 }
 
-// Heal removes all cuts. Connections that lost data in the meantime are closed.
+// Heal restores all links. Connections that lost data in the meantime are closed.
 func (s *Switch) Heal() {
 	s.mu.Lock()
 	waiting := s.onHeal
@@ -58,7 +58,7 @@ func (s *Switch) Heal() {
 	}
 }
 
-// whenHealed calls f once there are no cuts, which may be immediately.
+// whenHealed calls f once no link is cut, which may be immediately.
 func (s *Switch) whenHealed(f func()) {
 	s.mu.Lock()
 	cut := s.cuts != nil

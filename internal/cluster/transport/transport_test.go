@@ -136,12 +136,12 @@ func TestPost_ArrivesInOrder(t *testing.T) {
 	b.wantMessage(t, "1: hello")
 	for a.Peers()[0].LastSent.IsZero() { // LastSent is set after the write, so b may have the message first
 		if t.Context().Err() != nil {
-			t.Fatal("a does not know that it has sent something")
+			t.Fatal("LastSent is still zero after a message was delivered")
 		}
 	}
 	for _, p := range a.Peers() {
 		if p.RaftID != 2 || !p.Connected || p.Err != nil {
-			t.Errorf("state of the other node: %+v", p)
+			t.Errorf("peer state = %+v, want node 2 connected without an error", p)
 		}
 	}
 }
@@ -167,7 +167,7 @@ func TestDial_Service(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c.Peer.Tag != "A" {
-		t.Errorf("connected to %+v", c.Peer)
+		t.Errorf("Peer = %+v, want node A of cluster one", c.Peer)
 	}
 	for _, size := range []int{0, 1, 1 << 20, 1<<20 + 1, 5 << 20} {
 		body := bytes.Repeat([]byte{byte(size)}, size)
@@ -229,7 +229,7 @@ func TestDialAddress_OtherClustersMayUseOpenServices(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c.Peer.ClusterID != "one" {
-		t.Errorf("connected to %+v", c.Peer)
+		t.Errorf("Peer = %+v, want node A of cluster one", c.Peer)
 	}
 	if _, err := b.DialAddress(t.Context(), a.address, "echo"); err == nil {
 		t.Error("a node of another cluster could use a service that is not open")
@@ -248,7 +248,7 @@ func TestHandshake_RefusesOtherProtocols(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n, err := conn.Read(make([]byte, 10)); err == nil {
-		t.Errorf("%d bytes came back", n)
+		t.Errorf("Read returned %d bytes, want a closed connection", n)
 	}
 	a.log.waitFor(t, `it began with \"GET / HT\"`)
 }
@@ -336,10 +336,10 @@ func TestPost_Gossip(t *testing.T) {
 	addresses[1], addresses[2] = a.address, b.address
 	a.Post(2, transport.Gossip, []byte("fine"))
 	if got := <-gossiped; got != "1: fine" {
-		t.Errorf("received gossip %q", got)
+		t.Errorf("received gossip %q, want 1: fine", got)
 	}
 	if state := a.Peers()[0]; state.Connected || !state.LastSent.IsZero() {
-		t.Errorf("nothing of the log was sent, and the state is %+v", state)
+		t.Errorf("peer state = %+v after only gossip, want not connected and nothing sent", state)
 	}
 	b.Post(1, transport.Gossip, []byte("fine"))
 	a.log.waitFor(t, "does not know the service gossip")

@@ -8,11 +8,12 @@ import "sync"
 type changeTracker struct {
 	mu       sync.Mutex // guards the fields below
 	baseline uint64     // the entries up to this index may have changed any database
-	// index of the last change, by database ID; deleted databases stay, since there are few
+	// lastChange is the index of the last change, by database ID. The entries of deleted databases
+	// are never removed, since there are few.
 	last map[string]uint64
 
 	recorded  uint64      // the last entry that was passed to record
-	recorders []*Recorder // replaced, never modified
+	recorders []*Recorder // copied on write
 }
 
 // reset records that the entries up to index may have changed any database, as after installing a

@@ -33,8 +33,8 @@ func DatabaseOf(cmd Command) string { return cmd.database() }
 func Check(cmd Command) error { return cmd.check() }
 
 // PutCompareExchange stores a value under a key. If Index is 0, the key must not exist; otherwise
-// the current value must have that index. If this condition does not hold, nothing changes, and the
-// outcome says so. Errors: *state.DatabaseMissingError, *state.InvalidCommandError,
+// the current value must have that index. If this condition is not met, nothing changes, and the
+// outcome is not Successful. Errors: *state.DatabaseMissingError, *state.InvalidCommandError,
 // *CompareExchangeKeyTooLongError, *CompareExchangeTooLargeError.
 type PutCompareExchange struct {
 	Name  string // database name
@@ -46,8 +46,8 @@ type PutCompareExchange struct {
 	Expires time.Time `json:",omitzero"`
 }
 
-// DeleteCompareExchange deletes the value of Key if it has the given Index. The outcome says
-// whether it did. Errors: *state.DatabaseMissingError, *state.InvalidCommandError,
+// DeleteCompareExchange deletes the value of Key if it has the given Index. The outcome reports
+// whether the value was deleted. Errors: *state.DatabaseMissingError, *state.InvalidCommandError,
 // *CompareExchangeKeyTooLongError.
 type DeleteCompareExchange struct {
 	Name  string // database name

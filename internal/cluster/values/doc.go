@@ -8,12 +8,13 @@
 // not part of the State. A cluster-wide transaction (transaction.go) is one of the commands. Its
 // documents stay in the store until every replica of the database has applied them.
 //
-// RestoreGuards (guard.go) writes the atomic guards of documents that come from elsewhere. A
-// Recorder (recorder.go) keeps recent changes in memory for a continuous backup.
+// RestoreGuards (guard.go) writes the atomic guards of documents that no transaction in this
+// cluster's log has written. A Recorder (recorder.go) keeps recent changes in memory for a
+// continuous backup.
 //
-// The data of an encrypted database is sealed before it enters the log (sealing.go), and opened by
-// its reader, so Writer.Apply needs no key. docs/format/cluster-values.md describes the stored
-// format.
+// The data of an encrypted database is sealed (encrypted) before it enters the log, and opened
+// (decrypted) by its reader, so Writer.Apply needs no key; see sealing.go.
+// docs/format/cluster-values.md describes the stored format.
 //
 // Only the Raft loop uses the Store and its Writers. The mutexes of changeTracker and Recorder are
 // never held together.

@@ -32,7 +32,7 @@ func (e *CompareExchangeTooLargeError) Error() string {
 // TransactionConflictError reports a cluster-wide transaction that had no effect, because a value
 // or document has changed since the caller read it.
 type TransactionConflictError struct {
-	// the document whose guard conflicts; if empty, Key names the conflicting value
+	// ID names the document whose guard conflicts. If it is empty, Key names the conflicting value.
 	ID               string `json:",omitempty"`
 	Key              string `json:",omitempty"`
 	Expected, Actual uint64 // the index that the caller saw, and the current one; 0 means that it does not exist

@@ -111,7 +111,7 @@ func valueKey(databaseID, name string) []byte {
 
 func encodeNumber(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
-// decodeNumber decodes the number at the start of b. what names the data in an error.
+// decodeNumber decodes the number at the start of b. subject names the data in an error.
 func decodeNumber(what string, b []byte) (n uint64, rest []byte, err error) {
 	if len(b) < numberBytes {
 		return 0, nil, &state.DecodeError{What: what, Cause: fmt.Errorf("%d bytes, want %d or more", len(b), numberBytes)}

@@ -25,7 +25,7 @@ func TestValuesFormat_AgreesWithTheDocument(t *testing.T) {
 		rows++
 		what, _, _ := strings.Cut(strings.ReplaceAll(m[3], `"`, ""), ": {")
 		if row := "| " + m[1] + " | " + strings.ReplaceAll(m[2], `"`, "") + " | " + what; !strings.Contains(page, row) {
-			t.Errorf("the page has no row %q", row)
+			t.Errorf("cluster-values.md lacks the table row %q", row)
 		}
 	}
 	if rows != 15 {

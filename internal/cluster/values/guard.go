@@ -19,16 +19,16 @@ type MissingGuard struct {
 }
 
 // IsRestoredGuard reports whether x is a guard that RestoreGuards wrote and that no transaction has
-// moved since. Unlike other guards, its index is not in the change vector of its document.
+// updated since. Unlike other guards, its index is not in the change vector of its document.
 func (x *CompareExchange) IsRestoredGuard() bool {
 	return IsGuardKey(x.Key) && bytes.HasSuffix(bytes.TrimSpace(x.Value), []byte(restoredGuardSuffix))
 }
 
 // RestoreGuards writes guards for documents of a database. A guard that another writer has created
-// or moved in the meantime stays as it is, so the call can be repeated.
+// or updated in the meantime is left unchanged, so the call can be repeated.
 //
-// Each guard is an ordinary PutCompareExchange, which nodes of every cluster version understand.
-// Up to guardProposalsMax calls of propose run concurrently, so that they share writes of the log.
+// Each guard is an ordinary PutCompareExchange, which nodes of every cluster version understand. Up
+// to guardProposalsMax calls of propose run concurrently, so that they share writes of the log.
 func RestoreGuards(
 	ctx context.Context, database string, guards []MissingGuard, propose func(context.Context, state.Command) error,
 ) error {

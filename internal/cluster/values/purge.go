@@ -67,7 +67,8 @@ func (s *Store) PurgeStep() error {
 	return nil
 }
 
-// purgeSome deletes up to n rows of the first deleted database. It reports whether more may remain.
+// purgeSome deletes up to budget rows of the first deleted database. It reports whether more may
+// remain.
 func (w *Writer) purgeSome(n int) (more bool, err error) {
 	view, ok := w.tx.Tree(droppedTree)
 	if !ok {
@@ -99,8 +100,8 @@ func (w *Writer) purgeSome(n int) (more bool, err error) {
 	return true, w.delete(droppedTree, []byte(w.id)) // the next step looks for another database
 }
 
-// purgeTree deletes up to n of the database's keys from the named tree, and returns how much of the
-// budget n is left.
+// purgeTree deletes up to budget keys of the current database from the named tree, and returns the
+// remaining budget.
 func (w *Writer) purgeTree(name string, n int) (int, error) {
 	view, ok := w.tx.Tree(name)
 	if !ok {

@@ -62,8 +62,8 @@ type Recorder struct {
 	bytes   int
 }
 
-// Record starts to record the changes of the database with the given ID. The Raft loop calls now
-// for each change, so it must not block. The caller must close the result.
+// Record starts to record the changes of the database with the given ID. The Raft loop calls
+// commitPoint for each change, so it must not block. The caller must close the result.
 func (r *Reader) Record(id string, now func() CommitPoint) *Recorder {
 	c := r.tracker
 	c.mu.Lock()
@@ -120,8 +120,9 @@ func (r *Recorder) add(c Change) {
 	}
 }
 
-// Changes returns the recorded changes that the snapshot contains, oldest first. They are all
-// changes of the database after the returned index. The caller must not modify them.
+// Changes returns the recorded changes that the view's snapshot contains, oldest first. The list is
+// complete from the returned index on: it has every change of the database after that index. The
+// caller must not modify the changes.
 func (v *View) Changes(r *Recorder) (after uint64, changes []Change, err error) {
 	index, err := v.Index()
 	if err != nil || r.id != v.id {

@@ -102,8 +102,8 @@ const (
 	roleDocument valueRole = "document "
 )
 
-// sealValue seals a value together with its name in the original case. sealed is the sealed form of
-// that name, and the value cannot be opened under any other.
+// sealValue seals a value together with its name in the original case. sealedName is the sealed
+// form of that name; the value cannot be opened under any other name.
 func (s *Sealer) sealValue(role valueRole, sealed, name string, value []byte) (json.RawMessage, error) {
 	var nonce [crypt.ExternalNonceBytes]byte
 	if _, err := io.ReadFull(s.random, nonce[:]); err != nil {

@@ -124,8 +124,8 @@ func (c ConfirmTransactions) apply(w *Writer, _ state.Entry) (Outcome, error, er
 	return Outcome{}, nil, err
 }
 
-// purgeTransactions deletes up to n of the current database's transactions whose index is at most
-// last. It returns how much of the budget n is left.
+// purgeTransactions deletes up to budget transactions of the current database whose index is at
+// most last. It returns the remaining budget.
 func (w *Writer) purgeTransactions(n int, last uint64) (int, error) {
 	var keys [][]byte
 	if n == 0 {

@@ -97,7 +97,7 @@ type Writer struct {
 	topology     *state.Topology // topology of that database
 	dropped      bool            // a database was marked as dropped
 	tracker      *changeTracker
-	change       Change // what the current entry has done so far
+	change       Change // the changes of the current entry so far
 }
 
 // Begin starts a transaction. End it with Store.Commit or Writer.Rollback.
@@ -122,7 +122,7 @@ func (s *Store) Commit(w *Writer) error {
 	return nil
 }
 
-// WithTx calls do with w's transaction, so that other changes commit atomically with it.
+// WithTx calls fn with w's transaction, so that other changes commit atomically with it.
 func (w *Writer) WithTx(do func(tx *storage.WriteTx) error) error { return do(w.tx) }
 
 // Rollback discards w's changes.
@@ -409,7 +409,7 @@ func (c SeedIdentity) apply(w *Writer, _ state.Entry) (Outcome, error, error) {
 	return Outcome{Numbers: []int64{current.Last}}, nil, nil
 }
 
-// identity returns the named identity. One that does not exist has a Last of 0.
+// getIdentity returns the named identity. If it does not exist, its Last is 0.
 func (w *Writer) identity(name string) (Identity, bool, error) {
 	b, ok, err := treeValue(w.tx, identitiesTree, valueKey(w.id, name))
 	if err != nil || !ok {

@@ -39,8 +39,8 @@ const (
 	Batch        Kind = 4 // one field per command: its kind in one byte, then its fields
 	NextHiLo     Kind = 5 // tag, last size, last range at (nanoseconds since 1970, or empty), last max
 	ReturnHiLo   Kind = 6 // tag, last, end
-	// document ID; then for each operation its kind in one byte (0 get, 1 increment, 2 put, 3
-	// delete), delta or value, and name
+	// Counters has the document ID, followed by one field per operation: its kind in one byte (0
+	// get, 1 increment, 2 put, 3 delete), the delta or value, and the name.
 	Counters     Kind = 7
 	ChangeSeries Kind = 10 // ID, name, deleted ranges (first and last time), appended entries, increments
 	CopySeries   Kind = 11 // ID, name, ID and name of the target, first and last time

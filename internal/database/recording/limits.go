@@ -5,5 +5,5 @@ package recording
 const BodyBytesMax = 1 << 29
 
 // readAheadBytes is the most memory that is allocated for a body before any of it has been read, so
-// that a forged length is cheap.
+// that a forged length cannot force a large allocation.
 const readAheadBytes = 64 << 10

@@ -13,7 +13,7 @@ type Reader struct {
 }
 
 // NewReader reads the header of a recording. It returns a *DecodeError, a *NewerFormatError, or an
-// error of from.
+// error of src.
 func NewReader(from io.Reader) (*Reader, error) {
 	r := &Reader{from: from}
 	if err := r.fill(HeaderBytes); err != nil {
@@ -31,8 +31,8 @@ func NewReader(from io.Reader) (*Reader, error) {
 func (r *Reader) Header() Header { return r.header }
 
 // Next returns the next entry, whose fields are valid until the next call. At the end of the
-// recording it returns io.EOF, or a *CutShortError if that is in the middle of an entry. It can
-// also return a *DecodeError or an error of the underlying reader.
+// recording it returns io.EOF, or a *TruncatedError if the recording ends in the middle of an
+// entry. It can also return a *DecodeError or an error of the underlying reader.
 func (r *Reader) Next() (Entry, error) {
 	r.buf = r.buf[:0]
 	if err := r.fill(entryHead); err != nil {

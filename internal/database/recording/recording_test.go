@@ -40,8 +40,8 @@ func drawEntry(t *rapid.T) recording.Entry {
 	return e
 }
 
-// The reader returns the appended entries, however the input is split into reads and wherever it is
-// truncated.
+// The reader returns the appended entries, no matter how the input is split into reads or where it
+// is truncated.
 func TestReader_RoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		file := recording.AppendHeader(nil, header())
@@ -55,7 +55,7 @@ func TestReader_RoundTrips(t *testing.T) {
 		end := rapid.IntRange(recording.HeaderBytes, len(file)).Draw(t, "end")
 		r, err := recording.NewReader(iotest.HalfReader(bytes.NewReader(file[:end])))
 		if err != nil || r.Header() != header() {
-			t.Fatalf("header %+v, %v", r.Header(), err)
+			t.Fatalf("Header() = %+v, error %v, want the appended header", r.Header(), err)
 		}
 		whole := end == len(file)
 		for i, e := range want {
@@ -63,7 +63,7 @@ func TestReader_RoundTrips(t *testing.T) {
 			if i+1 < len(ends) && end < ends[i+1] || i+1 == len(ends) && !whole {
 				whole = end == ends[i]
 				if cut := (*recording.CutShortError)(nil); !whole && !errors.As(err, &cut) || whole && !errors.Is(err, io.EOF) {
-					t.Fatalf("cut at %d, entry %d at %d: %v", end, i, ends[i], err)
+					t.Fatalf("truncated at %d, entry %d starts at %d: Next = %v, want io.EOF at an entry boundary and a *TruncatedError otherwise", end, i, ends[i], err)
 				}
 				return
 			}
@@ -92,7 +92,7 @@ func TestReader_DetectsEveryFlippedBit(t *testing.T) {
 			_, err = r.Next()
 		}
 		if err == nil || errors.Is(err, io.EOF) || fault.Of(err) != fault.Invalid {
-			t.Errorf("bit %d: %v", i, err)
+			t.Errorf("bit %d flipped: error %v, want kind Invalid", i, err)
 		}
 	}
 }
@@ -121,7 +121,7 @@ func TestReader_DoesNotAllocateForForgedLength(t *testing.T) {
 	}
 	runtime.ReadMemStats(&after)
 	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 1<<20 {
-		t.Errorf("%d bytes of memory", allocated)
+		t.Errorf("allocated %d bytes, want at most 1 MiB", allocated)
 	}
 }
 
@@ -169,7 +169,7 @@ func FuzzReader(f *testing.F) {
 			e, err := r.Next()
 			if err != nil {
 				if !errors.Is(err, io.EOF) && fault.Of(err) != fault.Invalid {
-					t.Errorf("untyped error %v", err)
+					t.Errorf("Next = %v, want io.EOF or kind Invalid", err)
 				}
 				break
 			}
@@ -191,7 +191,7 @@ func FuzzDecodeFields(f *testing.F) {
 		}
 		again, err := recording.DecodeFields(recording.AppendFields(nil, fields))
 		if diff := cmp.Diff(again, fields); err != nil || diff != "" {
-			t.Errorf("%v, (-again +first)\n%s", err, diff)
+			t.Errorf("round trip: error %v, fields (-got +want):\n%s", err, diff)
 		}
 	})
 }

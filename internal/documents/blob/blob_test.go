@@ -117,7 +117,7 @@ func (m *machine) finish(t *rapid.T) {
 		have.references++
 		m.blobs[h] = have
 		if want := (blob.Blob{Hash: h, Length: int64(len(c)), References: int64(have.references), Number: have.number}); b != want {
-			t.Fatalf("finished: got %+v, want %+v", b, want)
+			t.Fatalf("Finish = %+v, want %+v", b, want)
 		}
 	})
 	delete(m.uploads, n)
@@ -191,8 +191,8 @@ func (m *machine) clean(t *rapid.T) {
 	}
 }
 
-// clean removes up to limit chunks of garbage and of uploads for which alive returns false. It
-// reports whether more remain.
+// cleanStreams removes up to limit chunks of garbage and of uploads for which isActive returns
+// false. It reports whether more remain.
 func clean(tx *storage.WriteTx, s *blob.Store, limit int, alive func(blob.Number) bool) (more bool, err error) {
 	var list []blob.LooseStream
 	for l, err := range s.LooseStreams(tx) {
@@ -226,7 +226,7 @@ func (m *machine) checkModel(t *rapid.T) {
 			r, err := m.store.Open(tx, h)
 			must(t, err)
 			if got, err := io.ReadAll(r); err != nil || !bytes.Equal(got, want.content) || r.Blob().References != int64(want.references) {
-				t.Fatalf("content of %d bytes: got %d bytes, %d references, %v", len(want.content), len(got), r.Blob().References, err)
+				t.Fatalf("content of %d bytes: got %d bytes, %d references, %v; want the content and references of the model", len(want.content), len(got), r.Blob().References, err)
 			}
 		}
 		if got := m.store.Stats(tx).Blobs; got != int64(len(m.blobs)) {
@@ -264,7 +264,7 @@ func TestStore_MatchesModel(t *testing.T) {
 		must(t, m.env.View(func(tx *storage.ReadTx) error {
 			rows, ok := tx.Sections("blob-chunks")
 			if s := m.store.Stats(tx); s != (blob.Stats{}) || ok && rows.State().Rows != 0 {
-				t.Fatalf("left over: %+v, and chunks", s)
+				t.Fatalf("Stats() = %+v after releasing everything, want zero and no chunks", s)
 			}
 			return nil
 		}))
@@ -294,7 +294,7 @@ func TestReader_ReadsRanges(t *testing.T) {
 			must(t, err)
 			var got bytes.Buffer
 			if _, err := io.Copy(&got, r); err != nil || !bytes.Equal(got.Bytes(), c[min(from, int64(len(c))):]) {
-				t.Errorf("from %d: got %d bytes, %v", from, got.Len(), err)
+				t.Errorf("read from offset %d = %d bytes, %v, want the rest of the content", from, got.Len(), err)
 			}
 		}
 		if _, err := r.Seek(-1, io.SeekStart); err == nil {
@@ -306,7 +306,7 @@ func TestReader_ReadsRanges(t *testing.T) {
 	}))
 	must(t, env.View(func(tx *storage.ReadTx) error {
 		if _, err := s.Open(tx, blob.Hash{1}); fault.Of(err) != fault.NotFound {
-			t.Errorf("got %v", err)
+			t.Errorf("Open(unknown hash) = %v, want kind NotFound", err)
 		}
 		return nil
 	}))
@@ -316,10 +316,10 @@ func TestHash_IsBase64OfFortyFourCharacters(t *testing.T) {
 	h := blob.Hash(sha256.Sum256(nil))
 	text := h.String()
 	if text != "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=" { // the well-known SHA-256 of empty input
-		t.Errorf("got %s", text)
+		t.Errorf("String() = %s, want the base64 SHA-256 of empty input", text)
 	}
 	if back, ok := blob.ParseHash(text); !ok || back != h {
-		t.Errorf("got %v, %v", back, ok)
+		t.Errorf("ParseHash = %v, %v, want the original hash", back, ok)
 	}
 	for _, bad := range []string{"", text[1:], text + "=", "A" + text, fmt.Sprint("!", text[1:])} {
 		if _, ok := blob.ParseHash(bad); ok {

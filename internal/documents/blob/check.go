@@ -13,7 +13,7 @@ import (
 )
 
 // Check reads every blob and yields an error for each inconsistency: a content that does not match
-// its hash, an orphaned chunk, or a stream that is both a blob and loose. The owners of the
+// its hash, an orphaned chunk, or a stream that is both a blob and unreferenced. The owners of the
 // references must check the reference counts.
 func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
@@ -70,7 +70,7 @@ func (s *Store) checkContent(tx storage.Tx, b Blob) error {
 	return nil
 }
 
-// checkLoose verifies the loose streams and adds their numbers to known.
+// checkUnreferenced verifies the unreferenced streams and adds their numbers to known.
 func (s *Store) checkLoose(tx storage.Tx, known map[Number]bool, yield func(error) bool) bool {
 	tree, ok := tx.Tree(looseTree)
 	if !ok {

@@ -41,10 +41,10 @@ func (s *Store) LooseStreams(tx storage.Tx) iter.Seq2[LooseStream, error] {
 	}
 }
 
-// Clean removes the chunks of a loose stream, and then the stream itself. It removes at most
-// chunksMax chunks, to keep the transaction small. It returns the number of chunks removed and
-// whether the stream is completely removed. For a stream that is not loose, Clean does nothing and
-// reports done.
+// Clean removes the chunks of an unreferenced stream, and then the stream itself. It removes at
+// most chunksMax chunks, to keep the transaction small. It returns the number of chunks removed and
+// whether the stream is completely removed. For any other stream, Clean does nothing and reports
+// done.
 func (s *Store) Clean(tx *storage.WriteTx, n Number, chunksMax int) (removed int, done bool, err error) {
 	if tree, ok := tx.Tree(looseTree); !ok {
 		return 0, true, nil

@@ -46,7 +46,7 @@ func TestCheck_DetectsCorruption(t *testing.T) {
 			_, err = s.Finish(tx, n, h, int64(len(c)))
 			must(t, err)
 			for problem := range s.Check(tx) {
-				t.Fatalf("before the damage: %v", problem)
+				t.Fatalf("Check before the corruption: %v", problem)
 			}
 			return corrupt(tx)
 		}))
@@ -59,14 +59,14 @@ func TestCheck_DetectsCorruption(t *testing.T) {
 				found++
 			}
 			if found == 0 {
-				t.Errorf("%s was not found", what)
+				t.Errorf("%s: Check found no problem", what)
 			}
 			r, err := s.Open(tx, h)
 			if err == nil {
 				_, err = io.Copy(io.Discard, r)
 			}
 			if (err == nil) != readable {
-				t.Errorf("%s: reading ended with %v", what, err)
+				t.Errorf("%s: read error = %v, want an error only if the case is marked unreadable", what, err)
 			}
 			return nil
 		}))
@@ -87,7 +87,7 @@ func TestCheck_DetectsCorruption(t *testing.T) {
 		must(t, err)
 		return tree.Put(number(1), []byte{1})
 	})
-	f("a loose stream with an invalid state", true, func(tx *storage.WriteTx) error {
+	f("an unreferenced stream with an invalid state", true, func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteTree("blob-loose")
 		must(t, err)
 		return tree.Put(number(5), []byte{7})

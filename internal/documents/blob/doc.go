@@ -12,10 +12,10 @@
 // are garbage. Clean removes garbage a few chunks at a time, so that a long stream does not cause a
 // large transaction.
 //
-// A stream that is not a blob is called loose: it is either an upload in progress or garbage. An
-// upload that has lost its writer, for example in a crash, is garbage too. LooseStreams lists both
-// kinds. The owner of the store must track which uploads are still active and which unreferenced
-// contents still have readers.
+// A stream that is not a blob is unreferenced: it is either an upload in progress or garbage. An
+// upload that has lost its writer, for example in a crash, is garbage too. UnreferencedStreams
+// lists both kinds. The owner of the store must track which uploads are still active and which
+// unreferenced contents still have readers.
 //
 // The package knows nothing about documents, names or content types. Every method runs in the
 // transaction that it is given. Any number of goroutines may read, but only one at a time may

@@ -18,9 +18,9 @@ import (
 //
 // The rows of the chunks table are defined in package blobrow. Field 0 is their primary key.
 //
-// The tree of loose streams maps a stream number (8 bytes) to one byte: 0 for an upload, 1 for
-// garbage. The state tree has one key, "next", whose value (8 bytes) is the next stream number to
-// assign. A missing key means 1.
+// The tree of unreferenced streams, "blob-loose", maps a stream number (8 bytes) to one byte: 0 for
+// an upload, 1 for garbage. The state tree has one key, "next", whose value (8 bytes) is the next
+// stream number to assign. A missing key means 1.
 const (
 	blobsTable  = "blobs"
 	chunksTable = "blob-chunks"
@@ -37,7 +37,7 @@ const (
 	blobFields      = 4
 )
 
-// The states of a loose stream.
+// The states of an unreferenced stream.
 const (
 	upload  = 0
 	garbage = 1

@@ -130,8 +130,8 @@ func (r *Reader) Seek(offset int64, whence int) (_ int64, err error) {
 	return r.off, err
 }
 
-// SeekFrom returns the new offset of a reader at offset from, following the rules of io.Seeker for
-// offset and whence. On error it returns from.
+// SeekFrom returns the new offset of a reader that is at the offset current, following the rules of
+// io.Seeker for offset and whence. On error it returns current.
 func (b Blob) SeekFrom(from, offset int64, whence int) (int64, error) {
 	switch whence {
 	case io.SeekCurrent:

@@ -109,7 +109,7 @@ func (s *Store) Release(tx *storage.WriteTx, h Hash) error {
 	return s.setLoose(tx, b.Number, garbage)
 }
 
-// setLoose records stream n as loose, in the state upload or garbage.
+// markUnreferenced records stream n as unreferenced, in the state streamUpload or streamGarbage.
 func (s *Store) setLoose(tx *storage.WriteTx, n Number, state byte) error {
 	tree, err := tx.WriteTree(looseTree)
 	if err != nil {

@@ -16,7 +16,8 @@ import (
 // rows end up equal, regardless of the order and of repeats. See apply_counters.go and
 // apply_series.go.
 
-// decodeRemoteRow decodes a row from another replica and validates it with problem.
+// decodeRemoteRow decodes a row from another replica and checks it with validate, which returns a
+// description of the problem or "". description names the kind of row in error messages.
 func decodeRemoteRow(what string, data []byte, problem func(*row.Row) string) (row.Row, error) {
 	r, rest, err := row.Decode(data)
 	if err != nil {

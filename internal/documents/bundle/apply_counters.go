@@ -7,11 +7,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ApplyCounters merges a group of counters as another replica has stored it: data is a whole stored
-// row, as the change feed has it. The document may be there or not, or in conflict; counters show
-// as soon as it is. It reports whether anything changed.
+// ApplyCounters merges a counter group from another replica, and reports whether anything changed.
+// data is the complete stored row, as the change feed yields it. The document may be missing or in
+// conflict; the counters become visible as soon as it exists.
 //
-// fault.Corrupt and *row.CorruptError for what is no such row. After any other error, drop tx.
+// If data is not a valid group row, the error is of kind fault.Corrupt or is a *row.CorruptError.
+// After any other error, the caller must roll back tx.
 func (s *Store) ApplyCounters(tx *storage.WriteTx, data []byte) (changed bool, err error) {
 	r, err := decodeRemoteRow("counters", data, countrow.Problem)
 	if err != nil {

@@ -102,7 +102,7 @@ func TestApply_RejectsInvalidRows(t *testing.T) {
 		for _, apply := range []func(*storage.WriteTx, []byte) (bool, error){r.store.ApplyCounters, r.store.ApplySegment, r.store.ApplyDeletedRange} {
 			err := r.env.Update(func(tx *storage.WriteTx) error { _, err := apply(tx, data); return err })
 			if fault.Of(err) != fault.Corrupt {
-				t.Errorf("%x: got %v", data, err)
+				t.Errorf("applying %x: got %v, want an error of kind corrupt", data, err)
 			}
 		}
 	}

@@ -38,6 +38,9 @@ func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, data []byte) (changed boo
 	return s.applySeries(tx, &r, s.series.ApplyDeletedRange, SeriesRange{From: from, To: to}, changes.Delete)
 }
 
+// applySeries merges the segment or deleted range r by calling apply. If that changes the series,
+// it updates the document's list of time series as needed, and records a change event of the given
+// type for timeRange.
 func (s *Store) applySeries(
 	tx *storage.WriteTx, r *row.Row, apply func(*storage.WriteTx, *table.Row, string) (seriesstore.WriteResult, error),
 	within SeriesRange, event changes.EventType,

@@ -51,7 +51,7 @@ func (s *Store) PutAttachment(tx *storage.WriteTx, in PutAttachment) (AttachResu
 
 // DeleteAttachment removes an attachment and returns the document's new change vector. If the
 // attachment or the document does not exist, it changes nothing and returns an empty vector. If the
-// attachment does not match e, it returns an *attachment.ConflictError and writes nothing.
+// attachment does not match expected, it returns an *attachment.ConflictError and writes nothing.
 func (s *Store) DeleteAttachment(tx *storage.WriteTx, documentID, name string, e docstore.Expected) (documentVector string, err error) {
 	if _, exists, err := s.getExpected(tx, documentID, name, e); err != nil || !exists {
 		return "", err
@@ -185,7 +185,7 @@ func (s *Store) requireDocument(tx storage.Tx, id string) (string, error) {
 }
 
 // getExpected returns the named attachment of a document, or an *attachment.ConflictError if it
-// does not match e.
+// does not match expected.
 func (s *Store) getExpected(tx storage.Tx, documentID, name string, e docstore.Expected) (a Attachment, exists bool, err error) {
 	a, exists, err = s.attachments.Get(tx, foldID(documentID), name)
 	if err == nil && !e.Matches(a.ChangeVector) {
@@ -194,6 +194,8 @@ func (s *Store) getExpected(tx storage.Tx, documentID, name string, e docstore.E
 	return a, exists, err
 }
 
+// requireNoAttachment returns an *attachment.ConflictError if the document has an attachment with
+// the given name.
 func (s *Store) expectNone(tx storage.Tx, documentID, name string) error {
 	_, _, err := s.getExpected(tx, documentID, name, docstore.Missing())
 	return err

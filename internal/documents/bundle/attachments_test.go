@@ -109,7 +109,7 @@ func TestAttachments_RefuseBeforeWriting(t *testing.T) {
 		f.update(func(tx *storage.WriteTx) error {
 			before := tx.Changes()
 			if err := fn(tx); err == nil || fault.Of(err) != kind || tx.Changes() != before {
-				t.Errorf("%s: got %v of kind %v, %d changes", what, err, fault.Of(err), tx.Changes()-before)
+				t.Errorf("%s: got %v of kind %v and %d changes, want the given kind of error and no changes", what, err, fault.Of(err), tx.Changes()-before)
 			}
 			return nil
 		})
@@ -126,7 +126,7 @@ func TestAttachments_RefuseBeforeWriting(t *testing.T) {
 	put("invalid UTF-8", fault.Invalid, bundle.PutAttachment{DocumentID: "users/1", Name: "a\xc3"})
 	put("a line break in a content type", fault.Invalid, bundle.PutAttachment{DocumentID: "users/1", Name: "b", ContentType: "a\r\nSet-Cookie: b"})
 	put("a missing document", fault.Invalid, bundle.PutAttachment{DocumentID: "users/3", Name: "b"})
-	put("another version", fault.Conflict, bundle.PutAttachment{DocumentID: "users/1", Name: "A", Expected: docstore.At("A:99-x")})
+	put("a mismatched change vector", fault.Conflict, bundle.PutAttachment{DocumentID: "users/1", Name: "A", Expected: docstore.At("A:99-x")})
 	put("an existing attachment", fault.Conflict, bundle.PutAttachment{DocumentID: "users/1", Name: "A", Expected: docstore.Missing()})
 
 	transfer := func(what string, kind fault.Kind, in bundle.AttachmentTransfer) {
@@ -138,10 +138,10 @@ func TestAttachments_RefuseBeforeWriting(t *testing.T) {
 	transfer("from a missing document", fault.Invalid, bundle.AttachmentTransfer{DocumentID: "users/3", Name: "a", ToID: "users/2", ToName: "b"})
 	transfer("to a missing document", fault.Invalid, bundle.AttachmentTransfer{DocumentID: "users/1", Name: "a", ToID: "users/3", ToName: "b"})
 	transfer("onto itself", fault.Conflict, bundle.AttachmentTransfer{DocumentID: "users/1", Name: "a", ToID: "users/1", ToName: "a"})
-	transfer("another version", fault.Conflict, bundle.AttachmentTransfer{
+	transfer("a mismatched change vector", fault.Conflict, bundle.AttachmentTransfer{
 		DocumentID: "users/1", Name: "a", Expected: docstore.At("x"), ToID: "users/2", ToName: "a",
 	})
-	want("delete another version", fault.Conflict, func(tx *storage.WriteTx) error {
+	want("delete with a mismatched change vector", fault.Conflict, func(tx *storage.WriteTx) error {
 		_, err := f.store.DeleteAttachment(tx, "users/1", "a", docstore.At("x"))
 		return err
 	})
@@ -160,17 +160,17 @@ func TestAttachmentOfRevision(t *testing.T) {
 	f.view(func(tx *storage.ReadTx) {
 		got, ok, err := f.store.AttachmentOfRevision(tx, "Users/1", "GRÜN", put.DocumentVector)
 		if err != nil || !ok || got.Name != "Grün" || got.ContentType != "A/b" || got.Hash != put.Hash || got.ChangeVector != put.DocumentVector {
-			t.Errorf("got %+v, %v, %v", got, ok, err)
+			t.Errorf("RevisionAttachment = %+v, %v, %v, want the attachment with the revision's change vector", got, ok, err)
 		}
 		for _, other := range [][3]string{
 			{"users/1", "b", put.DocumentVector}, {"users/2", "grün", put.DocumentVector}, {"users/1", "grün", "A:1-" + databaseID},
 		} {
 			if _, ok, err := f.store.AttachmentOfRevision(tx, other[0], other[1], other[2]); ok || err != nil {
-				t.Errorf("%v: got %v, %v", other, ok, err)
+				t.Errorf("RevisionAttachment(%v): found = %v, %v, want false, nil", other, ok, err)
 			}
 		}
 		if _, ok, err := f.store.Attachment(tx, "users/1", "grün"); ok || err != nil {
-			t.Errorf("after the delete: got %v, %v", ok, err)
+			t.Errorf("Attachment after the delete: found = %v, %v, want false, nil", ok, err)
 		}
 	})
 }

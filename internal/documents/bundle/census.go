@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Census is one part of the list of documents that another replica has. It covers the IDs after
+// Census is one page of the list of documents that another replica has. It covers the IDs after
 // After, up to and including Upto. Replicas exchange it as JSON.
 type Census struct {
 	After, Upto string   // lower-case IDs; an empty Upto means no upper bound
@@ -33,7 +33,7 @@ func (s *Store) ApplyCensus(tx *storage.WriteTx, c *Census, settled changevector
 			return 0, err
 		}
 		if d.Recreated {
-			continue // The new document may have some of the counters. A Probe finds the others.
+			continue // The recreated document may still have some of the counters. A Probe finds the deleted ones.
 		}
 		if err := s.dropSettledCounters(tx, foldID(d.ID), settled); err != nil {
 			return 0, err

@@ -27,7 +27,7 @@ func (s *Store) checkAttachmentLists(tx storage.Tx) iter.Seq[error] {
 		var listed int64
 		for d, err := range s.Since(tx, 0, 0) {
 			if err != nil {
-				return // the check of the documents has reported the error
+				return // docstore.Store.Check has reported the error
 			}
 			if d.Extensions.Attachments == nil {
 				continue

@@ -15,7 +15,7 @@ func (s *Store) checkCounters(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		stats, err := s.Stats(tx)
 		if err != nil {
-			return // the check of the documents has reported the error
+			return // docstore.Store.Check has reported the error
 		}
 		for err := range s.counters.Check(tx, stats.LastEtag) {
 			if !yield(err) {

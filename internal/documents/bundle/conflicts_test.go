@@ -57,7 +57,7 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 					}
 				}
 				if resolved := d.Flags&docstore.Resolved != 0; resolved != (len(states[id]) > 1) {
-					t.Fatalf("flags %s after %d versions", d.Flags, len(states[id]))
+					t.Fatalf("flags are %s after a put over %d versions, want Resolved only if there were several", d.Flags, len(states[id]))
 				}
 				states[id], deleted[id] = []string{d.ChangeVector}, false
 			},
@@ -66,7 +66,7 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 				h.update(t, func(tx *storage.WriteTx) error {
 					tombstone, existed, err := h.store.Delete(tx, id, docstore.Any())
 					if existed != (len(states[id]) > 0 && !deleted[id]) {
-						t.Fatalf("existed: %v, there were %v", existed, states[id])
+						t.Fatalf("Delete: existed = %v, want the opposite; the model has versions %v", existed, states[id])
 					}
 					if existed {
 						states[id], deleted[id] = []string{tombstone.ChangeVector}, true
@@ -74,7 +74,7 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 					return err
 				})
 			},
-			"count": func(t *rapid.T) {
+			"increment counter": func(t *rapid.T) {
 				id := drawID(t)
 				if deleted[id] || len(states[id]) != 1 {
 					return
@@ -85,7 +85,7 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 					return err
 				})
 			},
-			"incoming": func(t *rapid.T) {
+			"add conflict": func(t *rapid.T) {
 				id := drawID(t)
 				written++
 				vector := vectorOf(t, fmt.Sprintf("B:%d-1123456789012345678901", written))
@@ -109,7 +109,7 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 					return err
 				})
 				if added != (len(left) > 0) {
-					t.Fatalf("added: %v, %s to %v", added, vector, states[id])
+					t.Fatalf("AddConflict = %v for vector %s and existing versions %v, want the opposite", added, vector, states[id])
 				}
 				if added {
 					states[id], deleted[id] = append(left, vector.String()), false
@@ -163,10 +163,10 @@ func wantConflictSeenAsChange(t rapid.TB, store *bundle.Store, tx *storage.ReadT
 		all = changevector.Merge(all, vectorOf(t, v))
 	}
 	if same, actual, err := store.Matches(tx, id, docstore.Missing()); same || actual != all.String() || err != nil {
-		t.Fatalf("%s is missing: %v, it is %s, %v; want %s", id, same, actual, err, all)
+		t.Fatalf("Matches(%s, Missing) = %v, %s, %v; want false, %s, nil", id, same, actual, err, all)
 	}
 	if changed, err := store.ChangeFeed().PrefixChanged(tx, id, 0, 1000); !changed || err != nil {
-		t.Fatalf("documents under %s have changed: %v, %v", id, changed, err)
+		t.Fatalf("PrefixChanged(%s) = %v, %v, want true, nil", id, changed, err)
 	}
 }
 
@@ -239,7 +239,7 @@ func TestAddConflict_KeepsExtensionLists(t *testing.T) {
 		for _, vector := range []string{"B:1-1123456789012345678901", done.ChangeVector + ", C:1-2123456789012345678901"} {
 			v := docstore.Version{Document: docstore.Document{ID: "a", ChangeVector: vector, Data: body, LastModified: h.now}}
 			if added, err := h.store.AddConflict(tx, v); err != nil || !added {
-				t.Fatalf("add %s: %v, %v", vector, added, err)
+				t.Fatalf("AddConflict(%s) = %v, %v, want true, nil", vector, added, err)
 			}
 		}
 		d, err := h.store.Put(tx, docstore.Put{ID: "a", Data: body})
@@ -289,7 +289,7 @@ func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
 				}
 				for other, err := range h.store.Versions(tx, "a") {
 					if order := changevector.Compare(vectorOf(t, v.ChangeVector), vectorOf(t, other.ChangeVector)); err != nil || order != changevector.Conflict && v.Etag != other.Etag {
-						t.Errorf("%s is %s %s, %v", v.ChangeVector, order, other.ChangeVector, err)
+						t.Errorf("version %s is %s %s (error %v), want them to conflict", v.ChangeVector, order, other.ChangeVector, err)
 					}
 				}
 			}

@@ -47,8 +47,9 @@ func (s *Store) Consumers(tx storage.Tx) iter.Seq2[Consumer, error] {
 	}
 }
 
-// RegisterConsumer registers a consumer, unless it is, and returns its position: 0 for a new one, which has
-// to read all there is. fault.Invalid.
+// RegisterConsumer registers a consumer if it is not registered yet, and returns its position. A
+// new consumer has position 0, so it must read the entire feed. An empty or overlong name is an
+// error of kind fault.Invalid.
 func (s *Store) RegisterConsumer(tx *storage.WriteTx, name string) (position int64, err error) {
 	if name == "" || len(name) > ConsumerNameBytesMax {
 		return 0, fault.Errorf(fault.Invalid,
@@ -127,7 +128,7 @@ func (s *Store) checkConsumers(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		last, err := s.LastEtag(tx)
 		if err != nil {
-			return // the check of the documents has reported the error
+			return // docstore.Store.Check has reported the error
 		}
 		for c, err := range s.Consumers(tx) {
 			if err == nil && (c.Position < 0 || c.Position > last) {

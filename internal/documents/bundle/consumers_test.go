@@ -16,8 +16,8 @@ func TestConsumers_DetectsCorruption(t *testing.T) {
 		record   []byte
 		readable bool
 	}{
-		"short": {position(0)[:5], false}, "of a newer version": {append([]byte{2}, position(0)[1:]...), false},
-		"ahead": {position(7), true}, "negative": {position(1 << 63), true},
+		"short": {position(0)[:5], false}, "newer version": {append([]byte{2}, position(0)[1:]...), false},
+		"beyond the last etag": {position(7), true}, "negative": {position(1 << 63), true},
 	} {
 		env, store := openEnv(t, memfs.New(memfs.WithoutCrashes())), newStore(t)
 		must(t, env.Update(func(tx *storage.WriteTx) error {
@@ -28,13 +28,13 @@ func TestConsumers_DetectsCorruption(t *testing.T) {
 		must(t, env.View(func(tx *storage.ReadTx) error {
 			for _, err := range store.Consumers(tx) {
 				if (err == nil) != c.readable || err != nil && fault.Of(err) != fault.Corrupt {
-					t.Errorf("%s: Consumers returned %v", name, err)
+					t.Errorf("%s: Consumers returned %v, want a corruption error only for a malformed record", name, err)
 				}
 			}
 			found := 0
 			for err := range store.Check(tx) {
 				if found++; fault.Of(err) != fault.Corrupt {
-					t.Errorf("%s: Check returned %v", name, err)
+					t.Errorf("%s: Check returned %v, want an error of kind corrupt", name, err)
 				}
 			}
 			if found != 1 {

@@ -18,7 +18,7 @@ import (
 type writeBounds struct {
 	known       changevector.Vector // the writes that this replica has, as returned by changevector.Vector.Version
 	ownID       string
-	ownLastEtag int64 // no write of this replica, not even a lost one, has a higher etag
+	ownLastEtag int64 // no write of this replica, not even a lost write, has a higher etag
 	peers       []string
 }
 

@@ -46,8 +46,8 @@ func (s *Store) Receive(tx *storage.WriteTx, batch *ExternalBatch) error {
 	if err != nil {
 		return err
 	}
-	// documents first, because a revision takes the change vector of the document version that it
-	// keeps
+	// Store the documents first, because a revision takes the change vector of the document version
+	// that it preserves.
 	for _, revisionPass := range [...]bool{false, true} {
 		for i := range list {
 			if a := &list[i]; revisionPass == (a.Kind == Revisions || a.Kind == RemovedRevisions) {
@@ -68,6 +68,8 @@ func (s *Store) Receive(tx *storage.WriteTx, batch *ExternalBatch) error {
 	return s.AdvanceKnown(tx, changevector.Vector{}.With(changevector.ReceivedTag, last, s.WriterID()))
 }
 
+// receiveItem stores one item of an external batch. startEtag is the store's last etag before the
+// batch.
 func (s *Store) receive(tx *storage.WriteTx, a *ValidatedItem, startEtag int64) error {
 	if docstore.IsHiLo(a.DocumentID) {
 		return s.HiLo().Raise(tx, a.ID, a.Data)

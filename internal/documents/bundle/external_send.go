@@ -121,9 +121,9 @@ func withVector(kind Kind, r *row.Row, vector string) []byte {
 	return row.Append(nil, r.Kind(), fields...)
 }
 
-// ExternalItemOf is like ItemOf for a database outside the group. from and to are the holder IDs of
-// the sending and the receiving group. ok is false if the change must stay in this cluster, or if
-// the other group already has it.
+// MakeExternalItem is like MakeItem for a database outside the group. from and to are the holder
+// IDs of the sending and the receiving group. ok is false if the change must stay in this cluster,
+// or if the other group already has it.
 func (s *Store) ExternalItemOf(tx storage.Tx, c Change, from, to string) (item Item, ok bool, err error) {
 	stored, err := changevector.Parse(string(c.VectorText()))
 	if err != nil {

@@ -60,7 +60,7 @@ func Validate(item Item, ignoreDeletes bool) (a ValidatedItem, ok bool, err erro
 	return a, ok && err == nil && (a.Kind == Documents || !docstore.IsHiLo(a.DocumentID)), err
 }
 
-// parseVector parses one of the item's change vectors and adds its writes to a.writes.
+// parseVector parses one of the item's change vectors and adds its writes to vi.writes.
 func (vi *ValidatedItem) parseVector(text string) (changevector.Vector, error) {
 	v, err := changevector.Parse(text)
 	if err != nil || len(v) > ExternalEntriesMax || slices.ContainsFunc(v, changevector.Entry.IsLocal) {
@@ -74,7 +74,7 @@ func (vi *ValidatedItem) parseVector(text string) (changevector.Vector, error) {
 	return v, nil
 }
 
-// normalizeVector reduces a.vector to its version and the holders whose fingerprint matches this
+// normalizeVector reduces vi.vector to its version and the holders whose fingerprint matches this
 // exact state.
 func (vi *ValidatedItem) normalizeVector(r *row.Row) error {
 	version := vi.vector.Version()
@@ -91,6 +91,8 @@ func (vi *ValidatedItem) DropOtherHolders(sender string) {
 	vi.vector = slices.DeleteFunc(vi.vector, func(e changevector.Entry) bool { return e.Tag == changevector.HolderTag && e.DatabaseID != sender })
 }
 
+// validateDocument validates an item of any kind other than a counter or time series row. Its
+// parameter and results are those of Validate.
 func (vi *ValidatedItem) validateDocument(ignoreDeletes bool) (ok bool, err error) {
 	if vi.Kind == Conflicts { // this database decides for itself whether the version conflicts
 		vi.sender.InConflict = true
@@ -200,8 +202,8 @@ func isJSON(text []byte) bool {
 	return len(text) == 0 || err == nil
 }
 
-// isList reports whether text is empty or JSON of the given kind. All elements of an array must be
-// of the kind items.
+// isJSONKind reports whether text is empty or JSON of the given kind. All elements of an array must
+// be of elementKind.
 func isList(text []byte, kind, items jsondoc.Kind) bool {
 	list, err := jsondoc.Parse(text)
 	if err != nil || list.Root().Kind() != kind {
@@ -215,6 +217,8 @@ func isList(text []byte, kind, items jsondoc.Kind) bool {
 	return true
 }
 
+// validateExtensionRow validates a counter group, a time series segment or a deleted range, and
+// sets vi.DocumentID from the row. Its parameter and results are those of Validate.
 func (vi *ValidatedItem) validateExtensionRow(ignoreDeletes bool) (ok bool, err error) {
 	problem := map[Kind]func(*row.Row) string{
 		Counters: countrow.Problem, TimeSeries: seriesrow.SegmentProblem, DeletedRanges: seriesrow.DeletedProblem,
@@ -238,7 +242,7 @@ func (vi *ValidatedItem) validateExtensionRow(ignoreDeletes bool) (ok bool, err 
 	return vi.validateCounters(&r, ignoreDeletes)
 }
 
-// validateCounters adds the writes in a counter group to a.writes. If ignoreDeletes is true, it
+// validateCounters adds the writes in a counter group to vi.writes. If ignoreDeletes is true, it
 // removes the deleted counters from the group.
 func (vi *ValidatedItem) validateCounters(r *row.Row, ignoreDeletes bool) (ok bool, err error) {
 	var group, live countrow.Group
@@ -249,7 +253,7 @@ func (vi *ValidatedItem) validateCounters(r *row.Row, ignoreDeletes bool) (ok bo
 		parts, _ := group.DecodeParts(e.Parts)
 		for _, p := range parts {
 			tag, id, _ := strings.Cut(p.Copy, "-")
-			// otherwise the part belongs to no replica, for example after an import
+			// A part whose ID does not parse belongs to no replica, for example after an import.
 			if v, err := changevector.Parse(fmt.Sprintf("%s:%d-%s", tag, p.Last, id)); err == nil {
 				vi.writes = changevector.Merge(vi.writes, v.Version())
 			}

@@ -122,7 +122,7 @@ func (f *feedReader) changeSeries(t *rapid.T) {
 // purge removes the deletion markers up to the reader's position.
 func (f *feedReader) purge(t *rapid.T) {
 	f.update(t, func(tx *storage.WriteTx) error {
-		_, err := f.store.PurgeTombstones(tx, bundle.PurgeLimitsAt(f.position), rapid.IntRange(1, 5).Draw(t, "most"))
+		_, err := f.store.PurgeTombstones(tx, bundle.PurgeLimitsAt(f.position), rapid.IntRange(1, 5).Draw(t, "limit"))
 		return err
 	})
 }
@@ -216,8 +216,8 @@ func TestFeed_YieldsEachChangeOnce(t *testing.T) {
 		f := &feedReader{env: openEnv(t, memfs.New(memfs.WithoutCrashes())), store: newStore(t), read: map[int64]bundle.Kind{}, documents: map[string]bool{}}
 		defer func() { must(t, f.env.Close()) }()
 		t.Repeat(map[string]func(*rapid.T){
-			"put": f.put, "delete": f.delete, "disagree": f.addConflict, "count": f.changeCounter, "attach": f.attach,
-			"measure": f.changeSeries, "forget": f.purge, "follow": f.readSome,
+			"put": f.put, "delete": f.delete, "add conflict": f.addConflict, "change counter": f.changeCounter, "attach": f.attach,
+			"change series": f.changeSeries, "purge": f.purge, "read": f.readSome,
 		})
 		f.readBatch(t, 1e9)
 		must(t, f.env.View(func(tx *storage.ReadTx) error {
@@ -240,9 +240,9 @@ func TestFeed_YieldsEachChangeOnce(t *testing.T) {
 			seenKinds[kind]++
 		}
 	})
-	// the 20 histories of a short run may miss a kind
+	// the 20 runs that rapid makes in short mode may miss a kind
 	if kinds := slices.Sorted(maps.Keys(seenKinds)); len(kinds) != 8 && !testing.Short() {
-		t.Errorf("only changes of kinds %v were read", kinds)
+		t.Errorf("read changes of kinds %v, want 8 kinds", kinds)
 	}
 }
 

@@ -32,7 +32,7 @@ func (s *Store) OnDocumentDeleted(tx *storage.WriteTx, key []byte, e docstore.Ex
 	if has, err := s.counters.Has(tx, key); err != nil || !has {
 		return err
 	}
-	// even if the document lists none, because it may be in conflict
+	// Delete the counters even if the document lists none, because it may be in conflict.
 	return s.counters.DeleteAll(tx, key, stamps.NextStamp)
 }
 

@@ -38,7 +38,7 @@ func mergeAttachments(a, b attachmentSet) []Attachment {
 	return resolveNames(merged)
 }
 
-// asVersions returns a with its change vectors converted to versions, which are the same in all
+// asVersions returns s with its change vectors converted to versions, which are the same in all
 // groups.
 func (a attachmentSet) asVersions() attachmentSet {
 	a.list, a.seen = slices.Clone(a.list), a.seen.Version()
@@ -78,7 +78,7 @@ func (s *Store) liveVersionsVector(tx storage.Tx, id string) (changevector.Vecto
 	return changevector.Parse(known)
 }
 
-// survivors returns the attachments of a that the other version has not deleted.
+// survivors returns the attachments of s that the other version has not deleted.
 func (a attachmentSet) survivors(other attachmentSet) (kept []Attachment) {
 	for _, ours := range a.list {
 		vector, err := changevector.Parse(ours.ChangeVector)
@@ -141,6 +141,7 @@ func conflictSuffix(a *Attachment) string {
 	return " (conflict " + hex.EncodeToString(a.Hash[:shownBytes]) + ")"
 }
 
+// mergeVectorTexts merges two change vectors in text form. It returns a if they cannot be merged.
 func mergeVectorTexts(a, b string) string {
 	merged, err := changevector.AppendMerged(nil, []byte(a), []byte(b))
 	if err != nil {

@@ -115,7 +115,7 @@ func (m *counterModel) change(t *rapid.T) {
 	if have == nil {
 		err := m.env.Update(func(tx *storage.WriteTx) error { _, err := m.store.ChangeCounters(tx, id, ops); return err })
 		if _, ok := errors.AsType[*docstore.MissingDocumentError](err); !ok {
-			t.Fatalf("counters of a missing document: %v", err)
+			t.Fatalf("ChangeCounters on a missing document = %v, want *MissingDocumentError", err)
 		}
 		return
 	}
@@ -138,7 +138,7 @@ func (m *counterModel) change(t *rapid.T) {
 	}
 	renamed := !slices.Equal(slices.Sorted(maps.Keys(old)), slices.Sorted(maps.Keys(have)))
 	if (before.Etag != after.Etag) != renamed || done.ChangeVector != after.ChangeVector {
-		t.Fatalf("the document went from %v to %v, its counters from %v to %v", before.ChangeVector, after.ChangeVector, old, have)
+		t.Fatalf("the document went from %v to %v and its counters from %v to %v, want it to change only if the names do", before.ChangeVector, after.ChangeVector, old, have)
 	}
 	if renamed {
 		m.addRevision(id)
@@ -192,7 +192,7 @@ func drawID(t *rapid.T) string { return rapid.SampledFrom([]string{"a", "ab", "b
 
 func drawOp(t *rapid.T) counter.Op {
 	return counter.Op{
-		Kind:  rapid.SampledFrom([]counter.OpKind{counter.Get, counter.Increment, counter.Increment, counter.Put, counter.Delete}).Draw(t, "act"),
+		Kind:  rapid.SampledFrom([]counter.OpKind{counter.Get, counter.Increment, counter.Increment, counter.Put, counter.Delete}).Draw(t, "kind"),
 		Name:  rapid.SampledFrom([]string{"likes", "a/b", "ö \"x\"", strings.Repeat("long", 120)}).Draw(t, "name"),
 		Value: rapid.Int64Range(-9, 9).Draw(t, "value"),
 	}
@@ -207,7 +207,7 @@ func (m *counterModel) check(t *rapid.T) {
 		for id, want := range m.documents {
 			doc, ok, err := m.store.Get(tx, id)
 			if !ok || err != nil {
-				t.Fatalf("document %s: %v, %v", id, ok, err)
+				t.Fatalf("Get(%s): found = %v, %v, want true, nil", id, ok, err)
 			}
 			got := map[string]int64{}
 			for c, err := range m.store.Counters(tx, id) {
@@ -229,7 +229,7 @@ func (m *counterModel) check(t *rapid.T) {
 			i := len(want)
 			for r, err := range m.store.Revisions(tx, id) {
 				if err != nil || i == 0 {
-					t.Fatalf("revisions of %s: %v, %d more than wanted", id, err, i)
+					t.Fatalf("revisions of %s: got error %v or an extra revision, with %d expected revisions left", id, err, i)
 				}
 				i--
 				got := map[string]int64{}

@@ -31,7 +31,8 @@ type userWrite struct {
 	ancestor map[int]bool // the user writes that its replica had seen
 }
 
-// history is the set of writes that a replica has seen, or that a message carries.
+// history is the set of writes that a replica has seen, or that a message carries. Both maps are
+// keyed by the index in originModel.writes.
 type history struct {
 	writes  map[int]bool
 	expired map[int]bool
@@ -103,7 +104,8 @@ func attachContent(tx *storage.WriteTx, store *bundle.Store, id, name string) er
 	return err
 }
 
-// bodies returns the user write of each version of the document, sorted. A delete is -1.
+// bodies returns, for each version of the document on r, the index of the user write that is its
+// body. A delete is -1. The result is sorted.
 func (m *originModel) bodies(r *modelReplica) (bodies []int) {
 	r.view(m.t, func(tx *storage.ReadTx) {
 		add := func(data jsondoc.Doc) {
@@ -177,7 +179,9 @@ func (m *originModel) record(r *modelReplica, w userWrite) {
 	m.writes = append(m.writes, w)
 }
 
-// derive makes a write that is not a user's change of the body.
+// writeDerived makes a write that is not a user's change of the body. kind selects an expiration
+// (0), a refresh (1 and 2), a forced revision (3) or new extensions. body is the index of the
+// document's current user write.
 func (m *originModel) derive(tx *storage.WriteTx, r *modelReplica, kind, body int) (err error) {
 	switch kind {
 	case 0:
@@ -204,7 +208,8 @@ func (m *originModel) deliver(r *modelReplica, message modelMessage) (changed bo
 	return r.apply(m.t, message.items...)
 }
 
-// check compares the replica with the user writes that it has seen and that no other one replaced.
+// check compares the replica with the user writes that it has seen and that no later write has
+// replaced.
 func (m *originModel) check(r *modelReplica) {
 	m.t.Helper()
 	current := maps.Clone(r.writes)

@@ -67,7 +67,7 @@ func (s *Store) AnswerProbe(tx storage.Tx, p Probe) (missing Probe, err error) {
 	return missing, nil
 }
 
-// RemoveMissing deletes the parts and entries that another replica's AnswerProbe has returned. It
+// RemoveMissing deletes the parts and entries that another replica's FindMissing has returned. It
 // keeps the writes that were made here since the probe was read. After an error, the caller must
 // roll back tx.
 func (s *Store) RemoveMissing(tx *storage.WriteTx, missing Probe) error {

@@ -64,6 +64,7 @@ func (s *Store) writtenAfter(tx storage.Tx, end changevector.Entry, after, last 
 	return items, last, nil
 }
 
+// reissue rewrites one row as a write of the current epoch.
 func (s *Store) reissue(tx *storage.WriteTx, item *Item, end changevector.Entry) error {
 	if !item.Kind.isExtensionRow() {
 		return s.Reissue(tx, item.ID, end)

@@ -79,7 +79,7 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 			"remove": func(t *rapid.T) {
 				r, at := drawReplica(t), id(t)
 				before := r.revisions(t, at)
-				r.removeRevisions(t, at, rapid.IntRange(1, 3).Draw(t, "most"))
+				r.removeRevisions(t, at, rapid.IntRange(1, 3).Draw(t, "limit"))
 				after := r.revisions(t, at)
 				for _, text := range before {
 					if !slices.Contains(after, text) {
@@ -94,7 +94,7 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 				}
 			},
 			"send": func(t *rapid.T) { inFlight = append(inFlight, drawReplica(t).feed(t, 0)...) },
-			"take": func(t *rapid.T) {
+			"deliver": func(t *rapid.T) {
 				if len(inFlight) > 0 {
 					drawReplica(t).apply(t, rapid.SampledFrom(inFlight).Draw(t, "row"))
 				}
@@ -109,12 +109,12 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 		for at := range documents {
 			for _, r := range replicas[1:] {
 				if diff := cmp.Diff(replicas[0].revisions(rt, at), r.revisions(rt, at)); diff != "" {
-					rt.Fatalf("revisions of %s:\n%s", at, diff)
+					rt.Fatalf("revisions of %s differ between replicas:\n%s", at, diff)
 				}
 			}
 			for _, text := range replicas[0].revisions(rt, at) {
 				if removed[at+" "+text] {
-					rt.Fatalf("%s: revision %s was removed, and is back", at, text)
+					rt.Fatalf("%s: removed revision %s has reappeared", at, text)
 				}
 			}
 		}

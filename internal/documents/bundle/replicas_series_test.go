@@ -95,17 +95,17 @@ func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 				if n := len(change.Appends); n > 0 { // a replica reads its own writes
 					last := change.Appends[n-1]
 					if !slices.ContainsFunc(foldNames(r.series(t, id))["heartrate"], last.Equal) {
-						t.Fatalf("%+v is not there after it was written", last)
+						t.Fatalf("entry %+v is missing after it was appended", last)
 					}
 				}
 			},
 			"send": func(t *rapid.T) { inFlight = append(inFlight, drawReplica(t).feed(t, 0)...) },
-			"take": func(t *rapid.T) {
+			"deliver": func(t *rapid.T) {
 				if len(inFlight) > 0 {
 					drawReplica(t).apply(t, rapid.SampledFrom(inFlight).Draw(t, "row"))
 				}
 			},
-			"forget": func(t *rapid.T) {
+			"purge": func(t *rapid.T) {
 				converge(t, replicas) // every replica has seen the deletes, but only one purges them now
 				drawReplica(t).purge(t)
 				inFlight = nil
@@ -122,7 +122,7 @@ func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 				r.put(rt, id)
 				r.check(rt)
 				if diff := cmp.Diff(foldNames(replicas[0].series(rt, id)), foldNames(r.series(rt, id))); diff != "" {
-					rt.Fatalf("series of %s:\n%s", id, diff)
+					rt.Fatalf("series of %s differ between replicas:\n%s", id, diff)
 				}
 			}
 		}
@@ -198,7 +198,7 @@ func TestReplicas_TakeTurns(t *testing.T) {
 				clear(steps)
 				likes = 0
 			},
-			"forget": func(t *rapid.T) { drawReplica(t).purge(t) },
+			"purge": func(t *rapid.T) { drawReplica(t).purge(t) },
 			"": func(t *rapid.T) {
 				converge(t, replicas)
 				want := map[string]map[timeseries.Instant]float64{}
@@ -218,7 +218,7 @@ func TestReplicas_TakeTurns(t *testing.T) {
 						}
 					}
 					if diff := cmp.Diff(want, got); diff != "" || r.counters(t, id)["likes"] != likes {
-						t.Fatalf("replica %d has %v, want %d; series (-want +got):\n%s", i, r.counters(t, id), likes, diff)
+						t.Fatalf("replica %d has counters %v, want %d likes; series (-want +got):\n%s", i, r.counters(t, id), likes, diff)
 					}
 				}
 			},
@@ -267,7 +267,7 @@ func TestIncrement_AddsToLegacyEntries(t *testing.T) {
 		}
 		for sum, err := range view.Sums(timeseries.InstantMin, timeseries.InstantMax) {
 			if diff := cmp.Diff(map[string][]float64{"A": {7}}, sum.Nodes); err != nil || diff != "" || sum.Values[0] != 7 {
-				t.Errorf("%v, %v; nodes (-want +got):\n%s", err, sum.Values, diff)
+				t.Errorf("error %v, sum %v, want nil and 7; nodes (-want +got):\n%s", err, sum.Values, diff)
 			}
 		}
 	})
@@ -287,7 +287,7 @@ func TestApply_AdoptsCasingOfSeriesNames(t *testing.T) {
 		}
 		b.apply(t, items...)
 		if got := b.lists(t, id); got != `["HeartRate"]` {
-			t.Errorf("backwards %v: got %s", backwards, got)
+			t.Errorf("backwards %v: the document lists %s, want HeartRate in that casing", backwards, got)
 		}
 		b.check(t)
 	}
@@ -308,7 +308,7 @@ func TestPurgeTombstones_KeepsUnsettledMarkers(t *testing.T) {
 			ranges := r.store.SeriesStats(tx).DeletedRanges
 			has, err := r.store.HasPurgeable(tx, bundle.PurgeLimitsAt(100))
 			if groups := r.store.CounterGroups(tx); int(groups) != want || int(ranges) != want || has != (want > 0 && !r.grouped) || err != nil {
-				t.Errorf("%d groups of counters, %d deleted ranges, has %v, %v; want %d", groups, ranges, has, err, want)
+				t.Errorf("%d groups of counters, %d deleted ranges, HasPurgeable = %v, %v; want %d of each", groups, ranges, has, err, want)
 			}
 		})
 	}
@@ -359,6 +359,6 @@ func TestApply_WhileTheDocumentIsInConflict(t *testing.T) {
 	b.put(t, id)
 	b.check(t)
 	if got := b.lists(t, id); got != `["likes"]["heartrate"]` {
-		t.Errorf("the document lists %s", got)
+		t.Errorf("the document lists %s, want the counter likes and the series heartrate", got)
 	}
 }

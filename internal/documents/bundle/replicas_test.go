@@ -220,14 +220,14 @@ func TestReplicas_AgreeOnCounters(t *testing.T) {
 		rt.Repeat(map[string]func(*rapid.T){
 			"put":    func(t *rapid.T) { drawReplica(t).put(t, rapid.SampledFrom(documents).Draw(t, "id")) },
 			"delete": func(t *rapid.T) { drawReplica(t).delete(t, rapid.SampledFrom(documents).Draw(t, "id")) },
-			"count": func(t *rapid.T) {
+			"change counter": func(t *rapid.T) {
 				r, id := drawReplica(t), rapid.SampledFrom(documents).Draw(t, "id")
 				if r.exists(t, id) {
 					r.changeCounter(t, id, rapid.Custom(drawOp).Draw(t, "op"))
 				}
 			},
 			"send": func(t *rapid.T) { inFlight = append(inFlight, drawReplica(t).feed(t, 0)...) },
-			"take": func(t *rapid.T) {
+			"deliver": func(t *rapid.T) {
 				if len(inFlight) > 0 {
 					drawReplica(t).apply(t, rapid.SampledFrom(inFlight).Draw(t, "row"))
 				}
@@ -244,7 +244,7 @@ func TestReplicas_AgreeOnCounters(t *testing.T) {
 				r.put(rt, id)
 				r.check(rt)
 				if diff := cmp.Diff(replicas[0].counters(rt, id), r.counters(rt, id)); diff != "" {
-					rt.Fatalf("counters of %s:\n%s", id, diff)
+					rt.Fatalf("counters of %s differ between replicas:\n%s", id, diff)
 				}
 				if a, b := replicas[0].lists(rt, id), r.lists(rt, id); a != b {
 					rt.Fatalf("%s lists %s on one replica and %s on another", id, a, b)
@@ -268,7 +268,7 @@ func TestReplicas_DeleteRemovesObservedCounters(t *testing.T) {
 	a.delete(t, "users/1")
 	b.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "likes", Value: 7})
 	if got := a.counters(t, "users/1"); len(got) > 0 {
-		t.Errorf("a deleted document has the counters %v", got)
+		t.Errorf("a deleted document has the counters %v, want none", got)
 	}
 	for _, row := range old {
 		a.apply(t, row) // a repeated delivery
@@ -281,14 +281,14 @@ func TestReplicas_DeleteRemovesObservedCounters(t *testing.T) {
 			t.Errorf("-want +got:\n%s", diff)
 		}
 		if r.lists(t, "users/1") != `["likes"]` {
-			t.Errorf("the document lists %s", r.lists(t, "users/1"))
+			t.Errorf("the document lists %s, want only the counter likes", r.lists(t, "users/1"))
 		}
 		r.check(t)
 	}
 }
 
-// A merge is not a write: the group's change vector is the merge of both vectors, and the document
-// keeps the vector of its last write.
+// A merge is not a write: the counter group's change vector is the merge of both vectors, and the
+// document keeps the vector of its last write.
 func TestApplyCounters_AddsNoVectorEntry(t *testing.T) {
 	replicas := newReplicas(t)
 	a, b := replicas[0], replicas[2]
@@ -311,7 +311,7 @@ func TestApplyCounters_AddsNoVectorEntry(t *testing.T) {
 		t.Error("want the items to change the replica the first time only")
 	}
 	if group, got := vector(b); group != sent || got != document {
-		t.Errorf("got %s, and the document %s; want %s and %s", group, got, sent, document)
+		t.Errorf("the group and the document have vectors %s and %s, want %s and %s", group, got, sent, document)
 	}
 	b.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "x", Value: 1})
 	if got, _ := vector(b); len(got) <= len(sent) {

@@ -275,8 +275,8 @@ func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevec
 		Origin: item.Origin,
 	}
 	if in.InConflict = item.Kind == Conflicts; in.InConflict {
-		// without a concurrent local version, it becomes the document until the next version
-		// arrives
+		// If there is no concurrent local version, this version becomes the document until the next
+		// one arrives.
 		in.Flags &^= docstore.Conflicted
 	}
 	local := attachmentSet{}
@@ -329,7 +329,9 @@ func (s *Store) applyWithAttachments(
 	if err := s.retainEach(tx, merged); err != nil {
 		return err
 	}
-	if plan.AddsConflict { // turning a tombstone into a conflicting version drops its attachments, so store them afterwards
+	// Turning a tombstone into a conflicting version drops its attachments, so they are stored
+	// afterwards.
+	if plan.AddsConflict {
 		in.MergedAttachments = attachment.AppendList(nil, merged)
 	} else if !plan.Deleted {
 		if in.MergedAttachments, err = s.putAttachments(tx, foldID(item.ID), merged, true); err != nil {

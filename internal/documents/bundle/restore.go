@@ -127,7 +127,7 @@ func (s *Store) retain(tx *storage.WriteTx, h blob.Hash, contents ContentLookup)
 	return b, err == nil, err
 }
 
-// releaseAll releases the references that retainAll took.
+// releaseAll releases the references that retainAvailable took.
 func (s *Store) releaseAll(tx *storage.WriteTx, list []Attachment) error {
 	s.released = s.released || len(list) > 0
 	for _, a := range list {

@@ -11,9 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Revert restores a document's body, attachments and counters from the revision to, in one write.
-// Time series are not reverted, because a revision stores only a summary of them. Reverting to a
-// delete revision deletes the document.
+// Revert restores a document's body, attachments and counters from the given revision, in one
+// write. Time series are not reverted, because a revision stores only a summary of them. Reverting
+// to a delete revision deletes the document.
 //
 // The version that is replaced is saved as a revision, even if revisions are disabled. Revert
 // returns false and writes nothing if the document already matches the revision.

@@ -109,7 +109,7 @@ type seriesWrite struct {
 	store    *Store
 	tx       *storage.WriteTx
 	document docstore.Document
-	snapshot *docstore.Extensions // see UpdateExtensionsFrom
+	snapshot *docstore.Extensions // passed to UpdateExtensionsFrom; see Store.extensionSnapshot
 	at       seriesstore.SeriesID
 	existed  bool // the series existed before the change
 	exists   bool

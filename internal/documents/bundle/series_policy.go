@@ -11,8 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// DueSeries yields the time series, of all documents, for which the policies in c have work to do
-// at now. If last is not nil, it starts after that series. The sequence ends at the first error.
+// DueSeries yields the time series, of all documents, for which the policies in config have work
+// due at the time now. If last is not nil, it starts after that series. The sequence ends at the
+// first error.
 func (s *Store) DueSeries(
 	tx storage.Tx, c *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record,
 ) iter.Seq2[seriesstore.Record, error] {

@@ -105,9 +105,9 @@ func (m *machine) change(t *rapid.T) {
 	in := bundle.SeriesChange{ID: strings.ToUpper(id), Name: name}
 	for range rapid.IntRange(0, 2).Draw(t, "deletes") {
 		r := bundle.SeriesRange{From: timeseries.InstantMin, To: timeseries.InstantMax}
-		if rapid.IntRange(0, 3).Draw(t, "some") > 0 {
+		if rapid.IntRange(0, 3).Draw(t, "partial") > 0 {
 			r.From = minutes.Draw(t, "from")
-			r.To = r.From + timeseries.Instant(rapid.IntRange(0, 20).Draw(t, "long"))*60_000
+			r.To = r.From + timeseries.Instant(rapid.IntRange(0, 20).Draw(t, "length"))*60_000
 		}
 		in.Deletes = append(in.Deletes, r)
 	}
@@ -128,7 +128,7 @@ func (m *machine) change(t *rapid.T) {
 	all, ok := m.documents[id]
 	if !ok {
 		if err == nil {
-			t.Fatalf("a series of a missing document was changed")
+			t.Fatalf("ChangeSeries on a missing document succeeded, want an error")
 		}
 		return
 	}
@@ -152,7 +152,7 @@ func (m *machine) change(t *rapid.T) {
 		series[e.At] = e
 	}
 	if changed := was != (len(series) > 0); changed != (out.DocumentChangeVector != "") {
-		t.Fatalf("the set of series changed: %v, change vector of the document %q", changed, out.DocumentChangeVector)
+		t.Fatalf("the set of series changed: %v, DocumentChangeVector = %q; want a vector only if the set changed", changed, out.DocumentChangeVector)
 	}
 	if out.DocumentChangeVector != "" {
 		m.checkRevision(t, id, out.DocumentChangeVector)
@@ -176,7 +176,7 @@ func (m *machine) checkRevision(t *rapid.T, id, vector string) {
 			text = ""
 		}
 		if got := string(doc.Extensions.TimeSeries); !ok || got != text {
-			t.Fatalf("revision %s says %s, want %s", vector, got, text)
+			t.Fatalf("revision %s has the series snapshot %s, want %s", vector, got, text)
 		}
 		return nil
 	}))
@@ -247,7 +247,7 @@ func (m *machine) checkDocument(t *rapid.T, tx storage.Tx, id string) {
 		view, record, ok, err := m.store.Series(tx, id, strings.ToUpper(name))
 		must(t, err)
 		if ok != (len(series) > 0) {
-			t.Fatalf("%s of %s is there: %v, want %d entries", name, id, ok, len(series))
+			t.Fatalf("series %s of %s: exists = %v, want %d entries", name, id, ok, len(series))
 		}
 		if !ok {
 			continue
@@ -264,14 +264,14 @@ func (m *machine) checkDocument(t *rapid.T, tx storage.Tx, id string) {
 			t.Fatalf("%s of %s (-want +got):\n%s", name, id, diff)
 		}
 		if record.Entries != len(want) || record.Start != want[0].At || record.End != want[len(want)-1].At || record.Name != name {
-			t.Fatalf("record %+v of %d entries", record, len(want))
+			t.Fatalf("got record %+v, want the name and time range of the model's %d entries", record, len(want))
 		}
 		names = append(names, fmt.Sprintf("%q", name))
 	}
 	doc, ok, err := m.store.Get(tx, id)
 	must(t, err)
 	if ok != (m.documents[id] != nil) {
-		t.Fatalf("document %s is there: %v", id, ok)
+		t.Fatalf("document %s: exists = %v, want the opposite", id, ok)
 	}
 	want := ""
 	if len(names) > 0 {

@@ -25,12 +25,13 @@ const (
 	Increment EventType = "Increment" // an existing counter changed
 	Mixed     EventType = "Mixed"     // a time series had both appends and deletes
 
-	BatchCompleted    EventType = "BatchCompleted"
-	IndexAdded        EventType = "IndexAdded"
-	IndexRemoved      EventType = "IndexRemoved"
-	IndexErrored      EventType = "IndexMarkedAsErrored"
-	IndexIdle         EventType = "IndexDemotedToIdle"
-	IndexAwake        EventType = "IndexPromotedFromIdle" // the index runs again after being idle, paused or disabled
+	BatchCompleted EventType = "BatchCompleted"
+	IndexAdded     EventType = "IndexAdded"
+	IndexRemoved   EventType = "IndexRemoved"
+	IndexErrored   EventType = "IndexMarkedAsErrored"
+	IndexIdle      EventType = "IndexDemotedToIdle"
+	// the index runs again after being idle, paused or disabled
+	IndexAwake        EventType = "IndexPromotedFromIdle"
 	IndexDisabled     EventType = "IndexDemotedToDisabled"
 	IndexPaused       EventType = "IndexPaused"
 	IndexReplaced     EventType = "SideBySideReplace"
@@ -83,8 +84,8 @@ type Operation struct{ ID int64 }
 // changes that are returned by the same Take.
 type CacheInvalidation struct{}
 
-// Confirmation reports that a client's command has taken effect. Changes queued before it were
-// matched against the watches before the command, and later changes against the watches after it.
+// Confirmation reports that a client's command has taken effect. The changes queued before it were
+// matched against the old set of watches, and later changes against the new set.
 type Confirmation struct{ CommandID int64 }
 
 // subject identifies what a change is about, for matching against watches. Its names are in lower

@@ -16,7 +16,7 @@ type Command struct {
 type paramShape uint8
 
 const (
-	noParam               paramShape = iota // none; a client may send an empty one
+	noParam               paramShape = iota // no parameter; a client may send an empty Param
 	nameParam                               // Param is Watch.Name
 	documentParam                           // Param is Watch.DocumentID
 	documentAndNameParams                   // Params are Watch.DocumentID and Watch.Name

@@ -44,7 +44,7 @@ func TestParseCommand_RejectsInvalidCommands(t *testing.T) {
 		t.Helper()
 		_, err := changes.ParseCommand(1, word, param, params)
 		if !errors.As(err, new(*changes.CommandError)) || fault.Of(err) != fault.Invalid || !strings.Contains(err.Error(), part) {
-			t.Errorf("%s: got %v, want it to hold %q", word, err, part)
+			t.Errorf("%s: got %v, want a *CommandError that contains %q", word, err, part)
 		}
 	}
 	f("watch", "", nil, "no such command")
@@ -57,7 +57,7 @@ func TestParseCommand_RejectsInvalidCommands(t *testing.T) {
 	f("watch-doc", strings.Repeat("x", 513), nil, "512")
 	f("watch-document-counter", "", []string{strings.Repeat("x", 513), "a"}, "512")
 	if c, err := changes.ParseCommand(1, "", "", nil); err != nil || !c.End || c.Watch.Kind != changes.Topology {
-		t.Errorf("the empty command: %+v, %v", c, err)
+		t.Errorf("ParseCommand of the empty command = %+v, %v, want the end of the topology watch", c, err)
 	}
 }
 
@@ -72,7 +72,7 @@ func TestSubscription_LimitsWatches(t *testing.T) {
 	}
 	must(t, watch(7, false))
 	if err := watch(5000, false); !errors.As(err, new(*changes.WatchesError)) {
-		t.Errorf("got %v, want *WatchesError", err)
+		t.Errorf("got %v, want *TooManyWatchesError", err)
 	}
 	must(t, watch(7, true))
 	must(t, watch(5000, false))

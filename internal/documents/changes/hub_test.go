@@ -104,7 +104,7 @@ var (
 
 func drawWatch(t *rapid.T, family int) changes.Watch {
 	kind := rapid.SampledFrom(kinds[family]).Draw(t, "kind")
-	return changes.Watch{Kind: kind, Name: drawName.Draw(t, "name"), DocumentID: drawName.Draw(t, "of")}
+	return changes.Watch{Kind: kind, Name: drawName.Draw(t, "name"), DocumentID: drawName.Draw(t, "document")}
 }
 
 func drawChange(t *rapid.T, family int) changes.Change {
@@ -148,7 +148,7 @@ func TestHub_MatchesNaive(t *testing.T) {
 		// most watches and changes of a run share a family, so that they often match
 		mainFamily := rapid.IntRange(0, len(kinds)-1).Draw(t, "family")
 		family := func(t *rapid.T) int {
-			if rapid.IntRange(0, 9).Draw(t, "elsewhere") == 0 {
+			if rapid.IntRange(0, 9).Draw(t, "other family") == 0 {
 				return rapid.IntRange(0, len(kinds)-1).Draw(t, "family")
 			}
 			return mainFamily
@@ -157,7 +157,7 @@ func TestHub_MatchesNaive(t *testing.T) {
 		do := func(t *rapid.T, end bool) {
 			i := pick(t)
 			if models[i] == nil {
-				t.Skip("has left")
+				t.Skip("the subscription has not joined")
 			}
 			commands++
 			c := changes.Command{ID: commands, End: end, Watch: normalizeWatch(drawWatch(t, family(t)))}
@@ -170,7 +170,7 @@ func TestHub_MatchesNaive(t *testing.T) {
 			"join": func(t *rapid.T) {
 				i := pick(t)
 				if models[i] != nil {
-					t.Skip("is there")
+					t.Skip("the subscription has already joined")
 				}
 				subscriptions[i], models[i] = changes.NewSubscription(), &naive{}
 				hub.Join(subscriptions[i])
@@ -178,7 +178,7 @@ func TestHub_MatchesNaive(t *testing.T) {
 			"leave": func(t *rapid.T) {
 				i := pick(t)
 				if models[i] == nil || rapid.IntRange(0, 4).Draw(t, "stay") > 0 {
-					t.Skip("has left, or stays")
+					t.Skip("the subscription has not joined, or was chosen to stay")
 				}
 				hub.Leave(subscriptions[i])
 				models[i] = nil
@@ -200,7 +200,7 @@ func TestHub_MatchesNaive(t *testing.T) {
 			"take": func(t *rapid.T) {
 				i := pick(t)
 				if models[i] == nil {
-					t.Skip("has left")
+					t.Skip("the subscription has not joined")
 				}
 				signaled := len(subscriptions[i].Ready()) > 0
 				if signaled {
@@ -222,7 +222,7 @@ func TestHub_MatchesNaive(t *testing.T) {
 			},
 			"": func(t *rapid.T) {
 				if want := models != [3]*naive{}; hub.HasSubscribers() != want {
-					t.Fatalf("watched: %v, want %v", hub.HasSubscribers(), want)
+					t.Fatalf("HasSubscribers() = %v, want %v", hub.HasSubscribers(), want)
 				}
 			},
 		})
@@ -249,7 +249,7 @@ func TestSubscription_OverflowIsReportedAndFinal(t *testing.T) {
 	}
 	got, err := other.Take(nil)
 	if err != nil || len(got) != 2 {
-		t.Errorf("the other subscription received %v, %v", got, err)
+		t.Errorf("the other subscription received %v, %v, want a confirmation and one change", got, err)
 	}
 }
 
@@ -275,7 +275,7 @@ func TestHub_ConcurrentUse(t *testing.T) {
 				must(t, s.Do(changes.Command{ID: 3, End: i%2 == 0, Watch: changes.Watch{Kind: changes.AllIndexes}}))
 				<-s.Ready()
 				if list, err := s.Take(nil); err != nil || len(list) < 3 {
-					t.Errorf("received %v, %v", list, err)
+					t.Errorf("Take = %v, %v, want at least the 3 confirmations", list, err)
 				}
 				s.WatchesOperation(1)
 				hub.Leave(s)
@@ -284,7 +284,7 @@ func TestHub_ConcurrentUse(t *testing.T) {
 	}
 	all.Wait()
 	if hub.HasSubscribers() {
-		t.Error("watched when all have left")
+		t.Error("HasSubscribers() = true after all subscriptions left, want false")
 	}
 }
 
@@ -305,7 +305,7 @@ func TestHub_NamesAreCaseInsensitive(t *testing.T) {
 		must(t, s.Do(changes.Command{ID: 1, Watch: w}))
 		hub.Publish([]changes.Change{c})
 		if list, err := s.Take(nil); err != nil || len(list) != 2 {
-			t.Errorf("%+v received %v, %v", w, list, err)
+			t.Errorf("watch %+v received %v, %v, want a confirmation and one change", w, list, err)
 		}
 	}
 	doc := changes.Document{ID: "Users/ÄB", Collection: "Users"}

@@ -29,7 +29,8 @@ func NewSubscription() *Subscription {
 // one changes nothing, but is confirmed.
 //
 // Starting to watch a single operation immediately queues an event for it, because the operation
-// may already have ended. Do returns a *WatchesError if the subscription has too many watches.
+// may already have ended. Do returns a *TooManyWatchesError if the subscription has too many
+// watches.
 func (s *Subscription) Do(c Command) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -41,7 +42,8 @@ func (s *Subscription) Do(c Command) error {
 	s.pushLocked(Confirmation{CommandID: c.ID})
 	s.invalidationQueued = false // a client that starts watching with this command needs a new invalidation
 	if c.Watch.Kind == SingleOperation && !c.End {
-		if id, err := strconv.ParseInt(c.Watch.Name, 10, 64); err == nil { // otherwise there is no such operation
+		// a name that is not a number matches no operation
+		if id, err := strconv.ParseInt(c.Watch.Name, 10, 64); err == nil {
 			s.pushLocked(Operation{ID: id})
 		}
 	}
@@ -91,8 +93,8 @@ func (s *Subscription) signal() {
 // are possible.
 func (s *Subscription) Ready() <-chan struct{} { return s.ready }
 
-// Take returns the queued changes, oldest first. last is the result of an earlier Take, or nil; the
-// subscription reuses its memory. If changes were lost, Take returns an *OverflowError, and the
+// Take returns the queued changes, oldest first. previous is the result of an earlier Take, or nil;
+// the subscription reuses its memory. If changes were lost, Take returns an *OverflowError, and the
 // subscription delivers nothing more.
 func (s *Subscription) Take(last []Change) ([]Change, error) {
 	clear(last)

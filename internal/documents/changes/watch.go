@@ -4,8 +4,9 @@ import "slices"
 
 // Watch selects the changes that a client wants to receive. Its names are case-insensitive.
 type Watch struct {
-	Kind       WatchKind
-	Name       string // a document ID, ID prefix, collection, index, operation ID, counter or time series; "" for all
+	Kind WatchKind
+	// a document ID, ID prefix, collection, index, operation ID, counter or time series; "" for all
+	Name       string
 	DocumentID string // restricts a counter or time series watch to one document
 }
 

@@ -95,8 +95,8 @@ func (m *groupMerge) merge(list []entry, vector []byte) (written bool, err error
 		return false, err
 	}
 	merged, changed := m.mergeEntries(list)
-	// every external arrival has a new vector, so writing it would make the row bounce back and
-	// forth
+	// A row from outside the database group has a new vector each time it arrives. Writing it only
+	// for that vector would make the row bounce back and forth.
 	if !changed && (bytes.Equal(w.version.vector, w.old.vector) || changevector.IsReceived(vector)) {
 		return false, nil
 	}
@@ -214,8 +214,8 @@ func (s *Store) DeleteAll(tx *storage.WriteTx, document []byte, stamp Stamp) err
 	}
 }
 
-// groupFrom reads the document's first group at or after the key from. It returns nil if there is
-// none.
+// loadNextGroup reads the first group of w.document at or after the key from, and sets w.firstName
+// and w.old from it. It returns the group's counters, or nil if there is no such group.
 func (s *Store) groupFrom(tx storage.Tx, w *write, from []byte) ([]entry, error) {
 	for row, err := range s.groups.Ascend(tx, "", from) {
 		if err != nil || !bytes.Equal(row.Field(countrow.FieldDocument), w.document) {

@@ -39,16 +39,16 @@ func TestStore_MatchesMap(t *testing.T) {
 				model[d][n] += v
 				out := r.must(t, d, counter.Op{Kind: counter.Increment, Name: strings.ToUpper(n), Value: v})
 				if out.Existed != existed || !out.Exists || out.Total != model[d][n] || out.Etag != r.etag {
-					t.Fatalf("%q %q: %+v", d, n, out)
+					t.Fatalf("document %q, counter %q: outcome %+v does not match the model", d, n, out)
 				}
 				// readers of the change feed find the change by the etag of its group
 				r.MustView(t, func(tx storage.Tx) {
 					if c, _, err := r.store.Get(tx, []byte(d), n); err != nil || c.Etag != r.etag || c.ChangeVector != out.ChangeVector {
-						t.Fatalf("%q %q: %+v, %v after %+v", d, n, c, err, out)
+						t.Fatalf("Get(%q, %q) = %+v, %v, want the etag and change vector of %+v", d, n, c, err, out)
 					}
 				})
 			},
-			"many": func(t *rapid.T) {
+			"put many": func(t *rapid.T) {
 				d := document.Draw(t, "document")
 				for range 40 {
 					n := name.Draw(t, "name")
@@ -60,7 +60,7 @@ func TestStore_MatchesMap(t *testing.T) {
 				d, n := document.Draw(t, "document"), name.Draw(t, "name")
 				_, existed := model[d][n]
 				if out := r.must(t, d, counter.Op{Kind: counter.Delete, Name: n}); out.Existed != existed || out.Exists || out.Changed != existed {
-					t.Fatalf("%q %q: %+v", d, n, out)
+					t.Fatalf("document %q, counter %q: outcome %+v does not match the model", d, n, out)
 				}
 				delete(model[d], n)
 			},
@@ -98,7 +98,7 @@ func wantCounters(t *rapid.T, r *replica, model map[string]map[string]int64) {
 				order = append(order, key)
 			}
 			if diff := cmp.Diff(counters, got); diff != "" || !slices.Equal(order, slices.Sorted(maps.Keys(counters))) {
-				t.Fatalf("%q: %s, order %q", d, diff, order)
+				t.Fatalf("counters of %q (-want +got): %s; order is %q, want sorted", d, diff, order)
 			}
 		}
 	})
@@ -115,10 +115,10 @@ func TestIncrement_RejectsOverflow(t *testing.T) {
 		r.must(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: bound})
 		_, err := r.do(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: outward})
 		if overflow, ok := errors.AsType[*counter.OverflowError](err); !ok || overflow.Value != bound || overflow.Delta != outward {
-			t.Fatalf("got %v", err)
+			t.Fatalf("increment past the bound = %v, want an *OverflowError with the value and the delta", err)
 		}
 		if out := r.must(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: inward}); out.Total != bound+inward {
-			t.Fatalf("got %d", out.Total)
+			t.Fatalf("total = %d, want the exact sum, saturated at the bounds of int64", out.Total)
 		}
 		r.close(t)
 	}
@@ -132,14 +132,14 @@ func TestMerge_SaturatesOnOverflow(t *testing.T) {
 	b.must(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: 10})
 	for _, c := range b.allWithDeleted(t, "d") {
 		if out := a.must(t, "d", counter.Op{Kind: counter.Merge, Name: c.Name, Parts: c.Parts}); out.Total != math.MaxInt64 {
-			t.Fatalf("got %d", out.Total)
+			t.Fatalf("total = %d, want the exact sum, saturated at the bounds of int64", out.Total)
 		}
 	}
 	if _, err := a.do(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: 1}); err == nil {
 		t.Fatal("an increment further out of range was accepted")
 	}
 	if out := a.must(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: -15}); out.Total != math.MaxInt64-5 {
-		t.Fatalf("got %d", out.Total)
+		t.Fatalf("total = %d, want the exact sum, saturated at the bounds of int64", out.Total)
 	}
 	a.close(t)
 	b.close(t)
@@ -151,7 +151,7 @@ func TestDo_RejectsInvalidOps(t *testing.T) {
 	refused := func(op counter.Op) {
 		t.Helper()
 		if _, err := r.do(t, "d", op); err == nil || r.etag != 0 {
-			t.Errorf("%+v was accepted", op)
+			t.Errorf("%+v was accepted or used an etag, want it rejected", op)
 		}
 	}
 	refused(counter.Op{Kind: counter.Increment})
@@ -164,7 +164,7 @@ func TestDo_RejectsInvalidOps(t *testing.T) {
 	if out := r.must(t, "d", counter.Op{Kind: counter.Delete, Name: strings.Repeat("x", 5000)}); out.Changed {
 		t.Error("deleting an invalid name changed something")
 	}
-	// 768 bytes in lower case
+	// The longest valid name, which grows to 768 bytes in lower case.
 	r.must(t, "d", counter.Op{Kind: counter.Increment, Name: strings.Repeat("Ⱥ", counter.NameBytesMax/2), Value: 1})
 	r.close(t)
 }
@@ -182,7 +182,7 @@ func TestMerge_AgreesOnTheName(t *testing.T) {
 	send(a, b)
 	send(b, a)
 	if x, y := a.allWithDeleted(t, "d")[0].Name, b.allWithDeleted(t, "d")[0].Name; x != y {
-		t.Errorf("%q and %q", x, y)
+		t.Errorf("the replicas name the counter %q and %q, want the same casing", x, y)
 	}
 	a.close(t)
 	b.close(t)

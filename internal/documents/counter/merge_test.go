@@ -42,7 +42,7 @@ func TestMerge_LosesNothingAndDoublesNothing(t *testing.T) {
 		}
 		additions := 0
 		var seen []counter.Parts
-		drawReplica := func(t *rapid.T) int { return rapid.IntRange(0, len(replicas)-1).Draw(t, "copy") }
+		drawReplica := func(t *rapid.T) int { return rapid.IntRange(0, len(replicas)-1).Draw(t, "replica") }
 		remove := func(m modelCounter) {
 			for n := range m.added {
 				m.removed[n] = true
@@ -82,7 +82,7 @@ func TestMerge_LosesNothingAndDoublesNothing(t *testing.T) {
 					r.MustView(t, func(tx storage.Tx) {
 						c, ok, err := r.store.Get(tx, []byte(document), name)
 						if err != nil || ok != models[i].live() || ok && c.Total != models[i].total() {
-							t.Fatalf("copy %s has %v %+v, %v; want %v %d", r.id, ok, c, err, models[i].live(), models[i].total())
+							t.Fatalf("replica %s: Get = %v, %+v, %v; want exists %v and total %d", r.id, ok, c, err, models[i].live(), models[i].total())
 						}
 					})
 				}
@@ -100,13 +100,14 @@ func TestMerge_LosesNothingAndDoublesNothing(t *testing.T) {
 	})
 }
 
+// wantMergeLaws checks that merging a, b and c is commutative, associative and idempotent.
 func wantLaws(t *rapid.T, a, b, c counter.Parts) {
 	t.Helper()
 	merge := counter.MergeParts
 	same := func(law string, x, y counter.Parts) {
 		t.Helper()
 		if !slices.Equal(x, y) {
-			t.Fatalf("%s: %+v\n%+v\n%+v\ngives %s", law, a, b, c, cmp.Diff(x, y))
+			t.Fatalf("law %s fails for\n%+v\n%+v\n%+v\nwith the difference %s", law, a, b, c, cmp.Diff(x, y))
 		}
 	}
 	same("commutative", merge(a, b), merge(b, a))

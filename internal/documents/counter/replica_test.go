@@ -62,7 +62,7 @@ func (r *replica) do(t rapid.TB, document string, op counter.Op) (out counter.Ou
 		return err
 	})
 	if failed != nil && !refused {
-		t.Fatalf("%+v: %v, after something was written", op, failed)
+		t.Fatalf("%+v failed with %v after writing, want no writes before an error", op, failed)
 	}
 	return out, err
 }

@@ -29,8 +29,8 @@ func New(replicaID string) *Store {
 	return &Store{replicaID: replicaID, writerID: func() string { return replicaID }, groups: newGroups()}
 }
 
-// SetWriter sets the function that names the part which Do adds to, for a replica whose ID can
-// change. The caller sets it before the first write.
+// SetWriter sets the function that returns the replica ID under which Do records additions. It is
+// for a replica whose ID can change. The caller must call it before the first write.
 func (s *Store) SetWriter(id func() string) { s.writerID = id }
 
 // OpKind is the kind of an operation on a counter.
@@ -141,9 +141,10 @@ type write struct {
 	version  version // the group's current version
 	group    countrow.Group
 	position countrow.Position
-	name     string // the stored name, or the given one for a new counter
+	name     string // the stored name, or the name in the operation for a new counter
 	parts    Parts
-	field    []byte
+	// buffer for the encoded countrow.FieldCounters
+	field []byte
 }
 
 // version is the etag and change vector of a write.

@@ -31,10 +31,11 @@ type Incoming struct {
 	Data              jsondoc.Doc // nil for a tombstone; must not point into a page of the transaction
 	Attachments       []byte      // the attachment list of this version; nil if it has none
 	MergedAttachments []byte      // the attachment list that the document has after the merge, if it exists then
-	// the version is in conflict on the sender, so a concurrent local version causes a conflict
-	// here too
+	// InConflict is true if the version is in conflict on the sender. A concurrent local version
+	// then causes a conflict here too.
 	InConflict bool
-	// the version comes from outside the group, and this replica's entry in its vector is new
+	// External is true if the version comes from outside the group. This replica's entry in its
+	// change vector is then new.
 	External bool
 	Sender   Sender // set if External is true
 }
@@ -45,8 +46,9 @@ type ApplyResult uint8
 // The results of Apply.
 const (
 	ApplySkipped ApplyResult = iota // this version or a newer one is stored, or was stored and has been deleted
-	ApplyStored                     // the version was stored as it came
-	// the version was concurrent with the local one, and the two were merged or kept as a conflict
+	ApplyStored                     // the version was stored unchanged
+	// ApplyMerged means that the version was concurrent with the local one, and the two were merged
+	// or kept as a conflict.
 	ApplyMerged
 )
 
@@ -115,8 +117,8 @@ func (s *Store) PlanApply(tx *storage.WriteTx, in Incoming, settled changevector
 	}, w.done()
 }
 
-// startApply reads in and the stored document. If folded is true, it has replaced in by the result
-// of foldVersions.
+// startApply validates in and loads the stored document. If foldedVersions is true, in has been
+// replaced by the result of foldVersions.
 func (s *Store) startApply(tx *storage.WriteTx, in *Incoming) (w *write, vector changevector.Vector, folded bool) {
 	w, vector = s.readIncoming(tx, in)
 	if *in, folded = w.foldVersions(*in, vector); folded {
@@ -177,7 +179,7 @@ func (w *write) decide(in Incoming, vector, settled changevector.Vector) (p appl
 	}
 	order, receivedSeparately := changevector.CompareStates(vector, p.localVector)
 	if in.External && changevector.CompareVersions(vector, p.localVector) == changevector.Equal {
-		order = changevector.After // the result of merging the conflicting versions elsewhere
+		order = changevector.After // the conflicting versions were merged elsewhere
 	}
 	if order == changevector.After && (receivedSeparately || in.External) {
 		store.vector = mergeStates(vector, p.localVector)
@@ -191,7 +193,7 @@ func (w *write) decide(in Incoming, vector, settled changevector.Vector) (p appl
 	case w.conflicted, in.External && order == changevector.Conflict && w.isRecreatedBySender(in.Sender, vector, p.localVector):
 		return store
 	case !w.exists && (!w.wasDeleted || !in.External && Contains(settled, p.localVector)):
-		// other replicas may have purged the tombstone
+		// Nothing is stored, or only a settled tombstone, which other replicas may have purged.
 		if known, err := w.store.isKnown(w.tx, localOrigin(in.Origin, vector)); known && !in.External || err != nil {
 			w.err = err
 			return applyDecision{} // this replica had the document, and deleted it
@@ -332,7 +334,8 @@ func clusterTxIndex(v changevector.Vector) (index int64) {
 	return index
 }
 
-// hiLoOf returns the highest number that a HiLo document has issued, or 0 for any other document.
+// hiLoMaxIssued returns the highest number that a HiLo document has issued, or 0 for any other
+// document.
 func hiLoOf(id string, body jsondoc.Doc) int64 {
 	if body == nil || !IsHiLo(id) {
 		return 0
@@ -435,8 +438,8 @@ func (w *write) applyTombstone(collection string) {
 	w.updateCounts()
 }
 
-// keepLocal rewrites the local version under the merged change vector. same reports whether the
-// other version is identical except for its extensions.
+// keepLocal rewrites the local version under the merged change vector. sameContent reports whether
+// the incoming version is identical except for its extensions.
 func (w *write) keepLocal(in Incoming, same bool) {
 	if w.wasDeleted {
 		w.applyTombstone(string(bytes.TrimSuffix(w.oldCollectionKey, []byte{0})))

@@ -22,9 +22,10 @@ type replica struct {
 	env        *storage.Env
 	id         string
 	now        time.Time
-	positions  []int64               // the etag up to which it has each other replica's changes, by replica index
-	advertised changevector.Vector   // its known vector as other replicas last saw it
-	peerKnown  []changevector.Vector // each other replica's known vector when it sent its last batch, by replica index
+	positions  []int64             // the etag up to which it has each other replica's changes, by replica index
+	advertised changevector.Vector // its known vector as other replicas last saw it
+	// each other replica's known vector when it sent its last batch, by replica index
+	peerKnown []changevector.Vector
 }
 
 func newReplicas(t *testing.T, n int) []*replica {
@@ -44,7 +45,7 @@ func newReplicas(t *testing.T, n int) []*replica {
 	return list
 }
 
-// batch is what one replica sends to another.
+// batch holds the changes that one replica sends to another.
 type batch struct {
 	rows    []docstore.Incoming
 	upto    int64               // the sender's etag after these rows
@@ -52,7 +53,7 @@ type batch struct {
 	settled changevector.Vector // the sender's settled vector
 }
 
-// collect reads up to limit rows after the given etag for the replica to, omitting those it already
+// readBatch reads up to limit rows after the given etag, omitting the rows that receiver already
 // knows.
 func (r *replica) collect(t *testing.T, to *replica, after int64, limit int) batch {
 	t.Helper()
@@ -176,7 +177,7 @@ func wantStillDeleted(t *testing.T, r *replica, deleted map[string][]changevecto
 			}
 			for _, v := range deleted[d.ID] {
 				if docstore.Contains(v, parseVector(t, d.ChangeVector)) {
-					t.Errorf("%s of %s was deleted at %s, and is back", d.ID, d.ChangeVector, v)
+					t.Errorf("%s exists at version %s, want it to stay deleted by %s", d.ID, d.ChangeVector, v)
 				}
 			}
 		}

@@ -17,7 +17,7 @@ const (
 )
 
 // IsBookkeeping reports whether collection is a bookkeeping collection. Its documents refer to
-// tasks by IDs that mean other tasks in another cluster, so only backups copy them elsewhere.
+// tasks by IDs that are valid only in this cluster, so only backups copy them elsewhere.
 func IsBookkeeping(collection string) bool {
 	return strings.EqualFold(collection, FailedDeliveriesCollection) ||
 		strings.EqualFold(collection, QueueSinksCollection) || strings.EqualFold(collection, EtlCollection)

@@ -11,9 +11,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A replica that was disconnected for so long that the others have purged tombstones compares its
-// documents with another replica's. A document whose writes are all settled, but which the other
-// replica lacks, was deleted.
+// A replica that was disconnected for so long that the others have purged tombstones cannot learn
+// of those deletes from the change feed. Instead it takes a census: it compares its IDs with
+// another replica's. A document whose writes are all settled, but which the other replica lacks,
+// was deleted.
 
 // IDs returns up to limit lower-case IDs that sort after the given one, including documents in
 // conflict. It also reports whether more remain.
@@ -40,8 +41,8 @@ func (s *Store) IDs(tx storage.Tx, after string, limit int) (ids []string, more 
 	return ids[:min(len(ids), limit)], len(ids) > limit, nil
 }
 
-// VectorsOf returns the change vectors of the documents with the given lower-case IDs. The vector
-// of a document that is missing or in conflict is empty.
+// ChangeVectors returns the change vectors of the documents with the given lower-case IDs. The
+// vector of a document that is missing or in conflict is empty.
 func (s *Store) VectorsOf(tx storage.Tx, ids []string) ([]string, error) {
 	vectors := make([]string, len(ids))
 	for i, id := range ids {
@@ -65,8 +66,8 @@ type OutdatedDocument struct {
 }
 
 // FindOutdated returns the documents whose writes are all settled and which are missing from ids,
-// the sorted IDs that another replica has. It examines the IDs after after, up to and including
-// upto. An empty upto means no upper bound.
+// the sorted IDs that another replica has. It examines the IDs in the range (after, upto]. An empty
+// upto means no upper bound.
 //
 // It also returns settled documents that the other replica has created again. vectors has that
 // replica's change vectors in the order of ids, and may be empty.
@@ -109,9 +110,9 @@ func (s *Store) FindOutdated(
 	return list, nil
 }
 
-// isRecreated reports whether theirs is the change vector of a new document, given that the other
-// replica has had the version ours. Every later version of the same document would descend from
-// ours. A version that this replica already knows does not count, because it would not be sent
+// isRecreated reports whether remote is the change vector of a new document, given that the other
+// replica once had the version local. Every later version of the same document would descend from
+// local. A version that this replica already knows does not count, because it would not be sent
 // again.
 func isRecreated(ours changevector.Vector, theirs string, known changevector.Vector) bool {
 	vector, err := changevector.Parse(theirs)

@@ -30,7 +30,7 @@ func TestIDs_ListsDocumentsInConflict(t *testing.T) {
 			}
 			v := docstore.Version{Document: docstore.Document{ID: id, ChangeVector: "Z:1-BBBBBBBBBBBBBBBBBBBBBB", LastModified: f.now, Data: body}}
 			if added, err := f.store.AddConflict(tx, v); err != nil || !added {
-				t.Fatalf("no conflict: %v", err)
+				t.Fatalf("AddConflict added no conflict (error %v)", err)
 			}
 		}
 		return nil
@@ -41,12 +41,12 @@ func TestIDs_ListsDocumentsInConflict(t *testing.T) {
 			for more, after := true, ""; more; after = got[len(got)-1] {
 				part, hasMore, err := f.store.IDs(tx, after, limit)
 				if err != nil || len(part) == 0 || len(part) > limit {
-					t.Fatalf("at most %d after %q: %d, %v", limit, after, len(part), err)
+					t.Fatalf("IDs with limit %d after %q = %d IDs, %v, want a non-empty page within the limit", limit, after, len(part), err)
 				}
 				got, more = append(got, part...), hasMore
 			}
 			if !slices.Equal(got, want) {
-				t.Errorf("in parts of %d: %v, want %v", limit, got, want)
+				t.Errorf("IDs in pages of %d = %v, want %v", limit, got, want)
 			}
 		}
 	})

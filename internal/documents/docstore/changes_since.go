@@ -20,9 +20,9 @@ func (f ChangeFeed) CollectionChanged(tx storage.Tx, collection string, after in
 	return f.HasChangesSince(tx, collection, after, after)
 }
 
-// HasChangesSince reports whether a collection has documents written after one etag, or removed
-// after another. An empty collection name means all documents. It reads at most one row of each
-// table.
+// HasChangesSince reports whether a collection has documents that were written after the etag
+// writtenAfter, or removed after the etag removedAfter. An empty collection name means all
+// documents. It reads at most one row of each table.
 func (f ChangeFeed) HasChangesSince(tx storage.Tx, collection string, writtenAfter, removedAfter int64) (bool, error) {
 	for _, err := range f.rowsSince(tx, collection, writtenAfter) {
 		return err == nil, err
@@ -53,8 +53,8 @@ func (f ChangeFeed) CountChangesSince(
 	return documents, removed, nil
 }
 
-// rowsSince yields the rows of a collection's documents that were written after the given etag, oldest
-// first. An empty collection name means all documents.
+// rowsSince yields the rows of a collection's documents that were written after the given etag,
+// oldest first. An empty collection name means all documents.
 func (f ChangeFeed) rowsSince(tx storage.Tx, collection string, after int64) iter.Seq2[table.Row, error] {
 	switch {
 	case collection != "":

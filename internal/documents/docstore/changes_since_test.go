@@ -64,10 +64,10 @@ func TestChanged_MatchesComparison(t *testing.T) {
 					want = want || id != "" && strings.HasPrefix(id, strings.ToLower(prefix))
 				}
 				if got, err := f.store.ChangeFeed().PrefixChanged(tx, prefix, since, math.MaxInt); got != want || err != nil {
-					t.Errorf("prefix %q changed: %v, %v; written: %v", prefix, got, err, written)
+					t.Errorf("PrefixChanged(%q) = %v, %v, want true only if it matches one of %v", prefix, got, err, written)
 				}
 				if got, err := f.store.ChangeFeed().CollectionChanged(tx, prefix[:min(1, len(prefix))], since); prefix != "" && prefix != "none" && (got != want || err != nil) {
-					t.Errorf("collection of %q changed: %v, %v; written: %v", prefix, got, err, written)
+					t.Errorf("CollectionChanged for prefix %q = %v, %v, want true only if it matches one of %v", prefix, got, err, written)
 				}
 			}
 			for _, id := range []string{"users/1", "users/2", "x"} {
@@ -81,7 +81,7 @@ func TestChanged_MatchesComparison(t *testing.T) {
 				}
 				want := !written[id] || !wasSeen && !exists
 				if got, _, err := f.store.Matches(tx, id, expected); got != want || err != nil {
-					t.Errorf("%s is as it was: %v, %v; want %v", id, got, err, want)
+					t.Errorf("Matches(%s) = %v, %v, want %v", id, got, err, want)
 				}
 			}
 		})
@@ -101,7 +101,7 @@ func TestPrefixChanged_Bound(t *testing.T) {
 	f.MustView(t, func(tx storage.Tx) {
 		for limit, want := range map[int]bool{4: true, 5: false} {
 			if got, err := f.store.ChangeFeed().PrefixChanged(tx, "b/", 0, limit); got != want || err != nil {
-				t.Errorf("looking at %d of 5: %v, %v", limit, got, err)
+				t.Errorf("PrefixChanged with limit %d and 5 changes = %v, %v, want true only below 5", limit, got, err)
 			}
 		}
 	})

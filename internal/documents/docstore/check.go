@@ -49,7 +49,7 @@ func (c *checker) report(err error) {
 	}
 }
 
-// tables checks that the rows and the indexes of each table agree.
+// checkTables checks that the rows and the indexes of each table agree.
 func (c *checker) tables() {
 	for _, t := range [...]*table.Table{c.store.documents, c.store.tombstones, c.store.revisions, c.store.conflicts, c.store.removed} {
 		for err := range t.Check(c.tx) {
@@ -80,8 +80,8 @@ func (c *checker) tombstones() {
 	})
 }
 
-// rows checks the rows of the documents or the tombstones table. checkRow makes the checks that are
-// specific to the table, and sets n to the row's contribution to the collection counts.
+// checkRows checks the rows of the documents or the tombstones table. checkRow makes the checks
+// that are specific to the table, and sets n to the row's contribution to the collection counts.
 func (c *checker) rows(where string, t *table.Table, checkRow func(row *table.Row, n *counts) error) {
 	for row, err := range t.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
@@ -95,7 +95,7 @@ func (c *checker) rows(where string, t *table.Table, checkRow func(row *table.Ro
 	}
 }
 
-// row checks the fields that documents and tombstones share.
+// checkCommonFields checks the fields that documents and tombstones share.
 func (c *checker) row(where string, row *table.Row) error {
 	if reason := docrow.Problem(row); reason != "" {
 		return corruptRow(where, row, reason)
@@ -106,7 +106,7 @@ func (c *checker) row(where string, row *table.Row) error {
 	return nil
 }
 
-// collections compares the computed counts with the stored collection records.
+// checkCollections compares the computed counts with the stored collection records.
 func (c *checker) collections() {
 	list, err := c.store.Collections(c.tx)
 	c.report(err)

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// body validates the body of a document or revision, and counts its use of a dictionary.
+// checkBody validates the body of a document or revision, and counts its use of a dictionary.
 func (c *checker) body(row *table.Row) (savedBytes int64, err error) {
 	field := row.Field(fieldData)
 	dictionary, savedBytes, err := inspectBody(field)
@@ -25,7 +25,7 @@ func (c *checker) body(row *table.Row) (savedBytes int64, err error) {
 	return savedBytes, err
 }
 
-// dictionaries checks the stored dictionaries and their use counts.
+// checkDictionaries checks the stored dictionaries and their use counts.
 func (c *checker) dictionaries() {
 	for err := range compression.Check(c.tx) {
 		c.report(err)

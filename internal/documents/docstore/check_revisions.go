@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// revisions checks the revision rows, and compares them with the three auxiliary trees.
+// checkRevisions checks the revision rows, and compares them with the three auxiliary trees.
 func (c *checker) revisions() {
 	perDocument, perCollection, deletes := map[string][]int64{}, map[string][]int64{}, map[string]string{}
 	for row, err := range c.store.revisions.Ascend(c.tx, "", nil) {
@@ -29,7 +29,7 @@ func (c *checker) revisions() {
 	c.compareTree(deletedTree, deletes)
 }
 
-// revision checks one revision row.
+// checkRevision checks one revision row.
 func (c *checker) revision(row *table.Row) error {
 	if reason := docrow.LengthProblem(row); reason != "" {
 		return corruptRow(revisionsTable, row, reason)
@@ -90,8 +90,8 @@ func (c *checker) compareTree(name string, want map[string]string) {
 	}
 }
 
-// conflicts checks the conflicting versions, and compares their number with the tree of conflict
-// counts.
+// checkConflicts checks the conflicting versions, and compares their number with the tree of
+// conflict counts.
 func (c *checker) conflicts() {
 	counted := map[string][]int64{}
 	for row, err := range c.store.conflicts.Ascend(c.tx, "", nil) {

@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// documents and tombstones define the store's tables as docs/format/document.md describes them.
+// documentsTable and tombstonesTable define the store's tables as docs/format/document.md describes
+// them.
 func documents() *table.Table  { return rowsOf("documents", 1, 9) }
 func tombstones() *table.Table { return rowsOf("tombstones", 2, 8) }
 
@@ -26,8 +27,8 @@ func rowsOf(name string, kind uint8, fields int) *table.Table {
 	})
 }
 
-// fieldsOf returns the fields of users/1 as a fixture's first write stores them, so that tests can
-// corrupt them.
+// userRowFields returns the fields of users/1 as a fixture's first write stores them, so that tests
+// can corrupt them.
 func fieldsOf(t testing.TB, f *fixture) [][]byte {
 	t.Helper()
 	return [][]byte{
@@ -105,7 +106,7 @@ func TestCheck_DetectsCorruption(t *testing.T) {
 			}
 		})
 	}
-	// field replaces one field of users/1.
+	// setField replaces one field of users/1.
 	field := func(i int, value []byte) func(tx *storage.WriteTx) error {
 		return func(tx *storage.WriteTx) error {
 			fields := fieldsOf(t, f)

@@ -32,8 +32,8 @@ type ClusterTx struct {
 
 // The tags of a cluster-wide transaction's entries in change vectors. The etag of ClusterTxTag is
 // the log index. OrderTag distinguishes the documents of one transaction, because revisions are
-// looked up by change vector. Its etag also grows with the index, and the first document has no
-// such entry.
+// looked up by change vector. Its etag is Index*ClusterTxWritesMax + Nth, and the first document
+// has no such entry.
 const (
 	ClusterTxTag = changevector.RaftTag
 	OrderTag     = changevector.TransactionTag
@@ -45,11 +45,11 @@ func ClusterTxsUpTo(id string, index int64) changevector.Vector {
 	return changevector.Vector{}.With(ClusterTxTag, index, id).With(OrderTag, lastOrder(index), id)
 }
 
-// lastOrder returns the highest etag that OrderTag can have in the transaction at index.
+// lastOrderEtag returns the highest etag that OrderTag can have in the transaction at index.
 func lastOrder(index int64) int64 { return (index+1)*ClusterTxWritesMax - 1 }
 
-// appendClusterTxVector appends the change vector of a write in transaction d that replaces
-// previous, which may be empty.
+// appendClusterTxVector appends the change vector of a write in clusterTx that replaces previous,
+// which may be empty.
 func appendClusterTxVector(dst, previous []byte, d ClusterTx) ([]byte, error) {
 	v, err := changevector.Parse(string(previous))
 	if err != nil {
@@ -62,9 +62,9 @@ func appendClusterTxVector(dst, previous []byte, d ClusterTx) ([]byte, error) {
 	return append(dst, v.String()...), nil
 }
 
-// HasClusterTx reports whether the stored document or tombstone already includes transaction d.
-// That happens when another replica applied it first and replicated the result, possibly through
-// another group.
+// HasClusterTx reports whether the stored document or tombstone already includes clusterTx. That
+// happens when another replica applied the transaction first and replicated the result, possibly
+// through another group.
 func (s *Store) HasClusterTx(tx *storage.WriteTx, id string, d ClusterTx) (bool, error) {
 	w := s.startWrite(tx, "KnowsDecision", Any())
 	w.setID(id)
@@ -98,9 +98,9 @@ func (s *Store) CurrentVector(tx storage.Tx, id string) (changevector.Vector, er
 	return changevector.Parse(string(row.Field(fieldVector)))
 }
 
-// saveOverruled keeps the stored document as a conflict revision if a cluster-wide transaction
-// replaces an ordinary write that its proposer had not seen. The new change vector contains that
-// write, so replication would not notice the conflict.
+// saveOverwrittenVersion keeps the stored document as a conflict revision if a cluster-wide
+// transaction replaces an ordinary write that its proposer had not seen. The new change vector
+// contains that write, so replication would not notice the conflict.
 func (w *write) saveOverruled() {
 	if w.err != nil || w.clusterTx.Base == nil || !w.exists || w.wasOutput || !w.store.hasPeers() {
 		return
@@ -148,7 +148,7 @@ func (s *Store) LastClusterTx(tx storage.Tx, id string) (int64, error) {
 	return int64(binary.BigEndian.Uint64(value)), nil
 }
 
-// SetLastClusterTx records that all writes of transaction d have been applied.
+// SetLastClusterTx records that all writes of clusterTx have been applied.
 func (s *Store) SetLastClusterTx(tx *storage.WriteTx, d ClusterTx) error {
 	tree, err := tx.WriteTree(storeTree)
 	if err != nil {

@@ -94,8 +94,8 @@ func (s *Store) CollectionState(tx storage.Tx, collection string) (documents, la
 	return n.documents, 0, nil
 }
 
-// appendCollectionName appends the stored name of a collection to dst, or given if the collection
-// is new. key includes the trailing zero byte.
+// appendCollectionName appends the stored name of a collection to dst, or defaultName if the
+// collection is new. key includes the trailing zero byte.
 func appendCollectionName(dst []byte, tx storage.Tx, key, given []byte) ([]byte, error) {
 	if tree, ok := tx.Tree(collectionsTree); ok {
 		value, ok, err := tree.Get(key[:len(key)-1])
@@ -110,8 +110,8 @@ func appendCollectionName(dst []byte, tx storage.Tx, key, given []byte) ([]byte,
 	return append(dst, given...), nil
 }
 
-// changeCollection adds change to the counts of a collection. When a collection becomes empty, its
-// record is deleted, and with it the casing of its name. key includes the trailing zero byte.
+// addCollectionCounts adds delta to the counts of a collection. When a collection becomes empty,
+// its record is deleted, and with it the casing of its name. key includes the trailing zero byte.
 func (w *write) changeCollection(key []byte, change counts) error {
 	tree, err := w.tx.WriteTree(collectionsTree)
 	if err != nil {

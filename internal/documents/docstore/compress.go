@@ -67,8 +67,8 @@ func (w *write) compress(body []byte, useDictionary bool) storedBody {
 	return p
 }
 
-// compressAgain returns the stored form of body for a second row. It reuses p if p was made with
-// the same settings.
+// reuseOrCompress returns the stored form of body for a second row. It reuses stored if that was
+// compressed with the same settings.
 func (w *write) compressAgain(p storedBody, body []byte, useDictionary bool) storedBody {
 	if w.err != nil || p.bytes == nil || p.useDictionary != (useDictionary && w.store.compression != nil) {
 		return w.compress(body, useDictionary)
@@ -100,8 +100,8 @@ func inspectBody(field []byte) (dictionary uint32, savedBytes int64, err error) 
 	return h.Dictionary, int64(h.RawBytes - len(field)), err
 }
 
-// bodyOf returns the plain body for a stored field: the field itself, or a newly allocated copy if
-// it is compressed.
+// plainBody returns the uncompressed body for a stored field: the field itself, or a newly
+// allocated copy if it is compressed.
 func (s *Store) bodyOf(tx storage.Tx, field []byte) ([]byte, error) {
 	if !zdict.IsCompressed(field) {
 		return field, nil

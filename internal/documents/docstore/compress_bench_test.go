@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/compressiontest"
 )
 
-// article returns a document with a text of textBytes. As in natural language, a few of its words
-// are common and most are rare.
+// newArticle returns a document with a text of textBytes. As in natural language, a few of its
+// words are common and most are rare.
 func article(b *testing.B, random *rand.Rand, textBytes int) jsondoc.Doc {
 	b.Helper()
 	var text strings.Builder

@@ -41,7 +41,7 @@ func newCompressedFixture(t rapid.TB) *fixture {
 	})
 	session.Committed()
 	if n, err := f.compressor.Train(); n != 3 || err != nil {
-		t.Fatalf("trained %d dictionaries, %v", n, err)
+		t.Fatalf("Train = %d, %v, want 3 dictionaries", n, err)
 	}
 	return f
 }
@@ -115,18 +115,18 @@ func TestPut_CompressesLongBodies(t *testing.T) {
 	short := `{"text":"` + strings.Repeat("It was a dark and stormy night. ", 50) + `"}`
 	f.mustPut("short", short)
 	if _, saved := f.sizes("@empty"); saved != 0 {
-		t.Errorf("%d bytes saved of a short document", saved)
+		t.Errorf("compression saved %d bytes of a short document, want 0", saved)
 	}
 	long := `{"text":"` + strings.Repeat("It was a dark and stormy night. ", 100) + `"}`
 	f.mustPut("long", long)
 	if _, saved := f.sizes("@empty"); saved < 3000 {
-		t.Errorf("%d bytes saved of a document of 3,200 that repeats itself", saved)
+		t.Errorf("compression saved %d bytes of a repetitive 3,200-byte document, want at least 3,000", saved)
 	}
 	f.wantBody("short", short)
 	f.wantBody("long", long)
 	f.mustPut("long", short)
 	if _, saved := f.sizes("@empty"); saved != 0 {
-		t.Errorf("%d bytes saved after the long document became short", saved)
+		t.Errorf("compression saved %d bytes after the long document became short, want 0", saved)
 	}
 }
 
@@ -141,21 +141,21 @@ func TestSetCompressionPolicy_AppliesToLaterWrites(t *testing.T) {
 	f.mustPut("users/1", text("Users"))
 	f.mustPut("orders/1", text("Orders"))
 	if stored, saved := f.sizes("Users"); saved == 0 {
-		t.Errorf("nothing saved of %d bytes in a collection that is to be compressed", stored)
+		t.Errorf("compression saved nothing of %d bytes in a collection that the policy selects", stored)
 	}
 	if _, saved := f.sizes("Orders"); saved != 0 {
-		t.Errorf("%d bytes saved in a collection that is not", saved)
+		t.Errorf("compression saved %d bytes in a collection that the policy omits, want 0", saved)
 	}
 	f.store.SetCompressionPolicy(nil)
 	f.wantBody("users/1", text("Users"))
 	f.mustPut("users/2", text("Users"))
 	f.mustPut("users/1", text("Users"))
 	if _, saved := f.sizes("Users"); saved != 0 {
-		t.Errorf("%d bytes saved after all documents were written without compression", saved)
+		t.Errorf("compression saved %d bytes after all documents were rewritten without it, want 0", saved)
 	}
 }
 
-// orders is a store of compressed orders whose structure changes over time.
+// orderStore is a store of compressed orders whose structure changes over time.
 type orders struct {
 	*fixture
 	*compressiontest.Orders
@@ -234,7 +234,7 @@ func TestCompression_RetrainsWhenDataDrifts(t *testing.T) {
 	recovered := o.ratio()
 	t.Logf("rows %.2f times smaller with a dictionary, %.2f after the data changed, %.2f after retraining", fitting, drifted, recovered)
 	if fitting < 2 || drifted > 0.7*fitting || recovered < 0.85*fitting {
-		t.Errorf("ratio %.2f, then %.2f, then %.2f", fitting, drifted, recovered)
+		t.Errorf("ratio = %.2f initially, %.2f after drift, %.2f after retraining, want at least 2, a drop and a recovery", fitting, drifted, recovered)
 	}
 	o.Reopen(t)
 	o.newStore(2)
@@ -242,7 +242,7 @@ func TestCompression_RetrainsWhenDataDrifts(t *testing.T) {
 		o.wantBody(id, text)
 	}
 	if ids := o.dictionaries(); !slices.Equal(ids, []uint64{1, 2}) {
-		t.Errorf("dictionaries %d while documents of both kinds are there", ids)
+		t.Errorf("dictionaries = %d while documents use both, want [1 2]", ids)
 	}
 	o.MustUpdate(t, func(tx *storage.WriteTx) error {
 		_, err := o.store.DeletePrefix(tx, "orders/")
@@ -252,6 +252,6 @@ func TestCompression_RetrainsWhenDataDrifts(t *testing.T) {
 	o.Era = 2
 	o.train() // the training writes still use the second dictionary
 	if ids := o.dictionaries(); !slices.Equal(ids, []uint64{2, 3}) {
-		t.Errorf("dictionaries %d after all documents that needed the first one are gone", ids)
+		t.Errorf("dictionaries = %d after deleting all documents that use the first, want [2 3]", ids)
 	}
 }

@@ -34,8 +34,8 @@ func (p *CompressionPolicy) compresses(key []byte) bool {
 	return p.All || len(p.Collections) > 0 && p.Collections[string(key[:len(key)-1])]
 }
 
-// ParseCompressionPolicy reads a configuration as clients put it. Empty and null are none: nil.
-// fault.Invalid.
+// ParseCompressionPolicy parses a compression configuration in the client JSON format. It returns
+// nil for empty text and for null. Errors have the kind fault.Invalid.
 func ParseCompressionPolicy(text []byte) (*CompressionPolicy, error) {
 	var in *struct {
 		Collections                               []string

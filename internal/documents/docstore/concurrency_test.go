@@ -38,7 +38,7 @@ func TestStore_ReadsConcurrentlyWithWriter(t *testing.T) {
 					}
 					stats, err := f.store.Stats(tx)
 					if err == nil && (n%perCommit != 0 || stats.Documents != int64(n)) {
-						err = fmt.Errorf("saw %d documents, %+v", n, stats)
+						err = fmt.Errorf("read %d documents with stats %+v, want whole commits that match the stats", n, stats)
 					}
 					return err
 				})

@@ -215,8 +215,8 @@ func (w *write) loadConflict() error {
 	return w.loadVersions()
 }
 
-// loadVersions is separate from loadConflict because its variables would otherwise cost every put
-// of a new document an allocation.
+// loadVersions loads the conflicting versions. It is separate from loadConflict because its
+// variables would otherwise cost every put of a new document an allocation.
 func (w *write) loadVersions() error {
 	var merged changevector.Vector
 	for row, err := range w.versions() {
@@ -278,7 +278,8 @@ func (w *write) resolveConflict() {
 		}
 		w.dropVersion(etagKey(nil, found.Etag))
 		if key := collectionKey(found.Collection); !bytes.Equal(key, w.finalCollectionKey()) {
-			w.recordDeparture(key, w.documentEtag) // only now is it certain that the document does not return to that collection
+			// only now is it certain that the document does not return to that collection
+			w.recordDeparture(key, w.documentEtag)
 		}
 	}
 	if w.policy == nil && !policy.Disabled && w.collectionPolicy() == nil {
@@ -294,7 +295,7 @@ func (w *write) finalCollectionKey() []byte {
 	return w.collectionKey
 }
 
-// extensionsOf returns the extension lists of a version. Only the version that was the local
+// versionExtensions returns the extension lists of a version. Only the version that was the local
 // document has any. The result points into the write's buffers.
 func (w *write) extensionsOf(v *Version) Extensions {
 	if v.Extensions.Flags() == 0 {

@@ -37,7 +37,7 @@ type dates [len(schedules)]uint64
 
 func dateOf(at time.Time) uint64 { return uint64(ticksOf(at)) ^ 1<<63 }
 
-// readDate parses value into g.dates if key is the property of a schedule. It treats null as
+// readDate parses value into d.dates if key is the property of a schedule. It treats null as
 // absent.
 func (d *inputDocument) readDate(id string, key []byte, value jsondoc.Value) error {
 	for i := range schedules {
@@ -57,7 +57,7 @@ func (d *inputDocument) readDate(id string, key []byte, value jsondoc.Value) err
 	return nil
 }
 
-// datesOf returns the schedule times of a stored document. It ignores invalid dates, which older
+// parseDates returns the schedule times of a stored document. It ignores invalid dates, which older
 // releases stored without validation.
 func datesOf(body jsondoc.Doc) (d dates) {
 	meta, _ := body.Root().Field(metadataName)
@@ -140,9 +140,9 @@ func (s *Store) CountDue(tx storage.Tx, schedule Schedule, now time.Time, limit 
 	return count, first, c.Err()
 }
 
-// Touch removes the property of a schedule from a document's metadata. That is a write of the
-// document, and Touch returns it as Put does. It returns false if the document or the property does
-// not exist.
+// RemoveScheduleDate removes the property of a schedule from a document's metadata. That is a write
+// of the document, which is returned as by Put. The result is false if the document or the property
+// does not exist.
 func (s *Store) Touch(tx *storage.WriteTx, id string, schedule Schedule) (Document, bool, error) {
 	d, ok, err := s.Get(tx, id)
 	if err != nil || !ok {
@@ -229,7 +229,7 @@ func (s *Store) TrackDates(tx *storage.WriteTx, after int64, limit int) (last in
 	return last, done, err
 }
 
-// dates compares the schedule trees with the metadata of the documents.
+// checkSchedules compares the schedule trees with the metadata of the documents.
 func (c *checker) dates() {
 	var want [len(schedules)]map[string]string
 	for i := range want {

@@ -39,7 +39,7 @@ func TestTrackDates_IndexesLegacyDocuments(t *testing.T) {
 	}
 	f.MustView(t, func(tx storage.Tx) {
 		if all, err := f.store.TracksAllDates(tx); all || err != nil || due(tx) != nil {
-			t.Fatalf("knows %v, all: %v, %v", due(tx), all, err)
+			t.Fatalf("before TrackDates: Due = %v, TracksAllDates = %v, %v, want none and false", due(tx), all, err)
 		}
 	})
 	var last, batches int64
@@ -52,7 +52,7 @@ func TestTrackDates_IndexesLegacyDocuments(t *testing.T) {
 	f.MustView(t, func(tx storage.Tx) {
 		stats, err := f.store.Stats(tx)
 		if all, _ := f.store.TracksAllDates(tx); !all || !slices.Equal(due(tx), want) || batches != 4 || stats.LastEtag != 10 || err != nil {
-			t.Errorf("knows %v, all: %v, after %d parts, last etag %d, %v; want %v", due(tx), all, batches, stats.LastEtag, err, want)
+			t.Errorf("Due = %v, TracksAllDates = %v after %d batches, last etag %d, %v; want %v, true, 4 batches, etag 10", due(tx), all, batches, stats.LastEtag, err, want)
 		}
 	})
 }

@@ -81,8 +81,8 @@ type departureCursor struct {
 	more   bool
 }
 
-// departuresOf returns a cursor over a collection's departures after afterEtag, or nil if there are
-// none, which is the common case.
+// newDepartureCursor returns a cursor over a collection's departures after afterEtag, or nil if
+// there are none, which is the common case.
 func departuresOf(tx storage.Tx, collection string, afterEtag int64) *departureCursor {
 	tree, ok := tx.Tree(departuresTree)
 	if !ok {

@@ -25,7 +25,7 @@ type follower struct {
 func (f *follower) follow(t *rapid.T, store *docstore.Store, tx storage.Tx) {
 	for g, err := range store.RemovedDocuments(tx, f.collection, f.removed) {
 		if err != nil || g.Etag <= f.removed {
-			t.Fatalf("gone %+v after %d: %v", g, f.removed, err)
+			t.Fatalf("RemovedDocuments yielded %+v after etag %d, error %v, want a higher etag", g, f.removed, err)
 		}
 		delete(f.ids, strings.ToLower(g.ID))
 		f.removed = g.Etag
@@ -59,7 +59,7 @@ func TestRemovedDocuments_KeepsOnlyLastDeparture(t *testing.T) {
 	f.MustView(t, func(tx storage.Tx) {
 		for _, name := range []string{"departures", "departures-by-id"} {
 			if tree, _ := tx.Tree(name); tree.Entries() != 2 {
-				t.Errorf("%s has %d entries", name, tree.Entries())
+				t.Errorf("%s has %d entries, want 2", name, tree.Entries())
 			}
 		}
 	})
@@ -132,7 +132,7 @@ func TestRemovedDocuments_ReadersTrackCollections(t *testing.T) {
 					want = all
 				}
 				if diff := cmp.Diff(want, reader.ids); diff != "" {
-					t.Fatalf("collection %q: %s", reader.collection, diff)
+					t.Fatalf("IDs tracked for collection %q (-want +got): %s", reader.collection, diff)
 				}
 			}
 		})

@@ -50,7 +50,7 @@ const EmptyCollection = docrow.EmptyCollection
 // ParseFlags parses the value of @flags. It ignores unknown names.
 func ParseFlags(text string) Flags { return docrow.ParseFlags(text) }
 
-// ticksOf and timeOf convert between a time and its stored form.
+// timeToTicks and ticksToTime convert between a time and its stored form.
 func ticksOf(t time.Time) int64    { return docrow.TicksOf(t) }
 func timeOf(ticks int64) time.Time { return docrow.TimeOf(ticks) }
 
@@ -99,7 +99,8 @@ func checkLengths(where string, row *table.Row) error {
 	return nil
 }
 
-// sameOrCopy returns b as a string. If b equals knownID, it returns that string without allocating.
+// reuseOrCopyString returns b as a string. If b equals knownID, it returns that string without
+// allocating.
 func sameOrCopy(knownID string, b []byte) string {
 	if knownID == string(b) {
 		return knownID

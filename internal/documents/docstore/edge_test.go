@@ -101,7 +101,7 @@ func TestPut_LargeDocuments(t *testing.T) {
 		body := strings.Repeat("b", n)
 		f.mustPut("x", `{"body":"`+body+`","@metadata":{"@id":"y"}}`)
 		if got := f.text("x"); !strings.HasPrefix(got, `{"body":"`+body+`","@metadata":{"@change-vector":"A:`) {
-			t.Errorf("%d bytes came back as %.60s…", n, got)
+			t.Errorf("a body of %d bytes was read as %.60s…, want it unchanged", n, got)
 		}
 	}
 }
@@ -116,7 +116,7 @@ func TestErrors_MessagesAndKinds(t *testing.T) {
 		t.Helper()
 		for _, part := range parts {
 			if !strings.Contains(err.Error(), part) {
-				t.Errorf("%T says %q, want it to have %q", err, err, part)
+				t.Errorf("%T has the message %q, want it to contain %q", err, err, part)
 			}
 		}
 		if err.Kind() != kind {
@@ -178,7 +178,7 @@ func TestPut_KeepsExtensionFlags(t *testing.T) {
 		t.Errorf("got flags %v, want HasCounters", got)
 	}
 	if got := f.text("users/1"); !strings.Contains(got, `"@counters":["likes"],`) || !strings.Contains(got, `"@flags":"HasCounters",`) {
-		t.Errorf("got %s", got)
+		t.Errorf("document = %s, want the counter list and only the HasCounters flag", got)
 	}
 	f.mustDelete("users/1")
 	f.MustView(t, func(tx storage.Tx) {

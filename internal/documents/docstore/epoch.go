@@ -128,11 +128,11 @@ func (s *Store) withoutOwnWrites(tx storage.Tx, v changevector.Vector) (changeve
 	return slices.DeleteFunc(slices.Clone(v), isOwn), nil
 }
 
-// EndEpoch cuts an epoch off after the etag of end, and starts next. The store then no longer
+// EndEpoch truncates an epoch after the etag of end, and starts next. The store then no longer
 // claims the etags after end, so it accepts the writes that other replicas have under them. The
 // caller reissues the rows that have such etags in the same transaction.
 func (s *Store) EndEpoch(tx *storage.WriteTx, end changevector.Entry, next Epoch) error {
-	s.epochs.forWrite() // The policy must not replace next later.
+	s.epochs.forWrite() // Run the policy now, so that it cannot replace next later.
 	s.epochs.next.Store(&next)
 	w := s.startWrite(tx, verbApply, Any())
 	written, err := changevector.Parse(string(w.state.vector))
@@ -170,7 +170,7 @@ func (s *Store) Reissue(tx *storage.WriteTx, id string, end changevector.Entry) 
 	return w.finishApply(w.wasDeleted)
 }
 
-// cutOff returns v without the writes after end.
+// truncateVector returns v without the writes after end.
 func cutOff(v changevector.Vector, end changevector.Entry) changevector.Vector {
 	return slices.DeleteFunc(v.Lower(end), func(e changevector.Entry) bool { return e.Etag == 0 })
 }

@@ -16,7 +16,7 @@ func Fold(s string) string { return string(appendFolded(nil, s)) }
 // NextHiLoSize returns the size of the range for a request.
 var NextHiLoSize = nextHiLoSize
 
-// A range that lasts between HiLoQuick and HiLoSlow keeps its size.
+// A range that lasts between HiLoGrowThreshold and HiLoShrinkThreshold keeps its size.
 const (
 	HiLoQuick = hiLoQuick
 	HiLoSlow  = hiLoSlow
@@ -28,7 +28,7 @@ func (s *Store) AppendVector(previous string, etag int64) (string, error) {
 	return string(b), err
 }
 
-// TicksOf and TimeOf convert between a time and its stored form.
+// TimeToTicks and TicksToTime convert between a time and its stored form.
 var (
 	TicksOf = ticksOf
 	TimeOf  = timeOf

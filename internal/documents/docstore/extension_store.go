@@ -18,7 +18,8 @@ type ExtensionStore interface {
 	ExistingExtensions(tx storage.Tx, key []byte) (Extensions, error)
 	// AttachmentList returns the list of the attachments stored under this lower-case ID, or nil.
 	AttachmentList(tx storage.Tx, key []byte) ([]byte, error)
-	// Remains examines the counters and time series stored under this lower-case ID.
+	// Remains reports the state of the counters and time series that are stored under this
+	// lower-case ID after a tentative delete.
 	Remains(tx storage.Tx, key []byte, isSettled RowFilter) (Remains, error)
 	// OnDocumentRecreated is called when a local write recreates a deleted document without
 	// attachments. Attachments that other replicas had added to the deleted document are no longer

@@ -24,8 +24,8 @@ func (s *Store) SetExternal(external bool) { s.external.Store(external) }
 // accept writes of their own.
 func (s *Store) hasPeers() bool { return s.grouped.Load() || s.external.Load() }
 
-// isOldExternal reports whether this replica already has, or once had, a version from outside the
-// group.
+// isKnownExternalVersion reports whether this replica already has, or once had, a version from
+// outside the group.
 //
 // The sender does not know what is settled here, so a tombstone counts for as long as it is stored.
 // After it is purged, the writes of this group can still be recognized.
@@ -60,10 +60,12 @@ type Sender struct {
 }
 
 // isRecreatedBySender reports whether an external version lacks the writes of the local tombstone,
-// although the sender's group has had that tombstone. The sender then purged the tombstone before
-// the document was created again, so it counts as purged here too. A conflict would not help,
-// because all later writes of the sender would also lack those writes. If the two are concurrent
-// after all, their merge arrives later.
+// although the sender's group once had that tombstone.
+//
+// In that case the sender purged the tombstone before the document was created again, so the
+// tombstone counts as purged here too. Recording a conflict would not help, because all later
+// writes of the sender would also lack the tombstone's writes. If the version and the delete are
+// concurrent after all, their merge arrives later.
 func (w *write) isRecreatedBySender(sender Sender, vector, previous changevector.Vector) bool {
 	if !w.wasDeleted || sender.InConflict {
 		return false
@@ -79,7 +81,8 @@ func (w *write) isRecreatedBySender(sender Sender, vector, previous changevector
 	if docrow.Etag(&row) > sender.DeliveredEtag && !slices.ContainsFunc(vector, heldTombstone) {
 		return false
 	}
-	canPurge, err := w.store.PurgeFilter(w.tx) // unless the tombstone is settled, other replicas would see a conflict
+	// unless the tombstone is settled, other replicas would see a conflict
+	canPurge, err := w.store.PurgeFilter(w.tx)
 	if w.err = err; err != nil {
 		return false
 	}
@@ -94,8 +97,8 @@ func hasWrites(known, v changevector.Vector) bool {
 	return order == changevector.Before || order == changevector.Equal
 }
 
-// mergeStates merges the change vectors of two versions of a document. It keeps only the holder
-// entries whose fingerprint matches the result.
+// mergeStates merges the change vectors of two versions of a document. Of the entries with
+// changevector.HolderTag, it keeps only the ones whose fingerprint matches the result.
 func mergeStates(a, b changevector.Vector) changevector.Vector {
 	merged := changevector.Merge(a, b)
 	if !merged.HasExternalTag() {
@@ -109,9 +112,9 @@ func mergeStates(a, b changevector.Vector) changevector.Vector {
 // The log indexes of different clusters cannot be compared, but their sum grows with each
 // transaction and is the same in all groups.
 //
-// A restored database also has indexes of two logs, and the original's may be the higher ones.
-// Builds before cluster version 6 compare only the highest, and all replicas must pick the same
-// winner, so the sum applies to such a database only from that version on.
+// A restored database also has indexes of two logs, and those of the original database may be
+// higher. Builds before cluster version 6 compare only the highest index. All replicas must pick
+// the same winner, so a restored database uses the sum only from that cluster version on.
 func (s *Store) clusterTxRanks(a, b changevector.Vector) (inA, inB int64) {
 	if !s.StoresOrigins() && !a.HasExternalTag() && !b.HasExternalTag() || mutation.Is(mutation.RankOwnDecisions) {
 		return clusterTxIndex(a), clusterTxIndex(b)
@@ -149,7 +152,8 @@ func (s *Store) findRevisionByVersion(tx storage.Tx, id, text []byte) (found *ta
 	if len(version) == 0 {
 		return nil, false, nil
 	}
-	// without writes of this group, the stored vector starts with the version
+	// If the version has no writes of this group, the stored change vector starts with the
+	// version's text.
 	for row, err := range s.revisions.AscendPrefix(tx, vectorIndex, version.AppendText(nil)) {
 		if err != nil {
 			return nil, false, err

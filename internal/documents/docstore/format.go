@@ -90,7 +90,7 @@ var stateKeyBytes = [...]byte{'s', 't', 'a', 't', 'e'}
 //   - revisionCountsTree maps a lower-case document ID to its number of revisions.
 //   - revisionCollectionsTree maps a lower-case collection name to the number and the total size of
 //     its revisions.
-//   - deletedTree maps the etag of each delete revision to the first field of its row.
+//   - deleteRevisionsTree maps the etag of each delete revision to the first field of its row.
 const (
 	revisionCountsTree      = "revision-counts"
 	revisionCollectionsTree = "revision-collections"
@@ -140,7 +140,7 @@ func newDocuments() *table.Table { return newRows(documentsTable, documentKind, 
 
 func newTombstones() *table.Table { return newRows(tombstonesTable, tombstoneKind, tombstoneFields) }
 
-// newRows returns a table with the indexes that documents and tombstones share.
+// newIDKeyedTable returns a table with the indexes that documents and tombstones share.
 func newRows(name string, kind uint8, fields int) *table.Table {
 	return table.New(table.Schema{
 		Name: name, Kind: kind, Fields: fields,

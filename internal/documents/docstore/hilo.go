@@ -20,12 +20,13 @@ const HiLoCollection = "@hilo"
 // hiLoPrefix precedes the tag in the ID of a HiLo document.
 const hiLoPrefix = "Raven/Hilo/"
 
-// hiLoMax is the only property of a HiLo document that the store uses. Other properties are
+// hiLoMaxProperty is the only property of a HiLo document that the store uses. Other properties are
 // preserved.
 const hiLoMax = "Max"
 
-// A range that a client used up in less than hiLoQuick was too small: such frequent requests cost
-// more than unused numbers. A range that lasted longer than hiLoSlow was larger than necessary.
+// A range that a client used up in less than hiLoGrowThreshold was too small: such frequent
+// requests cost more than unused numbers. A range that lasted longer than hiLoShrinkThreshold was
+// larger than necessary.
 const (
 	hiLoQuick = 30 * time.Second
 	hiLoSlow  = 2 * time.Minute
@@ -79,14 +80,15 @@ func (a HiLoAllocator) Next(tx *storage.WriteTx, r HiLoRequest) (HiLoRange, erro
 	return HiLoRange{Low: used + 1, High: used + size, Size: size, At: now}, nil
 }
 
-// Return takes back the unused end of a client's last range: last is the highest number used,
-// and end is the range's High. It changes nothing unless the range is provably the last one that
-// this replica issued.
+// Return takes back the unused end of a client's last range: last is the highest number used, and
+// end is the range's High. It changes nothing unless the range is provably the last one that this
+// replica issued.
 //
-// The two numbers do not say which node issued the range, and other nodes may have issued the same
-// numbers. So a replicated database never takes a range back. Elsewhere, last must be inside the
-// recorded range. Each range starts above the last number used of all earlier ones, so a request
-// that is repeated or arrives late cannot match a newer range with the same end.
+// The two numbers do not identify the node that issued the range, and other nodes may have issued
+// the same numbers. So a replicated database never takes a range back. In an unreplicated database,
+// last must be inside the recorded range. Each range starts above the highest used number of all
+// earlier ranges, so a request that is repeated or arrives late cannot match a newer range with the
+// same end.
 func (a HiLoAllocator) Return(tx *storage.WriteTx, tag string, last, end int64) error {
 	h, err := a.load(tx, tag)
 	if err != nil || !h.exists {
@@ -119,9 +121,9 @@ func (a HiLoAllocator) Raise(tx *storage.WriteTx, id string, data jsondoc.Doc) e
 	return err
 }
 
-// floor returns the number that the next range must start above, whatever the document says.
-// Another replica can lower the document's Max, but this one must not repeat its own numbers.
-// Deleting the document starts the numbers over.
+// floor returns the number that the next range must start above, regardless of the HiLo document.
+// Another replica can lower the document's Max, but this replica must not repeat its own numbers.
+// Deleting the document restarts the numbering.
 func (a HiLoAllocator) floor(tx storage.Tx, h hiLo) (int64, error) {
 	replicated, err := a.isReplicated(tx)
 	if err != nil || !replicated || !h.exists {
@@ -210,7 +212,7 @@ func nextHiLoSize(r HiLoRequest, now time.Time) int64 {
 	return size
 }
 
-// hiLo is the HiLo document of one tag.
+// hiLoDocument is the HiLo document of one tag.
 type hiLo struct {
 	id     string
 	exists bool

@@ -41,13 +41,13 @@ func TestNextHiLo_PreservesOtherProperties(t *testing.T) {
 	defer f.checkAndClose()
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 1, 32)
 	if got := f.text("raven/hilo/USERS"); !strings.HasPrefix(got, `{"Max":32,"@metadata":{"@collection":"@hilo",`) {
-		t.Errorf("got %s", got)
+		t.Errorf("HiLo document = %s, want the new Max and everything else unchanged", got)
 	}
 	// Other properties and metadata are preserved, and the document still has no collection.
 	f.mustPut("Raven/Hilo/orders", `{"note":"mine","Max":64,"@metadata":{"Raven-Node-Type":null,"k":1}}`)
 	f.wantRange(docstore.HiLoRequest{Tag: "orders"}, 65, 96)
 	if got := f.text("Raven/Hilo/orders"); !strings.HasPrefix(got, `{"note":"mine","Max":96,"@metadata":{"Raven-Node-Type":null,"k":1,"@change-vector":`) {
-		t.Errorf("got %s", got)
+		t.Errorf("HiLo document = %s, want the new Max and everything else unchanged", got)
 	}
 }
 
@@ -58,7 +58,7 @@ func TestNextHiLo_GrowsWhenUsedUpQuickly(t *testing.T) {
 	r := f.wantRange(docstore.HiLoRequest{Tag: "users", LastRangeAt: time.Date(1, 2, 1, 0, 0, 0, 0, time.UTC)}, 65, 96)
 	f.now = f.now.Add(time.Second)
 	r = f.wantRange(docstore.HiLoRequest{Tag: "users", LastSize: r.Size, LastRangeAt: r.At, LastMax: r.High}, 97, 160)
-	f.now = f.now.Add(time.Minute) // neither quick nor slow
+	f.now = f.now.Add(time.Minute) // between the thresholds, so the size stays
 	r = f.wantRange(docstore.HiLoRequest{Tag: "users", LastSize: r.Size, LastRangeAt: r.At, LastMax: r.High}, 161, 224)
 	f.now = f.now.Add(time.Hour)
 	f.wantRange(docstore.HiLoRequest{Tag: "users", LastSize: r.Size, LastRangeAt: r.At, LastMax: r.High}, 225, 256)
@@ -116,7 +116,7 @@ func TestReturnHiLo(t *testing.T) {
 		before := f.stats().LastEtag
 		f.returnHiLo("users", last, end)
 		if wrote := f.stats().LastEtag > before; wrote != (want == "34") {
-			t.Errorf("return %d of %d: got a write %v", last, end, wrote)
+			t.Errorf("Return(%d, %d): wrote = %v, want a write only if Max changes", last, end, wrote)
 		}
 		if got := f.text("Raven/Hilo/users"); !strings.HasPrefix(got, `{"Max":`+want+`,"note":1,`) {
 			t.Errorf("return %d of %d: got %s, want Max %s", last, end, got, want)
@@ -153,7 +153,7 @@ func TestReturnHiLo_IgnoresRangeIssuedElsewhere(t *testing.T) {
 	f.returnHiLo("users", 1, 32)
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 33, 64)
 
-	// An import says that another database has issued the same numbers.
+	// An import shows that another database has issued the same numbers.
 	f.mustPut("Raven/Hilo/users", `{"Max":64,"@metadata":{"@collection":"@hilo"}}`)
 	f.returnHiLo("users", 40, 64)
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 65, 96)

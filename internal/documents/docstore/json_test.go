@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// server is the metadata that the fixture's store appends after the client's for its first
+// serverMetadata is the metadata that the fixture's store appends after the client's for its first
 // document.
 const server = `"@change-vector":"A:1-` + databaseID + `","@id":"x","@last-modified":"2030-01-02T03:04:05.1234567Z"}`
 

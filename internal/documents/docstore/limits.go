@@ -14,8 +14,8 @@ const (
 	// ClusterTxWritesMax limits the documents in one cluster-wide transaction. Stored change
 	// vectors depend on its value, so it must never change.
 	ClusterTxWritesMax = 1 << 16
-	// hiLoSizeMax limits the size of a HiLo range, and so the numbers that a client can waste at
-	// once by never returning.
+	// hiLoSizeMax limits the size of a HiLo range, and so the numbers that are wasted if a client
+	// never returns the unused part.
 	hiLoSizeMax = 1 << 20
 	// hiLoSizeMin is the initial and minimum size of a HiLo range: one request for 32 documents.
 	hiLoSizeMin = 32

@@ -33,7 +33,7 @@ func (m model) clone() model {
 	return m
 }
 
-// machine is the rapid state machine. It applies each operation to a store and to its model.
+// storeMachine is the rapid state machine. It applies each operation to a store and to its model.
 type machine struct {
 	*fixture
 	model
@@ -97,7 +97,7 @@ func (s *machine) put(t *rapid.T, tx *storage.WriteTx) {
 	s.dropUnusedCollections()
 }
 
-// extend sets or removes one of a document's extension lists.
+// updateExtensions sets or removes one of a document's extension lists.
 func (s *machine) extend(t *rapid.T, tx *storage.WriteTx) {
 	id := drawID.Draw(t, "id")
 	list := rapid.SampledFrom([][]byte{nil, []byte(`[]`), []byte(`["a","b"]`)}).Draw(t, "list")
@@ -203,7 +203,7 @@ func (s *machine) deletePrefix(t *rapid.T, tx *storage.WriteTx) {
 	}
 }
 
-// sorted returns the model's documents that pass keep, sorted by order.
+// sortedDocuments returns the model's documents that pass keep, sorted by order.
 func (m *model) sorted(keep func(docstore.Document) bool, order func(a, b docstore.Document) int) []docstore.Document {
 	var list []docstore.Document
 	for _, d := range m.documents {
@@ -266,7 +266,7 @@ func (s *machine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
 	wantSeq(t, "tombstones", s.store.Tombstones(tx, after), s.sortedTombstones("", after))
 	for key, want := range s.documents {
 		if got, ok, err := s.store.Get(tx, strings.ToUpper(key)); !ok || err != nil || got.Etag != want.Etag || got.ID != want.ID {
-			t.Fatalf("get %q: got %+v, %v, %v", key, got, ok, err)
+			t.Fatalf("Get(%q) = %+v, %v, %v, want the model's ID and etag", key, got, ok, err)
 		}
 	}
 	s.checkCounts(t, tx)
@@ -311,7 +311,7 @@ func (s *machine) checkCounts(t *rapid.T, tx storage.Tx) {
 		all := s.sorted(inCollection(c.Name), newest)
 		documents, tombstones := len(all), len(s.sortedTombstones(c.Name, 0))
 		if c.Documents != int64(documents) || c.Tombstones != int64(tombstones) || s.names[strings.ToLower(c.Name)] != c.Name {
-			t.Fatalf("collection %+v: want %d and %d, called %q", c, documents, tombstones, s.names[strings.ToLower(c.Name)])
+			t.Fatalf("collection = %+v, want %d documents, %d tombstones and the name %q", c, documents, tombstones, s.names[strings.ToLower(c.Name)])
 		}
 		lastEtag := int64(0)
 		if documents > 0 {

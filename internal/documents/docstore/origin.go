@@ -26,9 +26,9 @@ import (
 // Origin identifies the user's write that a version derives from.
 type Origin = docrow.Origin
 
-// A write outranks the version before it by at least this many ticks. A change of the extension
-// lists adds none. A user's write leaves a gap for every version that the server may derive from
-// the previous one, even if the writer's clock is behind.
+// The minimum number of ticks by which each kind of write outranks the version before it. A change
+// of the extension lists adds none. A user's write leaves a gap for every version that the server
+// may derive from the previous one, even if the writer's clock is behind.
 const (
 	automaticTicks  = 1
 	resolutionTicks = 3 // more than a refresh and an expiration of one of the conflicting versions
@@ -64,7 +64,7 @@ func IsObsolete(v, other *Version) bool {
 		!containsVectorText(v.ChangeVector, originOfVersion(other).Vector)
 }
 
-// containsVectorText reports whether all writes in the change vector part are in whole.
+// containsVectorText reports whether the change vector superset includes all writes in subset.
 func containsVectorText(whole, part string) bool {
 	a, errA := changevector.Parse(whole)
 	b, errB := changevector.Parse(part)

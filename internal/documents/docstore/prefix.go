@@ -52,7 +52,7 @@ func (s *Store) ByPrefix(tx storage.Tx, q PrefixQuery) iter.Seq2[Document, error
 	}
 }
 
-// from returns the smallest lower-case ID that can be in the result.
+// startKey returns the smallest lower-case ID that can be in the result.
 func (q PrefixQuery) from(prefix []byte) []byte {
 	if q.StartAfter == "" {
 		return prefix

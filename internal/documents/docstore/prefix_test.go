@@ -53,7 +53,7 @@ func TestDeletePrefix(t *testing.T) {
 	}
 	f.MustUpdate(t, func(tx *storage.WriteTx) error {
 		if n, err := f.store.DeletePrefix(tx, "USERS/"); n != 2 || err != nil {
-			t.Errorf("got %d, %v, want 2", n, err)
+			t.Errorf("DeletePrefix = %d, %v, want 2", n, err)
 		}
 		if _, err := f.store.DeletePrefix(tx, ""); !errors.As(err, new(*docstore.InvalidIDError)) {
 			t.Errorf("empty prefix: got error %v, want an *InvalidIDError", err)

@@ -24,7 +24,7 @@ func TestFold(t *testing.T) {
 	f := func(in, want string) {
 		t.Helper()
 		if got := docstore.Fold(in); got != want {
-			t.Errorf("%q: got %q, want %q", in, got, want)
+			t.Errorf("Fold(%q) = %q, want %q", in, got, want)
 		}
 	}
 	f("", "")
@@ -42,10 +42,10 @@ func TestFold_IsIdempotent(t *testing.T) {
 		s := rapid.String().Draw(t, "s")
 		once := docstore.Fold(s)
 		if twice := docstore.Fold(once); twice != once {
-			t.Fatalf("%q became %q, then %q", s, once, twice)
+			t.Fatalf("Fold(%q) = %q, folded again = %q, want them equal", s, once, twice)
 		}
 		if 2*len(once) > 3*len(s) {
-			t.Fatalf("%q grew from %d to %d bytes", s, len(s), len(once))
+			t.Fatalf("Fold(%q) grew from %d to %d bytes, want at most 1.5 times", s, len(s), len(once))
 		}
 	})
 }
@@ -79,7 +79,7 @@ func TestTicks_RoundTrip(t *testing.T) {
 		at := time.Unix(rapid.Int64Range(year1, year9999).Draw(t, "seconds"), rapid.Int64Range(0, 999999999).Draw(t, "ns"))
 		stored := docstore.TimeOf(docstore.TicksOf(at))
 		if want := at.UTC().Truncate(100 * time.Nanosecond); !stored.Equal(want) {
-			t.Fatalf("%v was stored as %v", at, stored)
+			t.Fatalf("%v was stored as %v, want it truncated to 100 ns", at, stored)
 		}
 	})
 }
@@ -103,7 +103,7 @@ func TestHiLoSize(t *testing.T) {
 		t.Helper()
 		got := docstore.NextHiLoSize(docstore.HiLoRequest{LastSize: lastSize, LastRangeAt: now.Add(-ago)}, now)
 		if got != want {
-			t.Errorf("after %d, %v ago: got %d, want %d", lastSize, ago, got, want)
+			t.Errorf("NextHiLoSize after a range of %d issued %v ago = %d, want %d", lastSize, ago, got, want)
 		}
 	}
 	const never = 50000 * time.Hour
@@ -111,7 +111,7 @@ func TestHiLoSize(t *testing.T) {
 	f(0, 0, 32)
 	f(32, time.Second, 64) // the last range was used up quickly
 	f(64, docstore.HiLoQuick-1, 128)
-	f(64, docstore.HiLoQuick, 64) // neither quick nor slow
+	f(64, docstore.HiLoQuick, 64) // between the thresholds
 	f(64, docstore.HiLoSlow, 64)
 	f(64, docstore.HiLoSlow+1, 32)
 	f(32, never, 32)       // never below the initial size

@@ -103,9 +103,9 @@ func (s *Store) completeDeletes(tx *storage.WriteTx, tombstones []deletionMarker
 	return slices.DeleteFunc(tombstones, func(t deletionMarker) bool { return t.undeleted }), nil
 }
 
-// PurgedEtagIn returns the etag of the newest purged tombstone or departure of a collection, or 0
-// if none is recorded. RemovedDocuments no longer yields it, so a reader at an earlier etag can
-// never learn of that removal.
+// CollectionPurgedEtag returns the etag of the newest purged tombstone or departure of a
+// collection, or 0 if none is recorded. RemovedDocuments no longer yields it, so a reader at an
+// earlier etag can never learn of that removal.
 func (s *Store) PurgedEtagIn(tx storage.Tx, collection string) (int64, error) {
 	return countOf(tx, storeTree, purgedInKey(collectionKey(collection)))
 }
@@ -114,8 +114,8 @@ func purgedInKey(collectionKey []byte) []byte {
 	return slices.Concat(purgedKey, []byte{0}, collectionKey)
 }
 
-// markPurgedIn records the newest purged etag for each collection, and the newest purged tombstone
-// for all documents.
+// recordPurgedEtags records the newest purged etag for each collection, and the newest purged
+// tombstone for all documents.
 func markPurgedIn(tx *storage.WriteTx, tombstones, departed []deletionMarker) error {
 	newest := map[string]int64{}
 	for _, t := range slices.Concat(tombstones, departed) {

@@ -26,7 +26,7 @@ type rank struct {
 	obsolete bool // the writer of the other version had seen origin
 }
 
-// rankOf returns the rank of a version, without the fields that depend on the other version.
+// newRank returns the rank of a version, without the fields that depend on the other version.
 func rankOf(in *Incoming, collectionKey []byte) rank {
 	return rank{
 		hiLo:       hiLoOf(in.ID, in.Data),
@@ -39,7 +39,8 @@ func rankOf(in *Incoming, collectionKey []byte) rank {
 	}
 }
 
-// relate completes the ranks of two concurrent versions, given their change vectors.
+// completeRanks sets the fields of the ranks of two concurrent versions that depend on both change
+// vectors.
 func (s *Store) relate(a, b *rank, vectorA, vectorB changevector.Vector) {
 	a.clusterTx, b.clusterTx = s.clusterTxRanks(vectorA, vectorB)
 	a.obsolete = a.derived && a.isOriginIn(vectorB)
@@ -58,8 +59,8 @@ func (r *rank) sameAs(other *rank) bool {
 	return bytes.Equal(r.body, other.body) && bytes.Equal(r.collection, other.collection)
 }
 
-// compare orders two versions. A build without origins picks the same body if it is given
-// origin.Ticks as the time.
+// compare orders two versions; the greater one wins. A build that does not support origins picks
+// the same body if it is given origin.Ticks as the time.
 func (r *rank) compare(other *rank) int {
 	c := cmp.Or(
 		compareBools(other.output, r.output),

@@ -172,7 +172,7 @@ func (s *Store) decodeTombstones(rows iter.Seq2[table.Row, error]) iter.Seq2[Tom
 	}
 }
 
-// inCollection yields the rows of one collection after the given etag, in etag order.
+// collectionRows yields the rows of one collection after the given etag, in etag order.
 func inCollection(t *table.Table, tx storage.Tx, collection string, afterEtag int64) iter.Seq2[table.Row, error] {
 	if afterEtag == math.MaxInt64 {
 		return func(func(table.Row, error) bool) {}
@@ -181,7 +181,7 @@ func inCollection(t *table.Table, tx storage.Tx, collection string, afterEtag in
 	return whileCollection(t.Ascend(tx, collectionIndex, etagKey(bytes.Clone(key), afterEtag+1)), key)
 }
 
-// whileCollection yields rows until it reaches one that is not in the collection.
+// takeWhileInCollection yields rows until it reaches one that is not in the collection.
 func whileCollection(rows iter.Seq2[table.Row, error], key []byte) iter.Seq2[table.Row, error] {
 	return func(yield func(table.Row, error) bool) {
 		for row, err := range rows {

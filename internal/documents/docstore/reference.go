@@ -9,7 +9,7 @@ import (
 // Reference derives document IDs from the values at a path in a document.
 type Reference struct {
 	Path          string // in the syntax of jsondoc.Value.Walk
-	before, after string // the prefix and the suffix that complete a value to an ID
+	before, after string // complete a value to an ID
 }
 
 // ParseReference parses an include path as clients write it. If the field holds only part of an ID,

@@ -105,7 +105,8 @@ type RestoredRevision struct {
 	Extensions   Extensions  // in the form that revisions store
 	Data         jsondoc.Doc // for a delete, only the metadata with the collection
 	FromReplica  bool        // the revision comes from another replica, so ChangeVector has the same meaning here
-	// the revision comes from a backup: it is stored unchanged, and no other revision is purged
+	// Verbatim is true if the revision comes from a backup. It is then stored unchanged, and no
+	// other revision is purged.
 	Verbatim bool
 }
 

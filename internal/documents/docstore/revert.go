@@ -83,7 +83,7 @@ func (s *Store) RevisionHeaders(tx storage.Tx, etag int64) iter.Seq2[RevisionHea
 	}
 }
 
-// IsNewestRevision reports whether t is the document's newest revision up to etag.
+// IsNewestRevision reports whether header describes the document's newest revision up to etag.
 func (s *Store) IsNewestRevision(tx storage.Tx, t RevisionHeader, etag int64) (bool, error) {
 	key := revisionKey(t.ID)
 	for row, err := range s.revisions.Descend(tx, "", etagKey(bytes.Clone(key), etag)) {

@@ -33,7 +33,8 @@ func mergeRevision(in *RestoredRevision, stored *table.Row) (replaced []byte, sa
 			*list.given = bytes.Clone(*list.stored)
 		}
 	}
-	// replicas that know the writes in its change vector still lack this merged revision
+	// Late makes replication send the merged revision even to replicas that already know the writes
+	// in its change vector.
 	in.Flags = merged | docrow.Late
 	return append(bytes.Clone(stored.Field(fieldKey)), stored.Field(fieldEtag)...), same
 }
@@ -50,7 +51,7 @@ func (w *write) dropRevision(replaced []byte) {
 }
 
 // purgeAfterMerge enforces the retention policy after a revision has arrived from another replica,
-// or a version has lost against one from there.
+// or after a version has lost to another replica's version.
 func (w *write) purgeAfterMerge() {
 	policy := w.collectionPolicy()
 	if policy == nil {

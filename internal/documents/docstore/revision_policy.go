@@ -111,8 +111,8 @@ type policyJSON struct {
 // spanParser is timespan.Parse for new configurations, and timespan.ParseStored for stored ones.
 type spanParser func(text string) (time.Duration, bool)
 
-// ParseRevisionPolicies reads a stored configuration: an object with Default and Collections. Empty
-// text and null give nil. The error is a *PolicyError.
+// ParseRevisionPolicies parses a stored configuration: an object with Default and Collections. It
+// returns nil for empty text and for null. The error is a *PolicyError.
 func ParseRevisionPolicies(text []byte) (*RevisionPolicies, error) {
 	return parseRevisionPolicies(text, timespan.ParseStored)
 }

@@ -64,7 +64,8 @@ func (s *Store) hasRevision(tx storage.Tx, likelyKey, vector []byte) (bool, erro
 	if _, ok, err = s.findRevision(tx, likelyKey[:len(likelyKey)-9], vector); ok || err != nil {
 		return ok, err
 	}
-	return s.isRemoved(tx, likelyKey[:len(likelyKey)-9], vector, currentTicks) // a removed revision must not be created again
+	// a removed revision must not be created again
+	return s.isRemoved(tx, likelyKey[:len(likelyKey)-9], vector, currentTicks)
 }
 
 // isSavedOrRemoved reports whether the document's revision with the given change vector exists or

@@ -125,10 +125,11 @@ func (s *Store) loadDeleteRevision(tx storage.Tx, etag, key []byte) (Document, b
 	return d, true, nil
 }
 
-// revisionKey returns field 0 of a document's revision rows.
+// revisionKey returns the key prefix of a document's revision rows: the lower-case ID, followed by
+// a zero byte.
 func revisionKey(id string) []byte { return append(appendFolded(nil, id), 0) }
 
-// countOf returns the first number stored under key in the named tree, or 0 if there is none.
+// loadCount returns the first number stored under key in the named tree, or 0 if there is none.
 func countOf(tx storage.Tx, name string, key []byte) (int64, error) {
 	tree, ok := tx.Tree(name)
 	if !ok {

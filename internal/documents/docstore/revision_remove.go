@@ -23,17 +23,17 @@ type EnforceOptions struct {
 	Collections []string
 }
 
-// includes reports whether e applies to a collection. key is its lower-case name with the trailing
-// zero byte.
+// includes reports whether the options apply to a collection. key is its lower-case name with the
+// trailing zero byte.
 func (e *EnforceOptions) includes(key []byte) bool {
 	return e.Collections == nil || slices.ContainsFunc(e.Collections, func(name string) bool {
 		return bytes.Equal(appendFolded(nil, name), bytes.TrimSuffix(key, []byte{0}))
 	})
 }
 
-// EnforcePolicy removes up to e.Limit revisions of a document that its policy does not keep, and
+// EnforcePolicy removes up to opts.Limit revisions of a document that its policy does not keep, and
 // returns their number. If the collection has no policy at all, it removes all revisions, subject
-// to e.IncludeForced. A disabled policy still determines what is kept.
+// to opts.IncludeForced. A disabled policy still determines what is kept.
 func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e EnforceOptions) (int, error) {
 	var collection []byte
 	for row, err := range s.revisions.AscendPrefix(tx, "", revisionKey(id)) {

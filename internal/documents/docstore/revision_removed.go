@@ -20,8 +20,9 @@ import (
 //
 // Revisions that a retention policy removes leave no record, because every replica applies the same
 // policy. However, a replica that never received the explicitly removed revision has kept an older
-// one in its place. The record therefore also holds the time before which its replica had no
-// revisions left, of all the versions that it knew.
+// one in its place. The record therefore also holds the time of the oldest revision on the removing
+// replica, and the versions that this replica knew. Known revisions from before that time are
+// removed too.
 
 // RemovedRevision is the record of an explicitly removed revision.
 type RemovedRevision struct {
@@ -191,7 +192,7 @@ func (s *Store) ApplyRemovedRevision(tx *storage.WriteTx, r RemovedRevision) err
 	return w.done()
 }
 
-// findRevisionInScope returns a revision of the document that g covers.
+// findRevisionInScope returns a revision of the document that scope covers.
 func (w *write) findRevisionInScope(g *removalScope) (found table.Row, ok bool, err error) {
 	for row, err := range w.store.revisions.AscendPrefix(w.tx, "", append(bytes.Clone(w.key), 0)) {
 		if err != nil {
@@ -283,7 +284,7 @@ func (s *Store) isVersionReplaced(tx storage.Tx, removed *table.Row) (bool, erro
 	return err == nil && (!ok || !isSameVersion(doc.Field(fieldVector), g.revision)), err
 }
 
-// removals checks the removal records.
+// checkRemovals checks the removal records.
 func (c *checker) removals() {
 	for row, err := range c.store.removed.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {

@@ -110,7 +110,7 @@ func (m *revisionMachine) put(t *rapid.T, tx *storage.WriteTx, id string) {
 	_, err := m.store.Put(tx, docstore.Put{ID: id, Data: mustParse(t, text), SaveBefore: before})
 	if before && d.id == "" {
 		if !errors.As(err, new(*docstore.UnsavedError)) {
-			t.Fatalf("SaveBefore on a missing document: %v", err)
+			t.Fatalf("Put with SaveBefore of a missing document = %v, want an *UnsavedError", err)
 		}
 		return
 	}
@@ -126,7 +126,7 @@ func (m *revisionMachine) put(t *rapid.T, tx *storage.WriteTx, id string) {
 func (m *revisionMachine) delete(t *rapid.T, tx *storage.WriteTx, id string) {
 	d, exists := m.documents[id]
 	if _, existed, err := m.store.Delete(tx, id, docstore.Any()); err != nil || existed != exists {
-		t.Fatalf("delete %q: existed %v, %v", id, existed, err)
+		t.Fatalf("Delete(%q) = %v, %v, want it to agree with the model", id, existed, err)
 	}
 	if !exists {
 		return
@@ -185,7 +185,7 @@ func (m *revisionMachine) save(t *rapid.T, tx *storage.WriteTx, id string) {
 		m.policy = policy
 	case m.hasRevision(d):
 		if saved || err != nil {
-			t.Fatalf("saved %q twice: %v", id, err)
+			t.Fatalf("SaveRevision(%q) saved a duplicate or failed: %v", id, err)
 		}
 		return
 	default:
@@ -227,12 +227,12 @@ func (m *revisionMachine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
 		i := slices.IndexFunc(want, func(r modelVersion) bool { return !r.at.After(at) })
 		d, ok, err := m.store.RevisionBefore(tx, id, at)
 		if err != nil || ok != (i >= 0) || ok && d.Etag != want[i].etag {
-			t.Fatalf("%s before %v: got %+v, %v, %v", id, at, d, ok, err)
+			t.Fatalf("RevisionBefore(%s, %v) = %+v, %v, %v, want the model's revision", id, at, d, ok, err)
 		}
 	}
 	for _, r := range m.revisions {
 		if d, ok, err := m.store.RevisionAt(tx, r.vector); !ok || err != nil || d.ID != r.id {
-			t.Fatalf("revision at %s: got %+v, %v, %v", r.vector, d, ok, err)
+			t.Fatalf("RevisionAt(%s) = %+v, %v, %v, want the model's revision", r.vector, d, ok, err)
 		}
 	}
 	since := rapid.Int64Range(0, m.etag).Draw(t, "since")
@@ -245,7 +245,7 @@ func (m *revisionMachine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
 			bin = append(bin, r)
 		}
 	}
-	wantRevisions(t, "bin", m.store.DeletedDocuments(tx, m.etag), bin)
+	wantRevisions(t, "deleted documents", m.store.DeletedDocuments(tx, m.etag), bin)
 	if n, _, err := m.store.RevisionStats(tx, "USERS"); n != int64(len(m.revisions)) || err != nil {
 		t.Fatalf("the collection counts %d revisions, %v, want %d", n, err, len(m.revisions))
 	}

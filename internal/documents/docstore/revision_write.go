@@ -166,7 +166,7 @@ func (w *write) addRevision(r revision) {
 	w.countRevisions(collectionKey, 1, sumLengths(fields[:]))
 }
 
-// indexDeleteRevision adds a delete revision to deletedTree, or removes it from there.
+// indexDeleteRevision adds a delete revision to deleteRevisionsTree, or removes it from there.
 func (w *write) indexDeleteRevision(etag []byte, add bool) error {
 	tree, err := w.tx.WriteTree(deletedTree)
 	if err != nil {
@@ -189,8 +189,8 @@ func (w *write) countRevisions(collectionKey []byte, n, sizeBytes int64) {
 	}
 }
 
-// addNumbers adds to the numbers stored under key in the named tree. It deletes the key when the
-// first number reaches zero.
+// addCounts adds deltas to the counts stored under key in the named tree. It deletes the key when
+// the first count reaches zero.
 func (w *write) addNumbers(name string, key []byte, add ...int64) error {
 	tree, err := w.tx.WriteTree(name)
 	if err != nil {

@@ -23,10 +23,11 @@ type StepKind uint8
 const (
 	StepWritten StepKind = iota // the row is the document, or a revision
 	StepDeleted                 // the row is its tombstone
-	// the document moved to another collection; the row is its document or tombstone there, or none
-	// if it is in conflict
+	// StepLeft means that the document moved to another collection. The row is its document or
+	// tombstone there; there is no row if the document is in conflict.
 	StepLeft
-	// the row is one of its conflicting versions; only ConflictStep returns this kind
+	// StepInConflict means that the row is one of the document's conflicting versions. Only
+	// ConflictStep returns this kind.
 	StepInConflict
 )
 
@@ -54,14 +55,14 @@ func (s *Step) Time() time.Time {
 	return timeOf(int64(binary.BigEndian.Uint64(s.row.Field(fieldTime))))
 }
 
-// IsIn reports whether the row is in the collection with the given lower-case name.
+// InCollection reports whether the row is in the collection with the given lower-case name.
 func (s *Step) IsIn(folded string) bool {
 	key := s.field(fieldCollectionKey)
 	return len(key) == len(folded)+1 && string(key[:len(folded)]) == folded
 }
 
-// IsInSystem reports whether the row is in a system collection: one whose name starts with "@",
-// other than EmptyCollection.
+// InSystemCollection reports whether the row is in a system collection: one whose name starts with
+// "@", other than EmptyCollection.
 func (s *Step) IsInSystem() bool {
 	key := s.field(fieldCollectionKey)
 	return len(key) > 0 && key[0] == '@' && !s.IsIn(docrow.EmptyCollection)
@@ -77,7 +78,7 @@ func (s *Step) field(i int) []byte {
 	return s.row.Field(i)
 }
 
-// setRow makes s the step for row. where names the row's table, for errors.
+// setRow makes s the step for row. tableName is used in errors.
 func (s *Step) setRow(kind StepKind, where string, row *table.Row) error {
 	if err := checkLengths(where, row); err != nil {
 		return err
@@ -118,7 +119,7 @@ type removalSteps struct {
 	tx         storage.Tx
 	collection string
 	next       []RemovedDocument
-	after      int64 // the etag of the last element of next
+	after      int64 // the etag of the last element of pending
 	more       bool  // more may follow after that etag
 }
 
@@ -141,7 +142,7 @@ func (s *removalSteps) yieldBefore(etag int64, yield func(*Step, error) bool) bo
 			yield(nil, err)
 			return false
 		}
-		// otherwise the document has returned since
+		// Skip the removal if the document has returned to the collection since.
 		if ok && step.Kind != StepWritten && step.Etag == removed.Etag && !yield(&step, nil) {
 			return false
 		}
@@ -161,8 +162,8 @@ func (s *removalSteps) fill() error {
 	return nil
 }
 
-// StepOf returns the step of one document in a collection. A document in conflict has no step as
-// long as all its versions are in that collection.
+// DocumentStep returns the step of one document in a collection. A document in conflict has no step
+// as long as all its versions are in that collection.
 func (f ChangeFeed) StepOf(tx storage.Tx, collection, id string) (step Step, ok bool, err error) {
 	key, wantKey := appendFolded(nil, id), collectionKey(collection)
 	kind, where := StepWritten, documentsTable

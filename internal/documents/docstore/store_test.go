@@ -132,12 +132,12 @@ func (f *fixture) mustDelete(id string) docstore.Tombstone {
 	f.t.Helper()
 	ts, existed, err := f.delete(id, docstore.Any())
 	if err != nil || !existed {
-		f.t.Fatalf("delete %q: existed %v, %v", id, existed, err)
+		f.t.Fatalf("Delete(%q) = %v, %v, want true, nil", id, existed, err)
 	}
 	return ts
 }
 
-// text returns a document as clients read it, or "" if it does not exist.
+// documentJSON returns a document as clients read it, or "" if it does not exist.
 func (f *fixture) text(id string) (text string) {
 	f.t.Helper()
 	f.MustView(f.t, func(tx storage.Tx) {
@@ -152,7 +152,7 @@ func (f *fixture) text(id string) (text string) {
 	return text
 }
 
-// ids returns the IDs of the documents that a sequence yields.
+// collectIDs returns the IDs of the documents that a sequence yields.
 func (f *fixture) ids(of func(tx storage.Tx) iter.Seq2[docstore.Document, error]) []string {
 	f.t.Helper()
 	list := []string{}
@@ -189,6 +189,7 @@ func (f *fixture) stats() (s docstore.Stats) {
 	return s
 }
 
+// localVector returns the change vector of the fixture's write with the given etag.
 func vector(etag string) string { return "A:" + etag + "-" + databaseID }
 
 const user = `{"name":"Ann","@metadata":{"@collection":"Users"}}`
@@ -213,7 +214,7 @@ func TestPut_CompletesIDs(t *testing.T) {
 	put := docstore.Put{ID: "users:", Separator: ':', Data: mustParse(t, user)}
 	f.MustUpdate(t, func(tx *storage.WriteTx) error {
 		if d, err := f.store.Put(tx, put); err != nil || d.ID != "users:0000000000000000008-A" {
-			t.Errorf("with the separator ':': got %q, %v", d.ID, err)
+			t.Errorf("Put with the separator ':' = %q, %v, want an ID completed with etag 8", d.ID, err)
 		}
 		return nil
 	})
@@ -242,7 +243,7 @@ func TestPut_RejectsInvalidIDs(t *testing.T) {
 		t.Errorf("got error %v, want an *IdentityIDError", err)
 	}
 	if got := f.stats(); got != (docstore.Stats{}) {
-		t.Errorf("rejected puts left %+v", got)
+		t.Errorf("stats after rejected puts = %+v, want zero", got)
 	}
 }
 
@@ -266,7 +267,7 @@ func TestGet_IgnoresCasing(t *testing.T) {
 	f.mustPut("Users/ÉCOLE", user)
 	for _, id := range []string{"Users/ÉCOLE", "users/école", "USERS/École"} {
 		if got := f.text(id); !strings.Contains(got, `"@id":"Users/ÉCOLE"`) {
-			t.Errorf("%q: got %s", id, got)
+			t.Errorf("Get(%q) = %s, want the ID in its original casing", id, got)
 		}
 	}
 	for _, id := range []string{"", "users/ecole", "users/écol", strings.Repeat("x", 5000)} {
@@ -335,7 +336,7 @@ func TestPut_SkipsUnchangedDocument(t *testing.T) {
 		t.Errorf("last etag %d (-first +again):\n%s", f.stats().LastEtag, diff)
 	}
 	if d := put(`{"a":2,"@metadata":{"@collection":"Users"}}`); d.Etag != 2 || !d.LastModified.After(first.LastModified) {
-		t.Errorf("a changed document: %+v", d)
+		t.Errorf("Put of a changed document = %+v, want etag 2 and a later time", d)
 	}
 }
 
@@ -384,7 +385,7 @@ func TestDelete_ChecksExpectedChangeVector(t *testing.T) {
 	}
 	conflict(docstore.At(vector("7")), "Document users/1 does not exist, but Delete was called with change vector A:7-")
 	if _, existed, err := f.delete("users/1", docstore.Missing()); existed || err != nil {
-		t.Errorf("got %v, %v", existed, err)
+		t.Errorf("Delete of a missing document = %v, %v, want false, nil", existed, err)
 	}
 	f.mustPut("users/1", user)
 	conflict(docstore.Missing(), "Document users/1 has change vector A:1-")
@@ -397,7 +398,7 @@ func TestDelete_ChecksExpectedChangeVector(t *testing.T) {
 		t.Errorf("delete: %v, %v (-got +want):\n%s", existed, err, diff)
 	}
 	if _, existed, err := f.delete("users/1", docstore.Any()); existed || err != nil {
-		t.Errorf("the second delete: got %v, %v", existed, err)
+		t.Errorf("second Delete = %v, %v, want false, nil", existed, err)
 	}
 	if got, want := f.stats(), (docstore.Stats{Tombstones: 1, LastEtag: 2, ChangeVector: vector("2")}); got != want {
 		t.Errorf("stats: got %+v, want %+v", got, want)
@@ -436,10 +437,10 @@ func TestCollections_KeepTheFirstCasing(t *testing.T) {
 	f.mustPut("users/1", `{"@metadata":{"@collection":"users"}}`)
 	f.mustPut("x", `{"@metadata":{"@collection":"@Empty"}}`)
 	if got := f.text("users/2"); !strings.Contains(got, `{"Raven-Node-Type":null,"@collection":"Users","x":1,`) {
-		t.Errorf("got %s", got)
+		t.Errorf("document = %s, want the collection in its first casing, and none for @empty", got)
 	}
 	if got := f.text("x"); !strings.HasPrefix(got, `{"@metadata":{"@change-vector":`) {
-		t.Errorf("got %s", got)
+		t.Errorf("document = %s, want the collection in its first casing, and none for @empty", got)
 	}
 	ids := f.ids(func(tx storage.Tx) iter.Seq2[docstore.Document, error] { return f.store.InCollection(tx, "uSERS", 0) })
 	if diff := cmp.Diff(ids, []string{"users/2", "users/1"}); diff != "" {

@@ -13,8 +13,8 @@ const (
 	collectionName = docrow.CollectionName
 )
 
-// serverOwns reports whether a metadata property is written by the server. Values that clients send
-// for it are discarded.
+// isServerOwned reports whether a metadata property is written by the server. Values that clients
+// send for it are discarded.
 func serverOwns(name string) bool {
 	switch name {
 	case "@id", "@change-vector", "@last-modified", "@flags", "@attachments", "@counters", "@timeseries",
@@ -36,7 +36,7 @@ type inputDocument struct {
 // emptyName is EmptyCollection as bytes, allocated once.
 var emptyName = []byte(EmptyCollection)
 
-// name returns the document's collection, in the casing of the input.
+// collectionName returns the document's collection, in the casing of the input.
 func (d *inputDocument) name() []byte {
 	if d.collection == nil {
 		return emptyName
@@ -45,7 +45,7 @@ func (d *inputDocument) name() []byte {
 }
 
 // parseInput validates a document and extracts the metadata that the store needs. The error is an
-// *InvalidDocumentError, for which id is used.
+// *InvalidDocumentError; id is used only in the error.
 func parseInput(id string, data jsondoc.Doc) (inputDocument, error) {
 	g := inputDocument{data: data}
 	root := data.Root()

@@ -12,7 +12,7 @@ import (
 // extensions, and leaves them stored. It is completed when every replica has the tombstone
 // (PurgeTombstones), or when the document is created again.
 
-// DeleteAutomatically is Delete for a delete that the server decided on: an expiration, or the
+// DeleteAutomatically is like Delete, for a delete that the server initiates: an expiration, or the
 // resolution of a conflict. It loses to a user's concurrent change of the body.
 func (s *Store) DeleteAutomatically(tx *storage.WriteTx, id string, e Expected) (Tombstone, bool, error) {
 	w := s.startDelete(tx, id, e)
@@ -84,15 +84,15 @@ func (s *Store) purgesOnDelete(collectionKey []byte) bool {
 
 // Remains describes what is left of a tentatively deleted document besides its tombstone.
 type Remains struct {
-	// Undeleted is true if the delete has yet to be completed.
+	// DeletePending is true if the delete has yet to be completed.
 	Undeleted bool
 	// Unsettled is true if a replica or a consumer of the change feed may lack one of the rows. The
 	// rows may then belong to a new document that has not arrived yet.
 	Unsettled bool
 }
 
-// remainsOf examines the document of a tombstone. isSettled reports whether every replica and
-// consumer has a row.
+// inspectRemains returns what is left of the document of a tombstone. isSettled reports whether
+// every replica and consumer has a row.
 func (s *Store) remainsOf(tx storage.Tx, tombstone *table.Row, isSettled RowFilter) (r Remains, err error) {
 	if !docrow.OriginOf(tombstone.Field(fieldFlags)).Tentative {
 		return r, nil

@@ -35,7 +35,8 @@ type Put struct {
 	Restore   RestoreOptions
 }
 
-// Put stores a document if the stored one matches in.Expected. Its body lists all steps of a write.
+// Put stores a document if the stored one matches in.Expected. The function body lists all steps of
+// a write in order.
 //
 // A document keeps the casing of the ID that it was created with. The returned document is the
 // stored one. Its Data is in.Data or, if metadata had to be stripped, a buffer that is valid until

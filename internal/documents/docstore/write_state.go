@@ -29,19 +29,21 @@ type write struct {
 	newFlags   Flags
 	extensions docrow.Extensions // the document's extension lists; may point into oldFlagsField
 
-	needsOldBody  bool       // load must read the stored body into oldBody
-	exists        bool       // a document is stored, and is replaced or deleted
-	conflicted    bool       // conflicting versions are stored, and the write resolves them
-	isMerged      bool       // the write merges two versions in a way that other replicas may not reproduce
-	wasDeleted    bool       // a tombstone is stored, which a put removes
-	removed       counts     // the change to the counts of oldCollectionKey from removing that document or tombstone
+	needsOldBody bool // load must read the stored body into oldBody
+	exists       bool // a document is stored, and is replaced or deleted
+	conflicted   bool // conflicting versions are stored, and the write resolves them
+	isMerged     bool // the write merges two versions in a way that other replicas may not reproduce
+	wasDeleted   bool // a tombstone is stored, which a put removes
+	// the change to the counts of oldCollectionKey from removing that document or tombstone
+	removed       counts
 	oldDictionary uint32     // the dictionary of the stored document; 0 for none
 	stored        storedBody // the new body in its stored form
 	added         counts     // the change to the counts of collectionKey
 
 	policy        *RevisionPolicy // the collection's revision policy; nil if the write creates no revision
 	savesPrevious bool            // the stored version must have a revision
-	// the counter and time series snapshots for that revision, if those have already changed
+	// previousSnapshot holds the counter and time series snapshots for that revision, if those
+	// extensions have already changed.
 	previousSnapshot *Extensions
 	hadRevisions     bool          // the deleted document had revisions
 	recordsRemovals  bool          // revisions are removed explicitly, not by a retention limit
@@ -50,7 +52,7 @@ type write struct {
 	oldEtag          int64         // the etag of the stored document
 
 	automatic    bool   // the server decided on the write
-	origin       Origin // of the write; zero if the write is its own origin
+	origin       Origin // zero if the write is its own origin
 	oldOrigin    Origin // the origin of the stored document or tombstone
 	oldRankTicks int64  // the time by which that row ranks; the highest of conflicting versions
 	wasOutput    bool   // an index wrote that row
@@ -77,7 +79,7 @@ type buffers struct {
 	oldFlagsField    []byte // the flags field of the stored document, which includes its extension lists
 	flagsField       []byte // the flags field of this write
 	oldBody          []byte // the body of the stored document
-	revisionKey      []byte // field 0 of the document's revisions
+	revisionKey      []byte // the key prefix of the document's revisions
 	revisionFlags    []byte // the flags field of the new revision
 	text, data       []byte // the document after its metadata was stripped
 	compressed       []byte // a compressed body
@@ -106,7 +108,7 @@ func (s *Store) startWrite(tx *storage.WriteTx, verb string, e Expected) *write 
 	return w
 }
 
-// document ends a put, and returns the stored document or the first error.
+// finishPut ends a put, and returns the stored document or the first error.
 func (w *write) document() (Document, error) {
 	if w.err != nil {
 		return Document{}, w.done()
@@ -121,7 +123,7 @@ func (w *write) document() (Document, error) {
 	return d, w.done()
 }
 
-// unchangedDocument ends a put that has nothing to write, and returns the stored document.
+// finishUnchanged ends a put that has nothing to write, and returns the stored document.
 func (w *write) unchangedDocument() (Document, error) {
 	s, tx, id := w.store, w.tx, w.id
 	if err := w.done(); err != nil {
@@ -131,7 +133,7 @@ func (w *write) unchangedDocument() (Document, error) {
 	return d, err
 }
 
-// tombstone ends a delete of an existing document, and returns the tombstone or the first error.
+// finishDelete ends a delete of an existing document, and returns the tombstone or the first error.
 func (w *write) tombstone() (Tombstone, bool, error) {
 	if w.err != nil {
 		return Tombstone{}, false, w.done()
@@ -144,7 +146,7 @@ func (w *write) tombstone() (Tombstone, bool, error) {
 	return t, true, w.done()
 }
 
-// done drops the references to the caller's data, and returns the first error.
+// finish drops the references to the caller's data, and returns the first error.
 func (w *write) done() error {
 	err := w.err
 	w.policy, w.previousSnapshot = nil, nil

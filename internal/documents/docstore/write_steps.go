@@ -51,8 +51,8 @@ func (w *write) setID(id string) {
 	}
 }
 
-// freeGUID returns a GUID that no document has. A GUID repeats only if the random source was seeded
-// as before, but even then no document may be overwritten.
+// unusedGUID returns a GUID that no document has. A GUID repeats only if the random source reuses a
+// seed, but even then no document may be overwritten.
 func (w *write) freeGUID() string {
 	for {
 		id := string(appendGUID(nil, w.store.rand))
@@ -286,7 +286,7 @@ func (w *write) putTombstone() {
 	w.err = w.store.tombstones.Put(w.tx, fields)
 }
 
-// row returns the fields of the new row.
+// buildRow returns the fields of the new row.
 func (w *write) row(collectionKey, data []byte) [][]byte {
 	flags := w.newFlags
 	if w.dates != (dates{}) {

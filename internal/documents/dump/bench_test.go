@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// order appends a document of about 1 KB.
+// appendOrder appends an order document of about 1 KB.
 func order(dst []byte, i int) []byte {
 	dst = fmt.Appendf(dst, `{"Customer":"customers/%d-A","Freight":%d.25,"OrderedAt":"2031-0%d-1%dT00:00:00.0000000","Lines":[`, i%97, i%113, i%9+1, i%9)
 	for j := range 8 {

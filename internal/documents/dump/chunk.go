@@ -116,7 +116,7 @@ func (c *ChunkDecoder) Decode(doc jsondoc.Doc) (Chunk, error) {
 	return chunk, nil
 }
 
-// expectAfter records which chunk must follow chunk.
+// advance records which chunk must follow the given one.
 func (c *ChunkDecoder) expectAfter(chunk Chunk) {
 	c.current, c.nextOff = Chunk{Hash: chunk.Hash, Size: chunk.Size}, chunk.Off+int64(len(chunk.Data))
 	if chunk.Last() {

@@ -55,8 +55,8 @@ func (d *csvDecoder) begin() error {
 	return d.findTypes()
 }
 
-// sample returns the text on which those decisions are based, and whether it is the whole rest of
-// the file.
+// sample returns the text on which begin bases its decisions, and reports whether that text is all
+// that remains of the file.
 func (d *csvDecoder) sample() (b []byte, whole bool) {
 	b = d.text.lookAhead(lookAheadBytes + 1)
 	return b[:min(len(b), lookAheadBytes)], len(b) <= lookAheadBytes && d.text.readError() == nil

@@ -25,9 +25,10 @@ func (c *Columns) Exact() bool {
 // roundTripCheck tracks the values of columns that are not Exact, to find out whether type
 // inference would change any of them.
 type roundTripCheck struct {
-	types      []ColumnType
-	codes      []bool // whether each column's name marks its digits as codes; see codeBytesOf
-	misread    bool   // some value would be read back differently
+	types []ColumnType
+	// for each column, whether its name suggests that its integers are codes, such as postal codes
+	codes      []bool
+	misread    bool // some value would be read back differently
 	classifier cell.Classifier
 }
 

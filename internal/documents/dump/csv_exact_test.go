@@ -110,7 +110,7 @@ func TestCSV_HeadersWithPunctuationStayNames(t *testing.T) {
 	names := []string{"No.", "Price (incl. VAT)", "Ann's", "'a.b'"}
 	const doc = `{"No.":1,"Price (incl. VAT)":2,"Ann's":3,"a.b":4}`
 	if got := string(writeWithColumns(t, 0, names, doc)); !strings.HasSuffix(got, "\n1,2,3,4\n") {
-		t.Errorf("the exact form lacks values: %q", got)
+		t.Errorf("CSVWriter wrote %q, want it to end with the row 1,2,3,4", got)
 	}
 	columns, err := dump.ColumnsOf(names...)
 	check(t, err)

@@ -85,6 +85,8 @@ func findArrays(headers []string, paths [][]pathStep) {
 	}
 }
 
+// splitIndexes returns path with each name such as Lines[0] split into a name and its array
+// indexes.
 func withIndexes(path []pathStep) (split []pathStep) {
 	for _, s := range path {
 		parts := indexPattern.FindStringSubmatch(s.name)

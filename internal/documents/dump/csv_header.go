@@ -13,7 +13,9 @@ import (
 
 // column is a column of a CSV file that is being read.
 type column struct {
-	header    string // as in the file, or like "#3" if that is empty or repeats an earlier header
+	// the header as in the file, or a position such as "#3" if the header is empty or repeats an
+	// earlier one
+	header    string
 	index     int
 	name      string     // path of the field
 	unnamed   bool       // neither the header nor the user has named the column
@@ -21,13 +23,15 @@ type column struct {
 	givenType ColumnType // the type that the user has set
 	renamed   bool
 	isKey     bool // the column is @id or @collection
-	codeBytes int  // integers of at least this length are codes; 0 unless the name suggests codes
+	// integers of at least this length are codes, such as postal codes, not numbers; 0 unless the
+	// name suggests codes
+	codeBytes int
 
 	sampleKinds cell.Kinds // kinds of the cells in the sample
 	conversion  conversion // chosen from sampleKinds
 	stats       columnStats
 
-	unguarded bool // a guarding apostrophe was removed from some cell
+	unguarded bool // an apostrophe was removed from the start of some cell; see isGuarded
 }
 
 // readHeader consumes the header, if there is one, and returns the columns.

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// tableLayout holds what was detected about a CSV file as a whole.
+// tableLayout holds the properties that were detected for a CSV file, as opposed to its individual
+// columns.
 type tableLayout struct {
 	headerLine int64  // -1 if there is no header
 	title      string // the first line that was skipped above the header
@@ -17,7 +18,7 @@ type tableLayout struct {
 
 	exact         bool // the file is a Rookery export with all columns; see csv_exact.go
 	quotedHeader  bool // every header cell is quoted
-	quotesStrings bool // so is every string, so the quoting shows each cell's type
+	quotesStrings bool // every string is quoted too, so the quoting shows each cell's type
 	quotesAll     bool // every cell is quoted, so the quoting shows nothing
 	guarded       bool // written for a spreadsheet: a leading apostrophe keeps text from being a formula
 	postgres      bool
@@ -125,7 +126,8 @@ func hasBareBackslash(text []byte) bool {
 	return false
 }
 
-// shapes returns the shapes of the first layoutRows rows of the sample.
+// rowShapes returns the shapes of the first layoutRows rows of the sample. reachesEOF is true if
+// the sample extends to the end of the file.
 func (d *csvDecoder) shapes(f dialect, sample []byte, whole bool) []rowShape {
 	var all []rowShape
 	for r := range f.rows(sample, d.text.line, whole) {
@@ -253,9 +255,9 @@ func (k *kindSummary) add(s rowShape) {
 	}
 }
 
-// firstIsRow reports whether the first row looks like data: its values are of the same class as the
-// values below them, and it has no word above a column of values. If the only evidence is numbers,
-// the result is likely but not sure.
+// firstRowLooksLikeData reports whether the first row looks like data: its values are of the same
+// class as the values below them, and it has no word above a column of values. If the only evidence
+// is numbers, the result is likely but not certain.
 func firstIsRow(shapes []rowShape) (likely, surely bool) {
 	if len(shapes) < 2 {
 		return false, false
@@ -297,8 +299,8 @@ func (d *csvDecoder) consumeSeparatorLine() {
 	d.text.advance(len(b) - len(end))
 }
 
-// spacedCells reports whether every delimiter of a header is followed by a space. The rows are then
-// assumed to be written the same way.
+// hasSpaceAfterDelimiters reports whether every delimiter of a header is followed by a space. The
+// rows are then assumed to be written the same way.
 func spacedCells(header []byte, delimiter byte) bool {
 	quoted, some := false, false
 	for i, c := range header {

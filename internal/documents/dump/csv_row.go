@@ -45,14 +45,14 @@ func (s *rowScanner) scan(b []byte) (n int, done bool) {
 type row struct {
 	line   int64
 	off    int      // offset of the row in the sample, if it comes from one
-	cells  [][]byte // each cell points into plain or into the row's text
+	cells  [][]byte // each cell points into decoded or into the row's text
 	quoted []bool   // whether each cell was quoted, or is literal according to unescape
 	plain  []byte   // buffer for unquoted and unescaped cells
 }
 
 // rows yields the rows of a sample that starts at the given line, skipping blank and malformed
-// ones. The yielded *row is reused. An unterminated last row is yielded only if the sample is the
-// whole rest of the file.
+// ones. The yielded *row is reused. An unterminated last row is yielded only if reachesEOF is true,
+// which means that the sample extends to the end of the file.
 func (f dialect) rows(sample []byte, line int64, whole bool) iter.Seq[*row] {
 	return func(yield func(*row) bool) {
 		for r := (row{line: line}); r.off < len(sample); {
@@ -168,7 +168,7 @@ func (r *row) unescape(text []byte) (cell []byte, literal bool) {
 	return r.plain[start:], string(r.plain[start:]) == copyNull
 }
 
-// nonEmptyCells returns the number of non-blank cells, and the index of the first.
+// countNonEmptyCells returns the number of non-blank cells, and the index of the first.
 func (r *row) nonEmptyCells() (n, first int) {
 	for i, cell := range r.cells {
 		if len(bytes.TrimSpace(cell)) == 0 {

@@ -27,7 +27,7 @@ type columnStats struct {
 	empty    int64
 
 	misfits      cellExample // the first cell that did not fit the column's type, and the count of all such cells
-	types        uint        // one bit for each type that cells were given, if the sample had no values
+	types        uint        // if the sample had no values, one bit for each ColumnType that later cells were given
 	emptyString  bool        // the sample contains ""
 	pointAssumed bool        // a cell like 1.234 was read with a decimal point, without evidence for that
 }

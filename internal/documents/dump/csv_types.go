@@ -22,11 +22,12 @@ const noValue = cell.Null | cell.Blank
 // findTypes infers the type of each column from the sample.
 func (d *csvDecoder) findTypes() error {
 	if d.sampleIsTruncated() && !d.layout.exact {
-		return &truncation{"the rows"} // types inferred from fewer rows could differ from the types that a retry infers
+		// types inferred from fewer rows could differ from the types that a retry infers
+		return &truncation{"the rows"}
 	}
 	sample, whole := d.sample()
 	f := &d.layout
-	// there is nothing to infer, and the report needs only a few cells
+	// An exact export leaves nothing to infer, and the report needs only a few cells.
 	if f.exact && len(d.opts.Columns) == 0 && d.opts.DateOrder == "" {
 		sample, whole = sample[:min(len(sample), sniffBytes)], false
 	}
@@ -125,7 +126,7 @@ func looksLikePostgres(k cell.Kinds) bool {
 
 const postgresTimes = cell.ISODate | cell.SQLTime | cell.PostgresTime | cell.InfiniteTime
 
-// conversionFor returns the conversion for column c, given that its cells have the kinds k.
+// chooseConversion returns the conversion for column c, given that its cells have the kinds k.
 func (d *csvDecoder) conversionFor(c *column, k cell.Kinds) conversion {
 	k &^= noValue
 	r := conversion{typ: c.givenType, order: d.layout.dateOrder, elements: cell.Elements(k)}
@@ -151,12 +152,12 @@ func (d *csvDecoder) areDates(k cell.Kinds) bool {
 	return k != cell.ISODate && k.Within(cell.Dates&^(cell.DayFirst|cell.MonthFirst)|d.layout.dateOrder)
 }
 
-// typeOf returns the type that fits all cells of these kinds and, for numbers, their decimal
+// inferType returns the type that fits all cells of the kinds k and, for numbers, their decimal
 // separator.
 func (d *csvDecoder) typeOf(k cell.Kinds) (_ ColumnType, decimal byte) {
 	decimal, numbers := d.numbersOf(k)
 	postgres := d.layout.postgres
-	// Windows writes GUIDs in braces
+	// Braces alone do not indicate a PostgreSQL array, because Windows writes GUIDs in braces.
 	arrays := postgres && (k.Has(cell.MultiElement|cell.EmptyBraces|cell.NumberArray) || d.opts.Origin == PostgreSQL || d.escaped)
 	switch {
 	case k == 0:
@@ -178,9 +179,10 @@ func (d *csvDecoder) typeOf(k cell.Kinds) (_ ColumnType, decimal byte) {
 // jsonOnlyKinds are the kinds of cells that can only be JSON.
 const jsonOnlyKinds = cell.Structure | cell.EmptyBraces | cell.JSONString
 
-// numbersOf returns the decimal separator for a column without a given type, and the kinds that are
-// numbers under that separator. Decimal commas are detected only in semicolon-separated files,
-// which exist because of them. Elsewhere, 1,5 could as well be a list.
+// numberKinds returns the decimal separator for a column without a given type, and the kinds that
+// are numbers under that separator. Decimal commas are detected only in semicolon-separated files,
+// because spreadsheets use semicolons where the comma is the decimal separator. In other files, 1,5
+// could also be a list.
 func (d *csvDecoder) numbersOf(k cell.Kinds) (decimal byte, numbers cell.Kinds) {
 	decimal = d.opts.Decimal
 	if decimal == 0 && d.delimiter == ';' && (k.Has(cell.CommaFraction) || d.layout.comma && !k.Has(cell.Fraction)) {
@@ -189,7 +191,7 @@ func (d *csvDecoder) numbersOf(k cell.Kinds) (decimal byte, numbers cell.Kinds) 
 	numbers = cell.Integer | cell.PointOrGroup | cell.NotANumber
 	switch decimal {
 	case ',':
-		// without other numbers in the column, they could be phone numbers
+		// Without other numbers in the column, digits grouped by spaces could be phone numbers.
 		if numbers |= cell.CommaOrGroup | cell.CommaFraction | cell.PointGroups; d.opts.Decimal != 0 || k.Has(cell.CommaFraction|cell.Integer) {
 			numbers |= cell.SpaceGroups
 		}
@@ -227,8 +229,8 @@ var (
 	wordStart  = regexp.MustCompile(`([a-z])([A-Z])`)
 )
 
-// codeBytesOf returns the length from which integers in a column of this name are treated as codes,
-// or 0 if they never are.
+// minCodeLength returns the length from which integers in a column of this name are treated as
+// codes, or 0 if they never are.
 func codeBytesOf(name string) int {
 	words := bytes.ToLower(bytes.TrimRight(wordStart.ReplaceAll([]byte(name), []byte("$1 $2")), ".'"))
 	switch {

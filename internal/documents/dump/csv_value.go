@@ -146,7 +146,7 @@ func (d *csvDecoder) isExportedString(text []byte) bool {
 	return err == nil && text[0] == '"' && text[len(text)-1] == '"' && needsJSON(doc.Root().Bytes(nil), &d.classifier)
 }
 
-// appendTyped appends a cell as a value of type r.typ, and reports whether the cell is valid for
+// appendTyped appends a cell as a value of type conv.typ, and reports whether the cell is valid for
 // that type.
 func (d *csvDecoder) appendTyped(c *column, r conversion, kind cell.Kinds, text []byte) (ok bool) {
 	switch r.typ {
@@ -224,7 +224,8 @@ func (d *csvDecoder) appendMixed(c *column, text []byte, quoted bool) {
 	var ok bool
 	if mark := d.opts.Decimal; mark != 0 && !isText {
 		d.json, ok = cell.AppendNumber(d.json, text, mark)
-		// as a JSON number, its point would become the decimal separator
+		// With a decimal comma, a cell such as 1.5 must stay text: JSON would treat its point as
+		// the decimal separator.
 		isText = mark == ',' && kind.Has(cell.JSONNumbers)
 	}
 	switch {

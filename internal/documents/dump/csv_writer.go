@@ -141,7 +141,7 @@ func isPlain(b []byte) bool {
 }
 
 func (c *CSVWriter) appendRow() {
-	blank := true // readers skip blank rows, so the first cell of one is quoted
+	blank := true // readers skip blank rows, so the first cell of a blank row is quoted
 	for _, cell := range c.cells {
 		blank = blank && len(bytes.Trim(cell, " ")) == 0
 	}

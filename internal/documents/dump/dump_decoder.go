@@ -32,8 +32,8 @@ const (
 	atRecord                       // the value of a member that is itself an item
 )
 
-// buildVersion is the name of a dump's first member, which distinguishes a dump from other JSON
-// objects.
+// buildVersionMember is the name of a dump's first member, which distinguishes a dump from other
+// JSON objects.
 const buildVersion = "BuildVersion"
 
 func (d *dumpDecoder) next() (Kind, Position, error) {
@@ -254,8 +254,9 @@ func (d *dumpDecoder) unexpected(msg string) error {
 	return &SyntaxError{At: d.text.position(0), Msg: msg}
 }
 
-// expectEOF returns io.EOF if only white space is left and the input ends properly, which includes
-// its checksums. Otherwise it returns an error about the end of what.
+// expectEOF returns io.EOF if only white space is left and the input ends properly, including its
+// checksums. Otherwise it returns an error. what names the part that should have ended the file,
+// such as "a dump".
 func expectEOF(t *window, what string) error {
 	if _, ok := t.peek(); ok {
 		return &SyntaxError{At: t.position(0), Msg: "something follows the end of " + what}

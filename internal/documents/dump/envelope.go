@@ -13,9 +13,9 @@ type envelope struct {
 	origin      Origin
 	list        string   // the member that holds the documents
 	others      []string // all other members that the object may have
-	emptyMarker string   // the member of others that identifies the origin when the list is empty
-	// fits reports whether the first element of the list identifies the origin. The element may be
-	// truncated.
+	emptyMarker string   // the member in otherMembers that identifies the origin when the list is empty
+	// identifiesOrigin reports whether the first element of the list identifies the origin. The
+	// element may be truncated.
 	fits func(first []byte) bool
 }
 
@@ -42,8 +42,8 @@ func isCouchRow(row []byte) bool {
 			string(member(row, "error")) == `"not_found"`)
 }
 
-// envelopeOf detects an envelope at the start of b, which may be truncated. If the origin is given,
-// the content of the list need not confirm it.
+// detectEnvelope detects an envelope at the start of b, which may be truncated. If the origin is
+// given, the content of the list need not confirm it.
 func envelopeOf(b []byte, given Origin) (envelope, bool) {
 	for _, e := range envelopes {
 		if (given == AnyOrigin || given == e.origin) && e.matches(b, given == e.origin) {

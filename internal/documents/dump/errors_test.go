@@ -26,7 +26,7 @@ func TestNext_ReportsErrorPositions(t *testing.T) {
 			t.Errorf("%s: got %d items and %v, want %d and %s", file, len(got), err, wantItems, wantError)
 		}
 		if fault.Of(err) != fault.Invalid {
-			t.Errorf("%s: kind %s", file, fault.Of(err))
+			t.Errorf("%s: error kind = %s, want fault.Invalid", file, fault.Of(err))
 		}
 	}
 	const head = "{\"BuildVersion\":1,\"Docs\":[\n"
@@ -108,10 +108,10 @@ func TestNext_CollectsBadItems(t *testing.T) {
 		report := r.Report()
 		if err != nil || len(got) != wantGood || len(report.Errors) != wantBad || report.Bad != int64(wantBad) ||
 			report.Read[dump.Documents] != int64(wantGood) {
-			t.Errorf("%s: got %d good ones, %v, and report %+v", file, len(got), err, report)
+			t.Errorf("%s: got %d valid items, error %v and report %+v, want no error and the expected counts of valid and bad items", file, len(got), err, report)
 		}
 		if r.Mark().Items != int64(wantGood+wantBad) {
-			t.Errorf("%s: mark %s", file, r.Mark())
+			t.Errorf("%s: Mark() = %s, want it to count both valid and bad items", file, r.Mark())
 		}
 	}
 	ten := dump.ReadOptions{BadMax: 10}
@@ -170,14 +170,14 @@ func TestNext_TruncatedAtAnyOffset(t *testing.T) {
 				if c == dump.Plain && n == file.Len()-1 {
 					continue // only the final newline is missing
 				}
-				t.Fatalf("%s truncated after %d of %d bytes: got %v", c, n, file.Len(), err)
+				t.Fatalf("%s truncated after %d of %d bytes: got %v, want a TruncatedError", c, n, file.Len(), err)
 			}
 			flushed := 0
 			for flushed < len(ends) && ends[flushed] <= n {
 				flushed++
 			}
 			if len(got) < flushed {
-				t.Fatalf("%s truncated after %d bytes: got %d items, and %d were flushed", c, n, len(got), flushed)
+				t.Fatalf("%s truncated after %d bytes: got %d items, want at least the %d flushed items", c, n, len(got), flushed)
 			}
 		}
 	}
@@ -198,11 +198,11 @@ func TestNext_PropagatesReadErrors(t *testing.T) {
 			t.Errorf("got %d items and %v, want 2 and the error of the file", len(got), err)
 		}
 		if _, again := r.Next(); !errors.Is(again, broken) {
-			t.Errorf("the second time: %v", again)
+			t.Errorf("second Next() = %v, want the same read error", again)
 		}
 	}
 	if _, err := dump.Open(iotest.ErrReader(broken), dump.ReadOptions{}); !errors.Is(err, broken) {
-		t.Errorf("Open: got %v", err)
+		t.Errorf("Open() = %v, want the read error", err)
 	}
 }
 
@@ -271,20 +271,20 @@ func TestWriter_KeepsItsFirstError(t *testing.T) {
 		w := dump.NewWriter(&failingWriter{}, dump.WriteOptions{Compression: c})
 		_ = w.AddText(dump.Documents, text)
 		if err := w.Flush(); !errors.Is(err, errFull) {
-			t.Errorf("%s: Flush: %v", c, err)
+			t.Errorf("%s: Flush() = %v, want errFull", c, err)
 		}
 		if err := w.AddText(dump.Documents, text); !errors.Is(err, errFull) {
-			t.Errorf("%s: Add: %v", c, err)
+			t.Errorf("%s: AddText() = %v, want errFull", c, err)
 		}
 		if err := w.Close(); !errors.Is(err, errFull) {
-			t.Errorf("%s: Close: %v", c, err)
+			t.Errorf("%s: Close() = %v, want errFull", c, err)
 		}
 	}
 	w := dump.NewWriter(io.Discard, dump.WriteOptions{})
 	check(t, w.Close())
 	check(t, w.Close())
 	if err := w.AddText(dump.Documents, text); fault.Of(err) != fault.Unavailable {
-		t.Errorf("Add after Close: %v", err)
+		t.Errorf("AddText() after Close = %v, want an error of kind fault.Unavailable", err)
 	}
 }
 
@@ -292,10 +292,10 @@ func TestAddAttachment_RejectsWrongSize(t *testing.T) {
 	for _, size := range []int64{2, 4, dump.ChunkBytes * 2} {
 		w := dump.NewWriter(io.Discard, dump.WriteOptions{})
 		if err := w.AddAttachment("h", size, strings.NewReader("abc")); err == nil {
-			t.Errorf("size %d: no error", size)
+			t.Errorf("AddAttachment() of 3 bytes with size %d succeeded, want an error", size)
 		}
 		if err := w.Close(); err == nil {
-			t.Errorf("size %d: Close gives no error", size)
+			t.Errorf("size %d: Close() succeeded, want the error of AddAttachment", size)
 		}
 	}
 }

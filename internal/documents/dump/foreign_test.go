@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// converted is the result of reading a file.
+// readResult is the result of reading a file.
 type converted struct {
 	docs   []string // each prefixed with its ID if it has one, and with ~ if that ID is local
 	report dump.Report
@@ -25,6 +25,7 @@ func (c *converted) messages() string {
 	return strings.Join(c.report.Notes, "\n") + "\nwarnings: " + strings.Join(c.report.Warnings, "\n")
 }
 
+// formatItem returns an item in the notation of readResult.docs, followed by its attachments.
 func describe(item dump.Item) string {
 	text := string(item.Doc.Text())
 	if id, _ := item.Doc.Root().Path("@metadata.@id"); item.ForeignID {
@@ -40,6 +41,8 @@ func describe(item dump.Item) string {
 	return text
 }
 
+// convertFrom reads file from the given mark on, and calls afterItem with the mark and the number
+// of documents after each item.
 func convertFrom(file io.Reader, opts dump.ReadOptions, from dump.Mark, afterItem func(m dump.Mark, docs int)) (c converted) {
 	r, err := dump.Open(file, opts)
 	if err != nil {
@@ -107,6 +110,7 @@ func wantRejected(t *testing.T, file string, opts dump.ReadOptions, want string)
 	}
 }
 
+// autoDetect holds the zero options, with which the reader detects the format and the origin.
 var detect dump.ReadOptions
 
 const (
@@ -211,7 +215,7 @@ func TestDynamo_ConvertsEachType(t *testing.T) {
 	keyed := dump.ReadOptions{Keys: []string{"id"}}
 	wantReported(t, wantDocs(t, page, keyed, dump.DynamoDB, "~a/b "+want), "warnings: the scan stopped")
 	if c := wantDocs(t, page+last, keyed, dump.DynamoDB, "~a/b "+want); len(c.report.Warnings) > 0 {
-		t.Errorf("a whole scan: %s", c.messages())
+		t.Errorf("a complete scan reported %s, want no warnings", c.messages())
 	}
 	wantRejected(t, line, dump.ReadOptions{Keys: []string{"ID"}}, `no string or number in "ID"`)
 	wantRejected(t, `{"Item":{"a":{"N":"1x"}}}`, detect, `attribute "a": "1x" is not a number`)
@@ -240,7 +244,7 @@ func TestPostgres_RemovesToolWrapping(t *testing.T) {
 	wantRejected(t, " row_to_json\n-----\n {\"id\":1}\n {\"id\":x}\n", detect, "line 4, column 8")
 	late := convertFrom(strings.NewReader(strings.Repeat(`{"s":"`+strings.Repeat("x", 999)+"\"}\n", 70)+`{"s":"\\"a"}`), detect, dump.Mark{}, func(dump.Mark, int) {})
 	if !strings.Contains(message(late.err), "postgresql-copy") {
-		t.Errorf("an escaped quote after the sample: got %v", late.err)
+		t.Errorf("an escaped quote after the sample: got %v, want an error that suggests postgresql-copy", late.err)
 	}
 }
 
@@ -252,7 +256,7 @@ func TestOpen_LeavesPlainJSONAlone(t *testing.T) {
 		`{"_id":` + oidV + `,"@metadata":{"@id":"a"}}`, `{"docs":[{"_id":"a"}],"@metadata":{"@id":"a"}}`,
 	} {
 		if c := wantDocs(t, doc+"\n"+doc, detect, dump.PlainJSON, doc, doc); c.messages() != "\nwarnings: " {
-			t.Errorf("%s: %s", doc, c.messages())
+			t.Errorf("%s: got the messages %s, want none", doc, c.messages())
 		}
 	}
 	own := `{"total_rows":1,"rows":[{"key":"a","value":{"rev":"1-a"},"doc":{"_id":"` + strings.Repeat("a", 100_000) + `"}}],"@metadata":{"@id":"a"}}`
@@ -319,7 +323,7 @@ func TestRaven_ReadsRawBytesBetweenItems(t *testing.T) {
 	for size, pieces := range map[int]int{0: 1, dump.ChunkBytes: 1, dump.ChunkBytes + 1: 2} {
 		file := ravenDump(strings.Repeat("{", size))
 		if c := convertFrom(strings.NewReader(file), detect, dump.Mark{}, func(dump.Mark, int) {}); c.err != nil || c.report.Read[dump.Attachments] != int64(pieces) {
-			t.Errorf("%d bytes: got %d pieces and %v", size, c.report.Read[dump.Attachments], c.err)
+			t.Errorf("%d bytes: got %d chunks and error %v, want one chunk per started ChunkBytes, at least one, and no error", size, c.report.Read[dump.Attachments], c.err)
 		}
 	}
 	file := ravenDump("content")

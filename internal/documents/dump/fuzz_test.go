@@ -17,15 +17,15 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// wantSameInPieces reads file both at once and byte by byte, with a limit on bad items that is
-// never reached. It checks that both ways yield the same items and final error, and returns them.
+// checkBytewiseRead reads file both at once and byte by byte, with a limit on bad items that is
+// never reached. It checks that both reads yield the same items and final error, and returns them.
 func wantSameInPieces(t *testing.T, file []byte, opts dump.ReadOptions) ([]testItem, *dump.Reader, error) {
 	t.Helper()
 	opts.BadMax = 1 << 20
 	whole, err := dump.Open(bytes.NewReader(file), opts)
 	pieces, err2 := dump.Open(iotest.OneByteReader(bytes.NewReader(file)), opts)
 	if message(err) != message(err2) {
-		t.Fatalf("Open: %v whole, %v in pieces", err, err2)
+		t.Fatalf("Open() = %v when read at once, but %v when read byte by byte", err, err2)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -33,10 +33,10 @@ func wantSameInPieces(t *testing.T, file []byte, opts dump.ReadOptions) ([]testI
 	got, err := readRest(whole)
 	got2, err2 := readRest(pieces)
 	if diff := cmp.Diff(got, got2); diff != "" || message(err) != message(err2) || whole.Mark() != pieces.Mark() {
-		t.Fatalf("whole: %v, in pieces: %v (-whole +pieces)\n%s", err, err2, diff)
+		t.Fatalf("read at once: %v, byte by byte: %v (-at once +byte by byte)\n%s", err, err2, diff)
 	}
 	if diff := cmp.Diff(messages(whole), messages(pieces)); diff != "" {
-		t.Fatalf("bad items: (-whole +pieces)\n%s", diff)
+		t.Fatalf("bad items differ (-at once +byte by byte)\n%s", diff)
 	}
 	skipped, openErr := dump.Open(bytes.NewReader(file), opts)
 	if openErr != nil {
@@ -116,7 +116,7 @@ func FuzzDump(f *testing.F) {
 			}
 		}
 		if docs < int64(len(want)) {
-			t.Fatalf("got %d documents, and there are %d", docs, len(want))
+			t.Fatalf("got %d documents, want at least %d", docs, len(want))
 		}
 	})
 }
@@ -190,7 +190,7 @@ func FuzzChunks(f *testing.F) {
 				continue
 			}
 			if c, err := chunks.Decode(item.Doc); err == nil && (c.Off < 0 || c.Off+int64(len(c.Data)) > c.Size) {
-				t.Fatalf("took %+v", c)
+				t.Fatalf("Decode() accepted the chunk %+v, which exceeds the bounds of its attachment", c)
 			}
 		}
 	})
@@ -208,10 +208,10 @@ func FuzzParseOptions(f *testing.F) {
 		printed := first.AppendJSON(nil)
 		second, err := dump.ParseOptions(printed)
 		if err != nil {
-			t.Fatalf("%s is not read back: %v", printed, err)
+			t.Fatalf("ParseOptions(%s) = %v, want no error for printed options", printed, err)
 		}
 		if again := second.AppendJSON(nil); !bytes.Equal(again, printed) {
-			t.Fatalf("printed %s, and then %s", printed, again)
+			t.Fatalf("options printed as %s, but as %s after a round trip", printed, again)
 		}
 	})
 }
@@ -220,7 +220,7 @@ func FuzzParseMark(f *testing.F) {
 	f.Add("12:345")
 	f.Fuzz(func(t *testing.T, text string) {
 		if m, err := dump.ParseMark(text); err == nil && m.String() != text {
-			t.Fatalf("%q is printed as %s", text, m)
+			t.Fatalf("ParseMark(%q).String() = %s, want the input", text, m)
 		}
 	})
 }

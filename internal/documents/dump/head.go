@@ -12,8 +12,8 @@ import (
 // results never depend on how the input is split into reads, so a resumed reader decides exactly as
 // the first one did.
 
-// head returns the next sniffBytes, or more if the first value is longer, up to sampleBytesMax. It
-// consumes nothing.
+// peekHead returns the next sniffBytes bytes, or more if the first value is longer, up to
+// sampleBytesMax. It consumes nothing.
 func head(t *window) []byte {
 	var x valueScanner
 	scanned := 0
@@ -28,7 +28,7 @@ func head(t *window) []byte {
 }
 
 // cutValue splits b after its first value. If that value does not end within b, value is all of b
-// and whole is false.
+// and complete is false.
 func cutValue(b []byte) (value, rest []byte, whole bool) {
 	var x valueScanner
 	n, whole := x.scan(b)

@@ -46,7 +46,7 @@ func (d *linesDecoder) consume(keep bool) ([]byte, error) {
 	return d.line(n, tooBig, keep)
 }
 
-// line consumes a line of n bytes, and leaves its newline to be skipped as white space.
+// consumeLine consumes a line of n bytes, and leaves its newline to be skipped as white space.
 func (d *linesDecoder) line(n int, tooBig, keep bool) ([]byte, error) {
 	body := d.text.buffered()[:n:n]
 	d.text.advance(n)
@@ -72,6 +72,7 @@ const (
 	afterElement
 )
 
+// arrayLocation names the part that an arrayDecoder reads, in error messages.
 const theArray = "the array"
 
 func (d *arrayDecoder) next() (Kind, Position, error) {
@@ -119,6 +120,7 @@ type sequenceDecoder struct {
 	started bool
 }
 
+// documentLocation names the part that a sequenceDecoder reads, in error messages.
 const theDocument = "the document"
 
 func (d *sequenceDecoder) next() (Kind, Position, error) {
@@ -142,8 +144,8 @@ func (d *sequenceDecoder) consume(keep bool) ([]byte, error) {
 	return body, truncatedIn(theDocument, err)
 }
 
-// truncatedIn turns errTruncated into a *truncation in the part named what. It returns other errors
-// unchanged.
+// wrapTruncation turns errTruncated into a *truncation in the part named what. It returns other
+// errors unchanged.
 func truncatedIn(what string, err error) error {
 	if errors.Is(err, errTruncated) {
 		return &truncation{what}

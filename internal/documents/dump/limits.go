@@ -25,7 +25,7 @@ const (
 	nameBytesMax = 1024
 	// windowBytes is the initial size of the window, to which it shrinks again after a huge item.
 	windowBytes = 256 << 10
-	// keptBytesMax is the size of the largest buffer that is reused from item to item.
+	// reusedBufferBytesMax is the size of the largest buffer that is reused from item to item.
 	keptBytesMax = 4 << 20
 	// sniffBytes is how much text is inspected to detect the format. A first document of average
 	// size fits.
@@ -34,7 +34,8 @@ const (
 	// sampleCountMax limits the documents from which the origin is detected.
 	sampleBytesMax = 2 << 20
 	sampleCountMax = 100
-	// watchedMax is how many plain JSON documents are inspected for signs of another database.
+	// inspectedDocsMax is how many plain JSON documents are inspected for signs of another
+	// database.
 	watchedMax = 1000
 	// skippedNamesMax limits the members that an error message lists when a path is not found.
 	skippedNamesMax = 20
@@ -57,7 +58,8 @@ const (
 	// zstdWindowMax limits the memory that a zstd file can demand of its reader. It suffices for
 	// compression levels up to 19.
 	zstdWindowMax = 8 << 20
-	// writeBytes is how much text a writer buffers before it passes the text to the compressor.
+	// writeBufferBytes is how much text a writer buffers before it passes the text to the
+	// compressor.
 	writeBytes = 64 << 10
 	// Text is compressed in independent blocks of blockBytes, at most blocksMax at a time. More
 	// would take CPU time away from requests.

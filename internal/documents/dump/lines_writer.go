@@ -30,7 +30,7 @@ func (l *LinesWriter) Add(appendJSON func(dst []byte) []byte) error {
 	}
 	before := len(l.out.buf)
 	l.out.buf = appendJSON(l.out.buf)
-	invariant.Assert(bytes.IndexByte(l.out.buf[before:], '\n') < 0, "a document on more than one line")
+	invariant.Assert(bytes.IndexByte(l.out.buf[before:], '\n') < 0, "a JSON Lines document must not contain a newline")
 	l.out.buf = append(l.out.buf, '\n')
 	l.count++
 	return l.out.drainIfFull()

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// stream returns a dump with about size bytes of text, which is generated while it is read.
+// generateDump returns a dump with about size bytes of text, which is generated while it is read.
 func stream(size int64, c dump.Compression) io.ReadCloser {
 	out, in := io.Pipe()
 	go func() {
@@ -44,7 +44,7 @@ func peakHeap(step func() bool) uint64 {
 	return peak - before
 }
 
-// allocated returns the total number of bytes that fn allocates, including freed ones.
+// measureAllocatedBytes returns the total number of bytes that fn allocates, including freed ones.
 func allocated(fn func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -77,7 +77,7 @@ func TestReader_MemoryIsBounded(t *testing.T) {
 			return err == nil
 		})
 		if r.Progress().TextBytes < size || grown > heapMax/2 {
-			t.Errorf("%s: read %d bytes, the heap grew by %d", c, r.Progress().TextBytes, grown)
+			t.Errorf("%s: read %d bytes, the heap grew by %d, want the entire dump read with a growth of at most heapMax/2", c, r.Progress().TextBytes, grown)
 		}
 		t.Logf("%s: %d items, %d MiB of text, heap + %d KiB", c, items, r.Progress().TextBytes>>20, grown>>10)
 		file.Close()
@@ -122,7 +122,7 @@ func TestReader_UnterminatedValuesUseBoundedMemory(t *testing.T) {
 			}
 		})
 		if used > heapMax {
-			t.Errorf("%s: %d bytes were allocated", form, used)
+			t.Errorf("%s: allocated %d bytes, want at most heapMax", form, used)
 		}
 	}
 	for _, head := range []string{`{"X":"`, `{"`, ` `} { // an unknown member, a name, white space
@@ -137,7 +137,7 @@ func TestReader_UnterminatedValuesUseBoundedMemory(t *testing.T) {
 			}
 		})
 		if used > heapMax {
-			t.Errorf("%q: %d bytes were allocated", head, used)
+			t.Errorf("%q: allocated %d bytes, want at most heapMax", head, used)
 		}
 	}
 }
@@ -162,7 +162,7 @@ func TestReader_ReleasesMemoryAfterHugeItem(t *testing.T) {
 		runtime.GC()
 		runtime.ReadMemStats(&after)
 		if grown := int64(after.HeapInuse) - int64(before.HeapInuse); grown > 8<<20 {
-			t.Errorf("%s: after a document of 32 MiB, %d bytes are held", form, grown)
+			t.Errorf("%s: after a document of 32 MiB, %d bytes are retained, want at most 8 MiB", form, grown)
 		}
 		runtime.KeepAlive(r)
 		runtime.KeepAlive(file)

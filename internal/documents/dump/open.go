@@ -91,8 +91,8 @@ func (o *ReadOptions) setDefaults() {
 	if o.ItemBytesMax == 0 {
 		o.ItemBytesMax = ItemBytesMax
 	}
-	invariant.Assert(o.ItemBytesMax > 0 && o.ItemBytesMax <= ItemBytesMax, "an item of %d bytes", o.ItemBytesMax)
-	invariant.Assert(o.BadMax >= 0, "%d bad items", o.BadMax)
+	invariant.Assert(o.ItemBytesMax > 0 && o.ItemBytesMax <= ItemBytesMax, "ItemBytesMax %d is out of range", o.ItemBytesMax)
+	invariant.Assert(o.BadMax >= 0, "BadMax %d is negative", o.BadMax)
 }
 
 // Open returns a Reader for file, after reading the first bytes to detect the format. The caller

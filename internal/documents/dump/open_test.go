@@ -66,11 +66,11 @@ func TestOpen_RejectsUnsupportedFormats(t *testing.T) {
 	for _, c := range []byte{'"', '\n', '\r', 0xE9} {
 		_, err := dump.Open(strings.NewReader("a"), dump.ReadOptions{Delimiter: c})
 		if _, ok := errors.AsType[*dump.OptionError](err); !ok {
-			t.Errorf("delimiter %q: got %v", c, err)
+			t.Errorf("Open() with delimiter %q = %v, want an OptionError", c, err)
 		}
 	}
 	if _, err := dump.Open(strings.NewReader("a"), dump.ReadOptions{Format: 99}); err == nil {
-		t.Error("form 99: no error")
+		t.Error("Open() with format 99 succeeded, want an error")
 	}
 }
 
@@ -95,13 +95,13 @@ func TestDump_ToleratesOtherMembers(t *testing.T) {
 		unknown = append(unknown, u.Name)
 	}
 	if report.BuildVersion != 60002 || report.UnknownCount != 4 || !cmp.Equal(unknown, []string{"New", "Compressed", "n", "s"}) {
-		t.Errorf("report %+v", report)
+		t.Errorf("Report() = %+v, want the counts and names of the members and items in the file", report)
 	}
 	if at := report.Unknown[0].At; file[at.Off:at.Off+5] != `"New"` || at.Line != 1 || at.Col != at.Off+1 {
-		t.Errorf("New is reported at %s", at)
+		t.Errorf("the member New is reported at %s, want the position of its name", at)
 	}
 	if !cmp.Equal(report.MembersInFile, []string{"Indexes", "Docs", "DatabaseRecord", "Identities"}) {
-		t.Errorf("members %q", report.MembersInFile)
+		t.Errorf("MembersInFile = %q, want Indexes, Docs, DatabaseRecord, Identities", report.MembersInFile)
 	}
 }
 
@@ -110,11 +110,11 @@ func TestDump_SkipsUnselectedKinds(t *testing.T) {
 	r := open(t, strings.NewReader(file), dump.ReadOptions{Kinds: dump.KindsOf(dump.Indexes)})
 	got, err := readRest(r)
 	if err != nil || !cmp.Equal(got, []testItem{{dump.Indexes, `{"Name":"i"}`}}) {
-		t.Errorf("got %v and %v", got, err)
+		t.Errorf("got %v and error %v, want only the index", got, err)
 	}
 	report := r.Report()
 	if report.Skipped[dump.Documents] != 2 || report.Skipped[dump.DatabaseRecord] != 1 || report.Read[dump.Indexes] != 1 || report.Bad != 0 {
-		t.Errorf("report %+v", report)
+		t.Errorf("Report() = %+v, want the counts and names of the members and items in the file", report)
 	}
 }
 
@@ -142,7 +142,7 @@ func TestReader_PositionsOfItems(t *testing.T) {
 	for i, want := range []dump.Position{{Off: 0, Line: 1, Col: 1}, {Off: 5, Line: 2, Col: 3}, {Off: 14, Line: 4, Col: 1}} {
 		item, err := r.Next()
 		if err != nil || item.At != want || item.Ordinal != int64(i) {
-			t.Errorf("item %d at %v, and %v, want %v", item.Ordinal, item.At, err, want)
+			t.Errorf("item %d is at %v with error %v, want position %v", item.Ordinal, item.At, err, want)
 		}
 	}
 	if r.Close(); r.Close() != nil {
@@ -196,7 +196,7 @@ func TestCSV_AcceptsSpreadsheetConventions(t *testing.T) {
 		}
 	}
 	if got, err := read(t, "sep=a,b\n1,2\n", dump.ReadOptions{Format: dump.CSV}); err != nil || len(got) != 1 || got[0].Text != `{"sep=a":1,"b":2}` {
-		t.Errorf("a column that begins with sep=: got %v and %v", got, err)
+		t.Errorf("a column that begins with sep=: got %v and error %v, want it read as a column name", got, err)
 	}
 }
 
@@ -237,7 +237,7 @@ func TestCSV_FormattedNumbers(t *testing.T) {
 		f('.', cell, want)
 	}
 	if _, err := dump.Open(strings.NewReader("a"), dump.ReadOptions{Decimal: ';'}); err == nil {
-		t.Error("; as decimal mark: no error")
+		t.Error("Open() with ; as the decimal separator succeeded, want an error")
 	}
 }
 
@@ -250,17 +250,17 @@ func TestCSVWriter_Columns(t *testing.T) {
 	check(t, w.Add(parse(t, `{"a":1,"b":{"c":"x,y","d":2},"@metadata":{"@id":"u/1","@collection":"U"}}`)))
 	check(t, w.Close())
 	if got, want := file.String(), "@id,b.c\nu/1,\"x,y\"\n"; got != want || w.Omitted() != 3 {
-		t.Errorf("got %q with %d left out, want %q with 3", got, w.Omitted(), want)
+		t.Errorf("got %q with %d values omitted, want %q with 3", got, w.Omitted(), want)
 	}
 	for _, names := range [][]string{{"a", "'a'"}, {"@x"}, {""}, make([]string, dump.ColumnsMax+1)} {
 		if _, err := dump.ColumnsOf(names...); err == nil {
-			t.Errorf("%d columns %.20q: no error", len(names), names)
+			t.Errorf("ColumnsOf() with the %d columns %.20q succeeded, want an error", len(names), names)
 		}
 	}
 	if _, err := dump.NewCSVWriter(&file, dump.CSVOptions{}); err == nil {
-		t.Error("no columns: no error")
+		t.Error("NewCSVWriter() without columns succeeded, want an error")
 	}
 	if _, err := dump.NewCSVWriter(&file, dump.CSVOptions{Columns: columns, Delimiter: '"'}); err == nil {
-		t.Error("a quote as delimiter: no error")
+		t.Error("NewCSVWriter() with a quote as the delimiter succeeded, want an error")
 	}
 }

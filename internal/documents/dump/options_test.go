@@ -77,7 +77,7 @@ func TestParseOptions_OtherSpellings(t *testing.T) {
 	check(t, err)
 	if o.OperateOnTypes != dump.KindsOf(dump.Documents, dump.Tombstones) || !cmp.Equal(o.OperateOnDatabaseRecordType, []string{"Client", "Settings"}) ||
 		!cmp.Equal(o.Unknown, []string{"FileName"}) {
-		t.Errorf("got %+v", o)
+		t.Errorf("ParseOptions() = %+v, want Documents and Tombstones, Client and Settings, and the unknown property FileName", o)
 	}
 }
 
@@ -86,14 +86,14 @@ func TestKinds_PrintAndParse(t *testing.T) {
 		want := dump.Kinds(rapid.Uint32().Draw(t, "kinds")) & dump.KindsAll
 		got, err := dump.ParseKinds(want.String())
 		if err != nil || got != want {
-			t.Fatalf("%s came back as %s, and %v", want, got, err)
+			t.Fatalf("ParseKinds(%s) = %s, %v, want the same kinds", want, got, err)
 		}
 	})
 	if got := dump.KindsDefault.String(); !strings.Contains(clientDefaults, `"`+got+`"`) {
-		t.Errorf("the default is %s", got)
+		t.Errorf("KindsDefault = %s, want the kinds in clientDefaults", got)
 	}
 	if got := dump.Kinds(0).String(); got != "None" {
-		t.Errorf("the empty set is %s", got)
+		t.Errorf("Kinds(0).String() = %s, want None", got)
 	}
 }
 

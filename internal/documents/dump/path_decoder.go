@@ -46,6 +46,7 @@ func splitPath(path string) (names []string) {
 	return names
 }
 
+// pathLocation names the part that a pathDecoder reads, in error messages.
 const thePath = "the list of documents"
 
 func (d *pathDecoder) next() (Kind, Position, error) {
@@ -95,7 +96,8 @@ func (d *pathDecoder) step() (found bool, err error) {
 	return false, d.beginPage(c)
 }
 
-// keyed reports whether the list that is being read is an object.
+// listIsObject reports whether the list that is being read is an object that maps keys to
+// documents.
 func (d *pathDecoder) keyed() bool { return d.open[len(d.open)-1].closer == '}' }
 
 func (d *pathDecoder) beginPage(c byte) error {
@@ -135,8 +137,8 @@ func (d *pathDecoder) pop() error {
 	return nil
 }
 
-// member consumes the name of a member, and either enters or skips its value. Inside the list, the
-// value is a document.
+// enterMember consumes the name of a member, and either enters or skips its value. Inside the list,
+// the value is a document.
 func (d *pathDecoder) member(inList bool) (found bool, err error) {
 	_, name, err := d.text.memberName()
 	if err != nil || inList {

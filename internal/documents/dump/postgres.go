@@ -33,7 +33,7 @@ var psqlHeader = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^\s*(?:[^\n|{\[]+\n(?:-|─){3,}|(?:row_to_json|to_jsonb?|jsonb?_agg|array_to_json|jsonb?_build_object))[ \r]*\n(\s*(?:[{\[]|\(0 rows\)))`)
 })
 
-// wrappingOf detects the wrapping from the first bytes of a file, and returns the size of its
+// detectWrapping detects the wrapping from the first bytes of a file, and returns the size of its
 // header.
 func wrappingOf(b []byte) (w wrapping, header int) {
 	if found := psqlHeader().FindSubmatchIndex(b[:min(len(b), sniffBytes)]); found != nil {
@@ -66,7 +66,7 @@ func isJSON(b []byte) bool {
 	return err == nil
 }
 
-// wellFormed reports whether b, which may be truncated, is a sequence of objects or arrays of
+// isWellFormed reports whether b, which may be truncated, is a sequence of objects or arrays of
 // objects.
 func wellFormed(b []byte) bool {
 	cut := len(b) >= sniffBytes/2

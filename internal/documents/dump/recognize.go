@@ -52,13 +52,14 @@ func (r *Reader) jsonDecoder() decoder {
 			return &bulkDecoder{linesDecoder{text: t, limit: o.ItemBytesMax}}
 		}
 	}
-	if r.format == Lines && r.report.Origin != PostgreSQL { // a PostgreSQL column of type json keeps its line breaks
+	// a PostgreSQL column of type json keeps its line breaks
+	if r.format == Lines && r.report.Origin != PostgreSQL {
 		return &linesDecoder{text: t, limit: o.ItemBytesMax}
 	}
 	if hasPrefix(bytes.TrimLeft(rest, blanks+","), []byte("{")) {
 		r.format = Lines
 	}
-	// a table may have no rows
+	// A PostgreSQL table may have no rows, so an empty input is not truncated.
 	return &sequenceDecoder{text: t, limit: o.ItemBytesMax, started: r.format == Lines && len(b) == 0}
 }
 

@@ -155,7 +155,7 @@ func TestDump_RoundTrip(t *testing.T) {
 			t.Fatalf("(-got +want)\n%s", diff)
 		}
 		if r.Format() != dump.Dump || r.Report().BuildVersion != dump.BuildVersion {
-			t.Fatalf("got a %s of build %d", r.Format(), r.Report().BuildVersion)
+			t.Fatalf("got format %s and build version %d, want a dump with the current BuildVersion", r.Format(), r.Report().BuildVersion)
 		}
 		checkResume(t, file.Bytes(), want)
 	})
@@ -234,7 +234,7 @@ func TestCSV_RoundTrip(t *testing.T) {
 		}
 		check(t, w.Close())
 		if w.Omitted() != 0 || w.Count() != int64(len(want)) {
-			t.Fatalf("%d values left out, %d rows", w.Omitted(), w.Count())
+			t.Fatalf("Omitted() = %d, Count() = %d, want 0 and the number of documents", w.Omitted(), w.Count())
 		}
 		r, err := dump.Open(drawReader(t, file.Bytes()), dump.ReadOptions{})
 		check(t, err)
@@ -248,7 +248,8 @@ func TestCSV_RoundTrip(t *testing.T) {
 	})
 }
 
-// sorted returns the items with their properties in alphabetical order. Numbers keep their text.
+// sortProperties returns the items with their properties in alphabetical order. Numbers keep their
+// text.
 func sorted(t *rapid.T, items []testItem) []testItem {
 	var out []testItem
 	for _, x := range items {

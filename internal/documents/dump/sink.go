@@ -32,7 +32,7 @@ func newSink(w io.Writer, c Compression) *sink {
 	case Plain:
 		s.compressor = plainCompressor{w}
 	}
-	invariant.Assert(s.compressor != nil, "compression %d", c)
+	invariant.Assert(s.compressor != nil, "unknown compression %d", c)
 	return s
 }
 
@@ -42,8 +42,8 @@ type plainCompressor struct{ io.Writer }
 func (plainCompressor) Flush() error { return nil }
 func (plainCompressor) Close() error { return nil }
 
-// drainIfFull is called after each item. It drains the buffer once that holds writeBytes, and
-// returns the sticky error.
+// drainIfFull is called after each item. It drains the buffer once the buffer holds
+// writeBufferBytes, and returns the sticky error.
 func (s *sink) drainIfFull() error {
 	if len(s.buf) >= writeBytes {
 		s.drain()

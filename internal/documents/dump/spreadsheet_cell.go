@@ -59,8 +59,8 @@ func (s spreadsheetStyle) appendText(dst, text []byte) []byte {
 
 // startsFormula reports whether a spreadsheet might evaluate text as a formula. Some spreadsheets
 // trim a cell first, and some accept the full-width signs. Leading apostrophes are ignored, so that
-// an already guarded text is guarded again, and removing one apostrophe always restores the
-// original.
+// a text that looks escaped already is escaped again, and removing one apostrophe always restores
+// the original.
 func startsFormula(text []byte) bool {
 	text = bytes.TrimLeft(text, "'")
 	if len(text) > 0 && (text[0] == '\t' || text[0] == '\r') {

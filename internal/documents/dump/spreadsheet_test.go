@@ -14,8 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// spreadsheetOf returns the spreadsheet CSV for the documents, with the named columns, or with all
-// columns if names is nil.
+// writeSpreadsheet returns the spreadsheet CSV for the documents, with the named columns, or with
+// all columns if names is nil.
 func spreadsheetOf(t testing.TB, opts dump.SpreadsheetOptions, names []string, texts ...string) string {
 	t.Helper()
 	columns, err := dump.ColumnsOf(names...)
@@ -122,14 +122,14 @@ func FuzzSpreadsheet_TextStaysText(f *testing.F) {
 		file.LazyQuotes = true
 		rows, err := file.ReadAll()
 		if err != nil || len(rows) != 2 || rows[1][1] != "1" {
-			t.Fatalf("got %q, %v", rows, err)
+			t.Fatalf("got the rows %q and error %v, want a header and one row that ends with 1", rows, err)
 		}
 		cell := rows[1][0]
 		if m := constant.FindStringSubmatch(cell); m != nil && m[1] == text {
 			return
 		}
 		if cell != text && cell != "'"+text || strings.IndexAny(strings.TrimSpace(cell), "=+-@") == 0 {
-			t.Errorf("%q became the cell %q", text, cell)
+			t.Errorf("%q became the cell %q, want the same text, escaped if it starts a formula", text, cell)
 		}
 	})
 }

@@ -74,7 +74,7 @@ type Column struct {
 	Header  string
 	Name    string // path of the field
 	Type    ColumnType
-	Reason  string   // why the column has this type, for users; empty if that is obvious
+	Reason  string   // why the column has this type, for users; empty if the reason is obvious
 	Samples []string // the first distinct cells
 	Empty   int64    // number of cells without a value
 	Misfits int64    // number of cells that did not fit an inferred type, and were kept as strings
@@ -95,7 +95,7 @@ type TableInfo struct {
 // dateOrders maps the valid values of ReadOptions.DateOrder to cell kinds.
 var dateOrders = map[string]cell.Kinds{"": 0, "dmy": cell.DayFirst, "mdy": cell.MonthFirst}
 
-// checkTable rejects CSV options that are invalid for any file.
+// checkCSVOptions rejects CSV options that are invalid for any file.
 func (o *ReadOptions) checkTable() error {
 	if d := o.Decimal; d != 0 && d != '.' && d != ',' {
 		return &OptionError{Option: "Decimal", Msg: "the decimal mark is a comma or a point"}

@@ -36,8 +36,8 @@ func readTable(t *testing.T, file string, opts options) (string, dump.Report) {
 	return strings.Join(texts, " "), r.Report()
 }
 
-// wantTable checks the documents of a file. It expects exactly one warning that contains the given
-// text, or none if that is empty.
+// wantTable checks the documents of a file. It expects exactly one warning that contains the text
+// warning, or no warning if that text is empty.
 func wantTable(t *testing.T, file string, opts options, want, warning string) dump.Report {
 	t.Helper()
 	got, report := readTable(t, file, opts)
@@ -108,7 +108,7 @@ func TestTable_DecimalCommas(t *testing.T) {
 	wantColumn(t, "\t", "1,5", options{}, `"1,5"`, "set the decimal separator")
 	report := wantTable(t, "a;b;c\n0,5;1.500;192.168.100.200\n", options{}, `{"a":0.5,"b":1500,"c":"192.168.100.200"}`, "")
 	if report.Table.Decimal != "," || len(report.Notes) != 2 {
-		t.Errorf("got %+v and %q", report.Table, report.Notes)
+		t.Errorf("unexpected layout or columns %+v, or unexpected notes %q", report.Table, report.Notes)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestTable_GivenTypes(t *testing.T) {
 	rejected(options{HeaderLine: 9}, "1", "the file ends before line 9")
 	for _, opts := range []options{{DateOrder: "ymd"}, {Encoding: "klingon"}, {HeaderLine: -2}} {
 		if _, err := dump.Open(strings.NewReader("a"), opts); err == nil {
-			t.Errorf("%+v: no error", opts)
+			t.Errorf("Open() with %+v succeeded, want an error", opts)
 		}
 	}
 }
@@ -209,9 +209,9 @@ func TestTable_Headers(t *testing.T) {
 	f("p[1],p[2],Size[1],Sales[2024],Area [0]\n1,2,3,4,5\n", `{"p":[1,2],"Size[1]":3,"Sales[2024]":4,"Area [0]":5}`)
 	f("@id,@collection,a[0]\nx,X,1\n", `{"@metadata":{"@id":"x","@collection":"X"},"a[0]":1}`)
 	wantTable(t, "a,a,a_2\n1,2,3\n", options{}, `{"a":1,"a_3":2,"a_2":3}`, "column #2 was imported as a_3")
-	// callers refer to columns by number
+	// An unnamed column between others is reported, because callers refer to columns by number.
 	if _, report := readTable(t, "a,,b,\n1,,2,\n", options{}); len(report.Columns) != 3 || len(report.Notes) != 0 {
-		t.Errorf("got %+v and %q", report.Columns, report.Notes)
+		t.Errorf("unexpected layout or columns %+v, or unexpected notes %q", report.Columns, report.Notes)
 	}
 	opts := options{
 		Columns: []dump.ColumnOption{{Header: "k", Name: "@id"}, {Header: "#3", Name: "x.y"}, {Header: "#3", Type: dump.Text}, {Header: "s", Type: dump.Skip}},
@@ -242,7 +242,7 @@ func TestTable_FromPostgreSQL(t *testing.T) {
 			`{"ok":false,"note":"a\tb","at":"infinity","atz":"2024-01-31T08:00:00.0000000Z","tags":[],"grid":[],"j":"s"`
 	)
 	if report := wantTable(t, header+rows, options{}, want+"}", ""); report.Origin != dump.PostgreSQL {
-		t.Errorf("the origin is %s", report.Origin)
+		t.Errorf("Origin = %s, want postgresql", report.Origin)
 	}
 	wantTable(t, header+rows, options{Origin: dump.PostgreSQL}, want+`,"b":null}`, `without a value in the column "id"`)
 	wantTable(t, strings.ReplaceAll(header, ",", "\t")+text+"\\.\n", options{}, want+`,"b":null}`, "")
@@ -263,7 +263,8 @@ func TestTable_ReadsSpreadsheetExport(t *testing.T) {
 	}
 }
 
-// lateFile returns a file with two rows after the sample from which the types are inferred.
+// fileWithRowsAfterSample returns a file with two rows after the sample from which the types are
+// inferred.
 func lateFile() (file string, firstRows int) {
 	const rows = 32
 	return "n,e,pad\n" + strings.Repeat("1,,"+strings.Repeat("x", 100<<10)+"\n", rows) + "007,5,\n2,05,\n", rows
@@ -276,10 +277,10 @@ func TestTable_KeepsMisfitsAfterSample(t *testing.T) {
 	got, report := readTable(t, file, opts)
 	if n, e := report.Columns[0], report.Columns[1]; !strings.HasSuffix(got, `{"n":1} `+want) || n.Type != dump.Number ||
 		n.Misfits != 1 || n.Suggested != dump.Text || e.Suggested != dump.Text {
-		t.Errorf("got %s with %+v and %+v", got, n, e)
+		t.Errorf("got %s with the columns %+v and %+v, want one misfit in the number column n, and the type text suggested for both", got, n, e)
 	}
 	if w := report.Warnings; len(w) != 2 || !strings.Contains(w[0], `column "n": the first rows gave it the type number, but "007" in line 34 does not fit`) {
-		t.Errorf("got %q", w)
+		t.Errorf("Warnings = %q, want two, the first about the misfit in column n", w)
 	}
 
 	// A resumed reader infers the same types.
@@ -291,7 +292,7 @@ func TestTable_KeepsMisfitsAfterSample(t *testing.T) {
 	second := open(t, iotest.HalfReader(strings.NewReader(file)), opts)
 	check(t, second.SkipTo(first.Mark()))
 	if late, err := readRest(second); err != nil || len(late) != 2 || late[0].Text+" "+late[1].Text != want {
-		t.Errorf("after resuming: %v and %v", late, err)
+		t.Errorf("after resuming: got %v and error %v, want the same last two rows", late, err)
 	}
 }
 
@@ -301,7 +302,7 @@ func TestTable_NoRowsFromTruncatedSample(t *testing.T) {
 	broken := errors.New("broken")
 	got, err := readRest(open(t, io.MultiReader(strings.NewReader("a\n50667\n"), iotest.ErrReader(broken)), options{}))
 	if len(got) != 0 || !errors.Is(err, broken) {
-		t.Errorf("got %v and %v", got, err)
+		t.Errorf("got %v and error %v, want no rows and the read error", got, err)
 	}
 }
 

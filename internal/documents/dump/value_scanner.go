@@ -11,6 +11,7 @@ type valueScanner struct {
 	started bool
 	quoted  bool // inside a string
 	escaped bool // after a backslash in a string
+	// description of the syntax error, or ""
 	problem string
 }
 
@@ -29,7 +30,7 @@ var classes = [256]uint8{
 }
 
 // scan continues with the next piece b. It returns how many bytes of b belong to the value, and
-// whether the value ends there. If it sets x.problem, n is the offset of the problem in b.
+// whether the value ends there. If it sets s.problem, n is the offset of the problem in b.
 func (s *valueScanner) scan(b []byte) (n int, done bool) {
 	i := 0
 	for i < len(b) {
@@ -97,7 +98,8 @@ func (s *valueScanner) scanString(b []byte, i int) int {
 	return i
 }
 
-// bracket tracks an opening or closing bracket. It returns false if the bracket is invalid here.
+// trackBracket tracks an opening or closing bracket. It returns false if the bracket is invalid
+// here.
 func (s *valueScanner) bracket(c byte) bool {
 	object := c == '{' || c == '}'
 	if c == '{' || c == '[' {
@@ -157,7 +159,7 @@ func (wi *window) scanValue(limit int, keep bool) (n int, tooBig bool, err error
 	}
 }
 
-// memberName consumes the name of a member and the colon after it. name does not point into the
+// readMemberName consumes the name of a member and the colon after it. name does not point into the
 // window. The error is errTruncated if the text ends.
 func (wi *window) memberName() (at Position, name string, err error) {
 	c, ok := wi.peek()

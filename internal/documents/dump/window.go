@@ -18,7 +18,7 @@ type window struct {
 	off     int64 // offset of buf[r] in the text
 	line    int64 // line of buf[r], from 1
 	lineOff int64 // offset of the start of that line
-	end     error // why in has no more data: io.EOF or a read error
+	end     error // the error that ended the input: io.EOF or a read error
 
 	encoding textEncoding
 }
@@ -30,8 +30,8 @@ func newWindow(in io.Reader) *window {
 // buffered returns the bytes that are available without reading.
 func (wi *window) buffered() []byte { return wi.buf[wi.r:wi.w] }
 
-// fill reads at least one more byte. It returns false if there is no more data, and t.end then has
-// the reason.
+// fill reads at least one more byte. It returns false if there is no more data, and wi.endErr then
+// has the reason.
 func (wi *window) fill() bool {
 	if wi.end != nil {
 		return false
@@ -119,8 +119,8 @@ func (wi *window) leadingSpace(limit int) (n int) {
 
 func isBlank(c byte) bool { return c == ' ' || c == '\n' || c == '\t' || c == '\r' }
 
-// peek consumes JSON white space, and returns the byte after it without consuming that. ok is false
-// at the end of the text.
+// peek consumes JSON white space, and returns the next byte without consuming it. ok is false at
+// the end of the text.
 func (wi *window) peek() (c byte, ok bool) {
 	for {
 		for i, c := range wi.buffered() {

@@ -31,7 +31,7 @@ type Writer struct {
 	chunk   []byte
 }
 
-// NewWriter returns a writer of a dump. It does not write to w yet: errors surface with the first
+// NewWriter returns a writer of a dump. It does not write to out yet: errors surface with the first
 // block of items, or in Flush or Close.
 func NewWriter(w io.Writer, opts WriteOptions) *Writer {
 	if opts.BuildVersion == 0 {

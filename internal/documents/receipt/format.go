@@ -33,8 +33,8 @@ func newTable() *table.Table {
 	})
 }
 
-// ID identifies one write. A writer sends one write at a time, each with a higher number than the
-// last.
+// ID identifies one write. The writer is the client that sends it. A writer sends one write at a
+// time, each with a higher number than the last.
 type ID struct {
 	Writer string
 	Number uint64

@@ -16,7 +16,7 @@ func FuzzDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, writer, position string, outcome []byte) {
 		r, ok := receipt.Decode(writer, position, outcome)
 		if got := r.AppendOutcome(nil); ok && len(r.Response) <= receipt.ResponseBytesMax && !bytes.Equal(got, outcome) {
-			t.Errorf("%q is written as %q", outcome, got)
+			t.Errorf("outcome %q is encoded again as %q, want the same bytes", outcome, got)
 		}
 	})
 }
@@ -26,7 +26,7 @@ func TestOutcome_OmitsLargeResponse(t *testing.T) {
 		r := receipt.Receipt{ID: receipt.ID{Writer: "w", Number: 5}, Response: make([]byte, size)}
 		got, ok := receipt.Decode("w", position, r.AppendOutcome(nil))
 		if !ok || got.ID != r.ID || len(got.Response) != want {
-			t.Errorf("%d bytes: %v with %d bytes, want %d", size, got.ID, len(got.Response), want)
+			t.Errorf("response of %d bytes: Decode() = %v with a response of %d bytes, want %d", size, got.ID, len(got.Response), want)
 		}
 	}
 }

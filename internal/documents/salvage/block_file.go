@@ -21,7 +21,7 @@ type blockFile struct {
 	bad         map[int64]error // unreadable page-sized blocks in buf, by file offset
 }
 
-// openBlocks opens the named file for reading.
+// openBlockFile opens the named file for reading.
 func openBlocks(fsys vfs.FS, name string) (*blockFile, error) {
 	file, err := fsys.Open(name, 0)
 	if err != nil {
@@ -36,7 +36,7 @@ func openBlocks(fsys vfs.FS, name string) (*blockFile, error) {
 
 func (f *blockFile) close() error { return f.file.Close() }
 
-// pages returns the number of whole pages in the file.
+// pageCount returns the number of complete pages in the file.
 func (f *blockFile) pages() page.No { return page.No(f.sizeBytes / page.SizeBytes) }
 
 // readAt returns n bytes at off, or fewer at the end of the file. They are valid until the next
@@ -91,11 +91,11 @@ func (f *blockFile) readFull(b []byte, off int64) error {
 	return err
 }
 
-// page returns page no. The result is short if the file ends within the page, and empty beyond the
-// end.
+// readPage returns page no. The result is short if the file ends within the page, and empty beyond
+// the end.
 func (f *blockFile) page(no page.No) ([]byte, error) { return f.run(no, 1) }
 
-// run is like page, but returns several consecutive pages.
+// readRun is like readPage, but returns several consecutive pages.
 func (f *blockFile) run(no page.No, pages int) ([]byte, error) {
 	if no > f.pages() {
 		return nil, nil

@@ -51,7 +51,7 @@ func (sa *salvager) readDictionaries() (err error) {
 	return nil
 }
 
-// offer adds an overflow value of a tree to the set if it is a dictionary.
+// addIfDictionary adds an overflow value of a tree to the set if the value is a dictionary.
 func (d *dictionaries) offer(value []byte) {
 	if found, err := zdict.DecodeDictionary(value); err == nil {
 		_ = d.set.Add(found) // the checksum is valid; if zstd rejects it, the documents that need it are reported

@@ -53,7 +53,8 @@ func (e *exporter) writeDocuments() error {
 	return nil
 }
 
-// outputOf returns the file for a row with the given disposition, or nil if the row is not written.
+// selectOutput returns the file for a row with the given disposition, or nil if the row is not
+// written.
 func (e *exporter) outputOf(v disposition) *output {
 	switch v {
 	case liveDocument, inConflict:
@@ -108,8 +109,8 @@ func (e *exporter) writeConflictVersion(d *docrow.Document, at page.No) error {
 	return e.documents.add(dump.Conflicts, v.AppendJSON)
 }
 
-// wantContents marks the contents of d's attachments for the file that d goes to. It reports lost
-// contents, unless d is possibly deleted.
+// markContentsWanted marks the contents of d's attachments for the file that d goes to. It reports
+// lost contents, unless d is possibly deleted.
 func (e *exporter) wantContents(d *docrow.Document, at page.No, to *output) {
 	by := byDeleted
 	if to.live {

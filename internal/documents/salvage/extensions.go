@@ -43,7 +43,7 @@ type owner struct {
 	currentSeries *seriesWriter             // the series whose segments are being read
 }
 
-// extensionState is what is known about one counter or time series of a document.
+// extensionState holds the recovered state of one counter or time series of a document.
 type extensionState struct {
 	name   string // in its original casing
 	listed bool   // the document lists it; otherwise it was written after the document
@@ -113,8 +113,8 @@ func (e *extensionWriter) writeDeletedRange(m *rowRef) error {
 	return e.documents.add(dump.TimeSeriesDeletedRanges, deleted.Append)
 }
 
-// beginDocument makes the document at m the current owner, if m is the version that is written to
-// the output.
+// beginDocument makes the document at ref the current owner, if ref is the version that is written
+// to the output.
 func (e *extensionWriter) beginDocument(m *rowRef) error {
 	disp := e.run.dispositions.get(int64(m.position))
 	to := e.outputOf(disp)
@@ -174,7 +174,7 @@ func (e *extensionWriter) addCounterGroup(m *rowRef) error {
 	return nil
 }
 
-// eachCounter calls do for each counter in a group's field. It returns false if the field is
+// forEachCounter calls fn for each counter in a group's field. It returns false if the field is
 // malformed, which should not happen with a valid checksum.
 func eachCounter(field []byte, do func(name string, parts countrow.Parts)) bool {
 	var g countrow.Group

@@ -37,7 +37,7 @@ func writeHeaders(tb testing.TB) (one, two []byte, last uint64) {
 	return one, two, last
 }
 
-// A header is read as the engine writes it.
+// Salvage decodes the headers that the storage engine writes.
 func TestHeader_MatchesStorageEngine(t *testing.T) {
 	one, two, last := writeHeaders(t)
 	h, why := salvage.DecodeHeader(two)

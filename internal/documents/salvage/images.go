@@ -105,7 +105,7 @@ func (i *pageImages) load(opener Opener, no page.No, frame *[]byte) (data []byte
 	return data, tx, ok
 }
 
-// open decrypts the image of page or run no into dst. ok is false if there is no image of that
+// decrypt decrypts the image of page or run no into dst. ok is false if there is no image of that
 // length, or if it cannot be decrypted.
 func (i *pageImages) open(opener Opener, dst []byte, no page.No) (tx uint64, ok bool) {
 	ref, known := i.found[no]

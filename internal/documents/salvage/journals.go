@@ -117,9 +117,9 @@ func (sa *salvager) applyRecord(ref recordRef, after uint64) error {
 // gap is a range of transactions whose records are lost.
 type gap struct{ first, last uint64 }
 
-// reportGaps reports the missing transactions that matter: the ones after the header or, without a
-// header, after fileTx, the newest transaction in the data file. Earlier gaps are normal, because
-// journal files are recycled.
+// reportGaps reports the missing transactions that matter: those after the header's transaction or,
+// without a header, after fileTx, the newest transaction in the data file. Earlier gaps are normal,
+// because journal files are recycled.
 func (sa *salvager) reportGaps(fileTx uint64) {
 	known := fileTx
 	if sa.header != nil {

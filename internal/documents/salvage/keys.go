@@ -25,8 +25,8 @@ func WithKey(key [KeyBytes]byte) func(env [16]byte) (Opener, error) {
 	}
 }
 
-// keyring is an Opener that tries the keys of all ciphers. Once one of them has decrypted a page,
-// only that one is used for pages.
+// keyring is an Opener that tries the keys of all ciphers. Once a cipher has decrypted a page, only
+// that cipher is used for pages.
 type keyring struct {
 	keys    []*crypt.Keys
 	fixed   bool // keys[0] has decrypted a page
@@ -58,7 +58,7 @@ func (k *keyring) OpenRecord(src []byte) (r journal.Record, err error) {
 	return r, err
 }
 
-// OpenBeside decrypts a sidecar file with the first cipher that succeeds.
+// OpenSidecar decrypts a sidecar file with the first cipher that succeeds.
 func (k *keyring) OpenBeside(dst, sealed, bound []byte) (_ []byte, err error) {
 	for _, keys := range k.keys {
 		if dst, err = keys.OpenSidecar(dst, sealed, bound); err == nil {

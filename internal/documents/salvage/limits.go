@@ -23,8 +23,8 @@ const (
 	contentsMax = 2 << 20
 	// orphansMax is how many extension rows of a missing document are examined to find its ID.
 	orphansMax = 1000
-	// runKeepBytesMax is the largest buffer for overflow values that is reused, so that a 500 MB
-	// value does not pin its memory.
+	// reusedBufferBytesMax is the largest buffer for overflow values that is reused, so that a 500
+	// MB value does not pin its memory.
 	runKeepBytesMax = 16 << 20
 	// dumpBlockBytes is the size of the blocks passed to a compressor. At most four are in flight.
 	dumpBlockBytes = 256 << 10

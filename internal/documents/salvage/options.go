@@ -38,14 +38,14 @@ type Options struct {
 
 // Opener decrypts and authenticates the content of encrypted files.
 type Opener interface {
-	// OpenPage decrypts the page or whole overflow run no into dst, with its MAC and nonce zeroed.
-	// src holds the bytes from the file, and is as long as dst. Any error means that src is not
-	// what was written as page no.
+	// OpenPage decrypts the page, or the entire overflow run, with the number no into dst, with its
+	// MAC and nonce zeroed. src holds the bytes from the file, and is as long as dst. Any error
+	// means that src differs from the content that was written as that page.
 	OpenPage(dst, src []byte, no page.No) error
 	// OpenRecord decrypts the journal record in src. The result is valid until the next call.
 	OpenRecord(src []byte) (journal.Record, error)
-	// OpenBeside decrypts the sealed content of one of the environment's sidecar files, and appends
-	// it to dst. bound is the additional data that ties the content to that file.
+	// OpenSidecar decrypts the sealed content of one of the environment's sidecar files, and
+	// appends it to dst. bound is the additional data that ties the content to that file.
 	OpenBeside(dst, sealed, bound []byte) ([]byte, error)
 }
 

@@ -155,7 +155,7 @@ func (a *appender) compress(text string) error {
 	return errors.Join(err, zip.Close())
 }
 
-// copy appends the first size bytes of a file.
+// appendFile appends the first size bytes of a file.
 func (a *appender) copy(from vfs.File, size int64) error {
 	block := make([]byte, min(size, dumpBlockBytes))
 	for off := int64(0); off < size; {

@@ -26,7 +26,7 @@ type overlay struct {
 	base     baseFunc
 	versions map[page.No]*pageVersion
 	memory   int64 // bytes of pages in memory
-	max      int64 // when memory exceeds max, all pages are spilled to temp
+	max      int64 // when memoryBytes exceeds this, all pages are spilled to temp
 	temp     tempFile
 	order    []page.No // sorted keys of versions; set by finish
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// pageUsage says whether a page is part of the newest state.
+// pageUsage describes whether a page is part of the newest state.
 type pageUsage uint8
 
 const (
@@ -64,7 +64,7 @@ func (t *usageTracker) observe(no page.No, data []byte) {
 	}
 }
 
-// usageOf returns the usage of page no. data is the page's verified content, or nil if the page is
+// classify returns the usage of page no. data is the page's verified content, or nil if the page is
 // damaged.
 func (t *usageTracker) usageOf(no page.No, data []byte) pageUsage {
 	if no < freespace.FirstPage {

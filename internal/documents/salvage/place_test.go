@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// onePage is a page of its kind, written by transaction tx.
+// newPage returns an empty page of the given kind, written by transaction tx.
 func onePage(no page.No, kind page.Kind, tx uint64, owner page.No) []byte {
 	p := make([]byte, page.SizeBytes)
 	page.Init(p, no, kind)
@@ -16,7 +16,8 @@ func onePage(no page.No, kind page.Kind, tx uint64, owner page.No) []byte {
 	return p
 }
 
-// bitmapPage says that these pages are busy, itself and no others.
+// newBitmapPage returns the first bitmap page, which marks only itself and the given pages as in
+// use.
 func bitmapPage(tx uint64, busy ...page.No) []byte {
 	p := onePage(2, page.Bitmap, tx, 0)
 	for _, no := range append(busy, 2) {
@@ -25,7 +26,8 @@ func bitmapPage(tx uint64, busy ...page.No) []byte {
 	return p
 }
 
-// headerPage is that of a section of 8 pages, some of them made.
+// newSectionHeader returns the header of a section of 8 pages, with the given number of initialized
+// data pages.
 func headerPage(no page.No, tx uint64, made byte) []byte {
 	p := onePage(no, page.SectionHeader, tx, no)
 	page.Payload(p)[0], page.Payload(p)[2] = 8, made
@@ -42,26 +44,26 @@ func TestUsageTracker_ClassifiesPages(t *testing.T) {
 	bitmap := [][]byte{bitmapPage(10, 5, 20, 21, 22, 23, 24, 25, 26, 27)}
 	leaf := func(no page.No, tx uint64) []byte { return onePage(no, page.Leaf, tx, 0) }
 	f("before the first page", "unused", nil, 1, nil)
-	f("busy", "in use", bitmap, 5, leaf(5, 3))
+	f("allocated", "in use", bitmap, 5, leaf(5, 3))
 	f("free", "unused", bitmap, 6, leaf(6, 3))
 	f("free as of an older bitmap", "unknown", bitmap, 6, leaf(6, 11))
 	f("free, damaged", "unused", bitmap, 6, nil)
-	f("busy, damaged", "in use", bitmap, 5, nil)
+	f("allocated, damaged", "in use", bitmap, 5, nil)
 	f("no bitmap", "unknown", nil, 5, leaf(5, 3))
 	f("in the next span, whose bitmap is lost", "unknown", bitmap, 70_000, leaf(70_000, 3))
 
-	section := append(bitmap, headerPage(20, 8, 3)) // pages 21 to 23 are made, 24 to 27 are not
+	section := append(bitmap, headerPage(20, 8, 3)) // pages 21 to 23 are initialized, 24 to 27 are not
 	data := func(no page.No, tx uint64, owner page.No) []byte { return onePage(no, page.SectionData, tx, owner) }
-	f("made", "in use", section, 23, data(23, 7, 20))
-	f("not made", "unused", section, 24, data(24, 7, 20))
-	f("not made as of an older header", "in use", section, 24, data(24, 9, 20))
-	f("of another section that was here", "unused", section, 22, data(22, 5, 17))
-	f("of another section that came later", "in use", section, 22, data(22, 9, 17))
-	f("no data page", "unused", section, 22, leaf(22, 5))
-	f("made, damaged", "in use", section, 22, nil)
-	f("not made, damaged", "unused", section, 25, nil)
-	f("behind the section", "unused", section, 28, data(28, 7, 20))
+	f("initialized", "in use", section, 23, data(23, 7, 20))
+	f("not initialized", "unused", section, 24, data(24, 7, 20))
+	f("not initialized according to an older header", "in use", section, 24, data(24, 9, 20))
+	f("left over from an earlier section", "unused", section, 22, data(22, 5, 17))
+	f("owned by a section newer than the header", "in use", section, 22, data(22, 9, 17))
+	f("not a data page", "unused", section, 22, leaf(22, 5))
+	f("initialized, damaged", "in use", section, 22, nil)
+	f("not initialized, damaged", "unused", section, 25, nil)
+	f("after the end of the section", "unused", section, 28, data(28, 7, 20))
 	stale := [][]byte{bitmapPage(10, 21), headerPage(20, 8, 0)}
-	f("in a section that is freed", "in use", stale, 21, data(21, 9, 19))
-	f("the header is not asked when it is free itself", "in use", stale, 21, data(21, 7, 19))
+	f("in the range of a freed section", "in use", stale, 21, data(21, 9, 19))
+	f("a section header on a free page is ignored", "in use", stale, 21, data(21, 7, 19))
 }

@@ -46,7 +46,7 @@ func listRecordFiles(fsys vfs.FS, dir string) (*recordFiles, error) {
 	return &recordFiles{fs: fsys, dir: dir, names: names, openIndex: -1}, nil
 }
 
-// blocks opens file i for reading, and closes the previous one.
+// openFile opens file i for reading, and closes the previous file.
 func (f *recordFiles) blocks(i int) (*blockFile, error) {
 	if f.openIndex == i {
 		return f.open, nil
@@ -163,8 +163,8 @@ func mostFrequentEnv(records []recordRef) (env journal.EnvID, others int) {
 }
 
 // orderRecords returns the records of env after the given transaction, in transaction order, with
-// one record per transaction. Among several records of one transaction it prefers the one that is
-// chained to the previous record, and otherwise the one written last.
+// one record per transaction. Among several records of one transaction it prefers the record that
+// is chained to the previous one, and otherwise the record that was written last.
 func orderRecords(records []recordRef, env journal.EnvID, after uint64) []recordRef {
 	records = slices.DeleteFunc(slices.Clone(records), func(r recordRef) bool { return r.env != env || r.tx <= after })
 	slices.SortFunc(records, func(a, b recordRef) int {

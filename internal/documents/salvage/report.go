@@ -30,8 +30,9 @@ type Report struct {
 	// in page order; adjacent pages with the same damage form one range
 	DamagedPages  []PageDamage  `json:"damagedPages"`
 	DamagedValues []ValueDamage `json:"damagedValues"` // values that are known to be wholly or partly lost
-	Unlisted      int64         `json:"unlistedDamages,omitempty"`
-	Notes         []string      `json:"notes,omitempty"`
+	// the number of damaged pages and values beyond damagesMax, which are not listed
+	Unlisted int64    `json:"unlistedDamages,omitempty"`
+	Notes    []string `json:"notes,omitempty"`
 }
 
 // HeaderReport describes the state of one header file.
@@ -119,7 +120,7 @@ type OutputReport struct {
 	Counters    int64  `json:"counters"`
 	TimeSeries  int64  `json:"timeSeries"`
 	Attachments int64  `json:"attachments"` // distinct contents
-	// Versions counts conflicting versions, except for the ones written as documents.
+	// Versions counts conflicting versions, except for the versions that are written as documents.
 	Versions      int64 `json:"versions"`
 	DeletedRanges int64 `json:"deletedRanges"` // deleted ranges of time series
 	Bytes         int64 `json:"bytes"`         // size of the JSON text
@@ -157,8 +158,8 @@ type PageDamage struct {
 // ValueDamage describes a value that could not be written completely.
 type ValueDamage struct {
 	ID string `json:"id,omitempty"` // the document's ID; empty if the part with the ID is lost
-	// Verified reports whether the ID has passed a checksum. If not, ID is the unverified content
-	// of the ID's position.
+	// Verified reports whether the ID has passed a checksum. If not, ID holds the unverified bytes
+	// found where the row stores its ID.
 	Verified bool    `json:"idVerified"`
 	Page     page.No `json:"page"`
 	Reason   string  `json:"reason"`

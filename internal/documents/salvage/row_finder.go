@@ -25,7 +25,7 @@ func (sa *salvager) newFinder() *rowFinder {
 	return &rowFinder{scan: s, dir: sa.opts.Dir}
 }
 
-// row returns the row that m refers to, which is valid until the next call. It returns a
+// readRow returns the row that ref refers to, which is valid until the next call. It returns a
 // *ChangedError if the row is no longer there.
 func (f *rowFinder) row(m *rowRef) (*row.Row, error) {
 	s := f.scan

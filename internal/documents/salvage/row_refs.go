@@ -27,8 +27,8 @@ type rowRef struct {
 	// a chunk's index, a segment's start time, a document's ordinal, a deleted range's etag, or the
 	// hash of a counter group's first name
 	position uint64
-	rank     uint64  // orders the versions of one part; see rankOf
-	page     page.No // the page in which sum identifies the row
+	rank     uint64  // orders the versions of one part; see versionRank
+	page     page.No // the page that holds the row, which checksum identifies within it
 	sum      uint64  // checksum of the row
 }
 
@@ -43,7 +43,8 @@ const (
 	seriesRef // and all higher values
 )
 
-// rankOf returns a sort key that is lower for rows in use, and among those for newer rows.
+// versionRank returns a sort key that is lower for rows in use, and among rows of equal usage is
+// lower for newer rows.
 func rankOf(etag uint64, u pageUsage) uint64 {
 	rank := ^etag &^ unusedRank
 	if u == unused {
@@ -60,7 +61,7 @@ func (r *rowRef) unused() bool { return r.rank&unusedRank != 0 }
 // etag returns the row's etag.
 func (r *rowRef) etag() int64 { return int64(^r.rank &^ unusedRank) }
 
-// samePart reports whether m and o refer to versions of the same part.
+// samePart reports whether r and o refer to versions of the same part.
 func (r *rowRef) samePart(o *rowRef) bool {
 	return r.group == o.group && r.kind == o.kind && r.position == o.position
 }
@@ -216,8 +217,8 @@ func (s *sorter) spill() error {
 	return s.temp.write(block, s.temp.reserve(len(block)))
 }
 
-// each calls do for all references in sorted order. It may be called repeatedly, but add must not
-// be called afterwards.
+// forEach calls fn for all references in sorted order. It may be called repeatedly, but add must
+// not be called afterwards.
 func (s *sorter) each(do func(m *rowRef) error) error {
 	if len(s.runs) > 0 {
 		return s.merge(do)
@@ -231,7 +232,7 @@ func (s *sorter) each(do func(m *rowRef) error) error {
 	return nil
 }
 
-// merge implements each for a sorter that has spilled.
+// merge implements forEach for a sorter that has spilled.
 func (s *sorter) merge(do func(m *rowRef) error) error {
 	if len(s.refs) > 0 {
 		if err := s.spill(); err != nil {

@@ -17,11 +17,13 @@ type scan struct {
 	opener       Opener        // nil unless encrypted
 	images       *pageImages   // nil unless encrypted
 	dictionaries *dictionaries // receives the dictionaries found in the pages
-	// images from flushes up to this transaction may be older than the data file's page was
+	// An image from a flush up to this transaction may be older than the damaged page of the data
+	// file that it replaces.
 	syncedTx uint64
 	report   *Report // receives the counts of pages and rows, and the damage
 	nextPage page.No // pages from this number on were never used; 0 if unknown
-	// no record after this transaction is missing, so overlay pages from it on are current
+	// No record after this transaction is missing, so overlay pages written by it or later are
+	// current.
 	gaplessFromTx uint64
 	onRow         func(foundRow) error // receives documents, tombstones and conflicting versions
 	refs          *rowRefs             // receives the extension rows; nil to ignore them
@@ -106,9 +108,9 @@ func (s *scan) visit(no page.No) error {
 	return s.handleValid(no, data, older || !inFile && page.Tx(data) < s.gaplessFromTx || page.Tx(data) < s.overlay.lastChange(no))
 }
 
-// visitInsideRun handles a position inside a run that was already read. A run from the data file
-// leaves nothing else there. If the run came from a journal and later records are lost, the file
-// may hold a newer page at that position.
+// visitInsideRun handles a position inside a run that was already read. If the run came from the
+// data file, the position holds nothing else. If the run came from a journal and later records are
+// lost, the file may hold a newer page at that position.
 func (s *scan) visitInsideRun(no page.No) error {
 	if s.coverTx == 0 || s.data == nil || no >= s.data.pages() {
 		return nil
@@ -221,7 +223,7 @@ func (s *scan) reportOutdated(no, pages page.No) {
 	}
 }
 
-// cover records that the given pages belong to one run, and need no separate visit.
+// markRunCovered records that the given pages belong to one run, and need no separate visit.
 func (s *scan) cover(no, pages page.No, run []byte) {
 	if no+pages <= s.coverEnd {
 		return
@@ -267,8 +269,8 @@ func (s *scan) handleDamaged(no page.No, cause error) error {
 	return nil
 }
 
-// reasonOf returns the same text for all pages with the same kind of damage, so that the report can
-// merge them into ranges.
+// damageReason returns the same text for all pages with the same kind of damage, so that the report
+// can merge them into ranges.
 func reasonOf(cause error) string {
 	if sum, ok := errors.AsType[*page.ChecksumError](cause); ok {
 		return sum.Reason.String()

@@ -147,7 +147,7 @@ func (r *versionResolver) loadPartition(part, parts uint64) error {
 	return nil
 }
 
-// decide sorts rows, and sets their dispositions in v.
+// decide sorts rows, and sets their dispositions in result.
 func decide(rows []versionEntry, v dispositions) {
 	slices.SortFunc(rows, func(a, b versionEntry) int {
 		return cmp.Or(
@@ -220,7 +220,7 @@ func (e versionEntry) ordinal() int64 { return int64(e.bits >> flagBits) }
 
 func (r *versionResolver) close() error { return r.temp.close() }
 
-// disposition says whether and how a row is written.
+// disposition describes whether and how a row is written.
 type disposition uint8
 
 const (

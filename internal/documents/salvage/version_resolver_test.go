@@ -62,7 +62,7 @@ func TestVersionResolver_MatchesRules(t *testing.T) {
 			t.Fatal(err)
 		}
 		if diff := cmp.Diff(got, resolveNaively(versions)); diff != "" {
-			t.Fatalf("(-got +by the rules):\n%s", diff)
+			t.Fatalf("dispositions differ (-got +want):\n%s", diff)
 		}
 	})
 }

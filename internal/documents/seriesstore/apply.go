@@ -67,8 +67,8 @@ func (s *Store) ApplySegment(tx *storage.WriteTx, r *table.Row, collection strin
 	return out, err
 }
 
-// deletedBy returns a function that reports whether one of the tombstones deletes an entry. It
-// returns nil if there are no tombstones.
+// newDeletionFilter returns a function that reports whether one of the tombstones deletes an entry.
+// It returns nil if there are no tombstones.
 func deletedBy(tombstones []rangeTombstone) func(timeseries.Entry) bool {
 	if len(tombstones) == 0 {
 		return nil

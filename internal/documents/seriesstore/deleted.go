@@ -20,7 +20,7 @@ type rangeTombstone struct {
 	vector []byte
 }
 
-// covers reports whether g deletes everything that o deletes.
+// covers reports whether t deletes everything that o deletes.
 func (t *rangeTombstone) covers(o *rangeTombstone) bool {
 	return t.from <= o.from && t.to >= o.to && t.round >= o.round
 }
@@ -40,8 +40,8 @@ func (s *Store) addTombstone(tx *storage.WriteTx, seriesKey []byte, deleted span
 	return s.putTombstone(tx, seriesKey, &g, tombstones)
 }
 
-// putTombstone stores g, replacing the given tombstones that it covers, and starts the series' next
-// round.
+// putTombstone stores tombstone, replacing each of the given tombstones that it covers, and starts
+// the series' next round.
 func (s *Store) putTombstone(tx *storage.WriteTx, seriesKey []byte, g *rangeTombstone, tombstones []rangeTombstone) (err error) {
 	for i := range tombstones {
 		if !g.covers(&tombstones[i]) {
@@ -63,7 +63,7 @@ func (s *Store) putTombstone(tx *storage.WriteTx, seriesKey []byte, g *rangeTomb
 	return updateNote(tx, seriesKey, func(n *note) { n.round = max(n.round, g.round+1) })
 }
 
-// tombstonesOf returns up to limit tombstones of a series, newest first. A limit of 0 means all.
+// listTombstones returns up to limit tombstones of a series, newest first. A limit of 0 means all.
 func (s *Store) tombstonesOf(tx storage.Tx, seriesKey []byte, limit int) (list []rangeTombstone, err error) {
 	if s.deleted.Count(tx) == 0 {
 		return nil, nil
@@ -92,8 +92,8 @@ func decodeDeleted(row *table.Row) (span, error) {
 // tombstoneKey is the primary key of a deleted range.
 type tombstoneKey struct{ seriesKey, etag []byte }
 
-// purgeable returns up to limit of the oldest deleted ranges whose etag is at most upTo and whose
-// change vector canPurge accepts.
+// listPurgeable returns up to limit of the oldest deleted ranges whose etag is at most upTo and
+// whose change vector canPurge accepts.
 func (s *Store) purgeable(
 	tx storage.Tx, upTo int64, limit int, canPurge func(vector []byte) (bool, error),
 ) (list []tombstoneKey, err error) {

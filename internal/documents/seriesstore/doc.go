@@ -8,9 +8,10 @@
 // its time range, and the range that has changed since the last rollup (record.go, policy.go), so
 // that none of these requires reading segments.
 //
-// A deletion is stored in its own row, a deleted range, because other replicas must learn of it. A
-// series without live entries has no segments. Its record remains only until the deletion has been
-// propagated to its rollups.
+// A deletion is stored in its own row, a deleted range, because other replicas must learn of it.
+// Each deletion starts a new round of the series, which is a generation number: a deleted range
+// deletes only entries of its own round or an earlier one. A series without live entries has no
+// segments. Its record remains only until the deletion has been propagated to its rollups.
 //
 // The package identifies documents only by their lowercase IDs, and does not check that they exist;
 // package bundle does. It takes no locks and starts no goroutines. Any number of goroutines may

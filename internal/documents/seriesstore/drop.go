@@ -69,9 +69,10 @@ func (s *Store) removeSeries(tx *storage.WriteTx, w *segmentWriter, r *Record, m
 	return out, s.finishEmptySeries(tx, w.seriesKey, r, mode)
 }
 
-// finishEmptySeries cleans up a series that has no live entries left. If its entries were deleted,
-// as opposed to removed by retention or repair, and it was rolled up, here or on the replica that
-// it came from, the record is kept until the deletion has been propagated to the rollups.
+// finishEmptySeries cleans up a series that has no live entries left. It keeps the record until the
+// deletion has been propagated to the rollups if two conditions hold: the entries were deleted, as
+// opposed to removed by retention or repair; and the series was rolled up, either here or on the
+// replica that it came from.
 func (s *Store) finishEmptySeries(tx *storage.WriteTx, seriesKey []byte, r *Record, mode writeMode) error {
 	if err := s.dropSegments(tx, seriesKey); err != nil {
 		return err

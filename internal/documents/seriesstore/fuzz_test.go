@@ -19,7 +19,7 @@ func FuzzDecodeRecord(f *testing.F) {
 			return
 		}
 		if got := seriesstore.AppendRecord(nil, &r); !bytes.Equal(got, value) {
-			t.Errorf("got  %x\nfrom %x", got, value)
+			t.Errorf("decoded and encoded again as %x, want %x", got, value)
 		}
 	})
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// note holds the state of a series that must exist independently of its record, which exists only
-// while the series does.
+// note holds the state of a series that must be stored even while the series has no entries, and
+// therefore no Record.
 type note struct {
-	round uint32 // round for new entries, higher than that of any deleted range
+	round uint32 // round for new entries, higher than the round of any deleted range
 	name  string // the name as the document lists it, until the series' first segment arrives from another replica
 }
 
@@ -31,8 +31,8 @@ const (
 
 var allSeries = []byte{0}
 
-// noteOf returns the note of a series. It is nearly free in a database in which nothing was ever
-// deleted.
+// loadNote returns the note of a series, with its round raised to the initial round for all series.
+// It is nearly free in a database in which nothing was ever deleted.
 func noteOf(tx storage.Tx, seriesKey []byte) (note, error) {
 	if _, ok := tx.Tree(notesTree); !ok {
 		return note{}, nil

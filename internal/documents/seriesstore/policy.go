@@ -39,9 +39,9 @@ type PolicyResult struct {
 	More      bool        // work remains that did not fit into this transaction, so call ApplyPolicy again
 }
 
-// ApplyPolicy rolls up a series into the next one, if c says so, and then removes the entries that
-// have exceeded their retention. It does a bounded amount of work. Entries are removed only after
-// their rollup has been written.
+// ApplyPolicy rolls up a series into the series of the next policy, if config has one, and then
+// removes the entries that have exceeded their retention. It does a bounded amount of work. Entries
+// are removed only after their rollup has been written.
 func (s *Store) ApplyPolicy(
 	tx *storage.WriteTx, at SeriesID, c *timeseries.CollectionConfiguration, now timeseries.Instant,
 ) (PolicyResult, error) {
@@ -89,7 +89,8 @@ func (s *Store) rollUp(tx *storage.WriteTx, at SeriesID, r *Record, rule timeser
 	into := SeriesID{Document: at.Document, Collection: r.Collection, Name: rule.Target}
 	touched := span{from: rule.Frame.Start(todo.from), to: min(todo.to, rule.Frame.Start(now)-1)}
 	var old WriteResult
-	// the rule has changed, and the old rule's frames would remain between the new ones
+	// The rule has changed. Delete the old rule's frames, which would otherwise remain between the
+	// new ones.
 	if r.fingerprint != 0 && r.fingerprint != rule.Fingerprint() {
 		var err error
 		if old, err = s.Delete(tx, into, rule.FirstCompleteFrame(now), timeseries.InstantMax); err != nil {
@@ -126,8 +127,8 @@ func (s *Store) removeBefore(tx *storage.WriteTx, at SeriesID, cutoff timeseries
 	return out, end < cutoff, err
 }
 
-// putFirst rewrites the first remaining segment. Removed segments leave no row, so its new etag is
-// the only way for consumers of the change feed to notice the removal.
+// rewriteFirst rewrites the first remaining segment. Removed segments leave no row, so its new etag
+// is the only way for consumers of the change feed to notice the removal.
 func (w *segmentWriter) putFirst() error {
 	key, segment, err := w.After(timeseries.Key{At: timeseries.InstantMin - 1})
 	if err != nil || segment == nil {

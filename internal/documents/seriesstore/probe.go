@@ -18,12 +18,12 @@ type SegmentProbe struct {
 	Missing  []byte `json:",omitempty"` // set in the response; see timeseries.View.Missing
 }
 
-// SettledSegments reads up to segmentsMax segments, starting at the key from, and returns the ones
-// that have live entries and are settled. It also returns the key to continue at, or nil at the
-// end.
+// SettledSegments reads up to segmentsMax segments, starting at the key from, and returns the
+// segments that have live entries and are settled, which means that the vector settled includes all
+// of their writes in this cluster. It also returns the key to continue at, or nil at the end.
 //
 // Entries have no change vectors of their own. One write that is not settled therefore excludes its
-// whole segment.
+// entire segment.
 func (s *Store) SettledSegments(
 	tx storage.Tx, from []byte, segmentsMax int, settled changevector.Vector,
 ) (probes []SegmentProbe, next []byte, err error) {
@@ -66,7 +66,7 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, at SeriesID, probed timeserie
 	}
 	touched := span{from: probed.Start(), to: probed.End()}
 	return s.change(tx, at, touched, modeRepair, func(series *timeseries.Series) (timeseries.Change, error) {
-		s.writer.remoteVector = []byte{} // Segments keep their change vectors.
+		s.writer.remoteVector = []byte{} // not nil, so that segments keep their change vectors
 		change, err := series.RemoveMissing(probed, bitmap)
 		if err == nil && change.Segments > 0 {
 			err = s.writer.putAround(touched)
@@ -75,8 +75,9 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, at SeriesID, probed timeserie
 	})
 }
 
-// putAround rewrites the segments in a span, and the one before it, or else the first one of the
-// series. Indexes notice a removed segment only when its neighbor gets a new etag.
+// rewriteAround rewrites the segments in a span and the segment before it. If there is none before
+// it, it starts at the first segment of the series. Indexes notice a removed segment only when its
+// neighbor gets a new etag.
 func (w *segmentWriter) putAround(within span) error {
 	key, segment, err := w.Before(timeseries.Key{At: within.from})
 	if err == nil && segment == nil {

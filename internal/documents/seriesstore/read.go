@@ -108,8 +108,8 @@ type SegmentInfo struct {
 }
 
 // Since yields the segments that were written after an etag, oldest first. A removed segment is not
-// yielded, but one of its neighbors is, unless the whole series is gone. The sequence stops at the
-// first error.
+// yielded, but one of its neighbors is, unless the entire series was removed. The sequence stops at
+// the first error.
 func (s *Store) Since(tx storage.Tx, after int64) iter.Seq2[SegmentInfo, error] {
 	return func(yield func(SegmentInfo, error) bool) {
 		for row, err := range s.segments.Ascend(tx, etagIndex, numberField(after+1)) {
@@ -202,7 +202,7 @@ func (s *segmentSource) After(key timeseries.Key) (timeseries.Key, []byte, error
 	return timeseries.Key{}, nil, nil
 }
 
-// open returns the segment in row, or no segment if the row belongs to another series.
+// decodeRow returns the segment in row, or no segment if the row belongs to another series.
 func (s *segmentSource) open(row *table.Row, err error) (timeseries.Key, []byte, error) {
 	if err != nil || !bytes.Equal(row.Field(seriesrow.FieldSeriesKey), s.seriesKey) {
 		return timeseries.Key{}, nil, err

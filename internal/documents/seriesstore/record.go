@@ -14,7 +14,7 @@ type Record struct {
 	Document   string // lowercase ID
 	Name       string // in the casing that it was created with
 	Collection string // lowercase collection of the document
-	// number of distinct times with a live entry; 0 if the series is gone and its rollups still
+	// number of distinct times with a live entry; 0 if the series was deleted and its rollups still
 	// need updating
 	Entries    int
 	Start, End timeseries.Instant
@@ -78,7 +78,7 @@ func (s *Store) Record(tx storage.Tx, document []byte, name string) (Record, boo
 	return r, ok && r.Entries > 0, err
 }
 
-// anyRecord is like Record, but also returns the record of a series without entries.
+// loadRecord is like Record, but also returns the record of a series without entries.
 func (s *Store) anyRecord(tx storage.Tx, seriesKey []byte) (Record, bool, error) {
 	tree, ok := tx.Tree(recordsTree)
 	if !ok {
@@ -108,7 +108,7 @@ func (s *Store) AllRecords(tx storage.Tx, last *Record) iter.Seq2[Record, error]
 	return s.records(tx, from, true, func(*Record) bool { return true })
 }
 
-// records yields records from the series key from on, as long as inRange accepts them. It skips
+// scanRecords yields records from the series key from on, as long as inRange accepts them. It skips
 // series without entries unless includeEmpty is set.
 func (s *Store) records(tx storage.Tx, from []byte, includeEmpty bool, inRange func(*Record) bool) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {

@@ -16,8 +16,9 @@ type ChangedSpan struct {
 	From, To timeseries.Instant
 }
 
-// SpansSince is like Since, but adds those ranges. Outside of them, a series that still exists has
-// the same entries as at the etag, even if some entries were removed without a deleted range.
+// SpansSince is like Since, but also yields the time range around each segment. Outside of these
+// ranges, a series that still exists has the same entries as at the etag, even if some entries were
+// removed without a deleted range.
 func (s *Store) SpansSince(tx storage.Tx, after int64) iter.Seq2[ChangedSpan, error] {
 	return func(yield func(ChangedSpan, error) bool) {
 		for w, err := range s.Since(tx, after) {
@@ -32,6 +33,8 @@ func (s *Store) SpansSince(tx storage.Tx, after int64) iter.Seq2[ChangedSpan, er
 	}
 }
 
+// narrowSpan sets the bounds of span to the end of the previous segment and the start of the next,
+// if these exist.
 func (s *Store) narrow(tx storage.Tx, span *ChangedSpan) error {
 	segments := segmentSource{store: s, tx: tx, seriesKey: seriesrow.AppendSeriesKey(nil, []byte(span.Document), span.Name)}
 	key, data, err := segments.Before(span.Key)

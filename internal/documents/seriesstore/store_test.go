@@ -22,7 +22,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// store is a Store with its own environment and etag counter.
+// testStore is a Store with its own environment and etag counter.
 type store struct {
 	*seriesstore.Store
 	t    *testing.T
@@ -73,7 +73,7 @@ func (s *store) problems() (all []string) {
 	must(s.t, s.env.View(func(tx *storage.ReadTx) error {
 		for err := range s.Check(tx) {
 			if fault.Of(err) != fault.Corrupt {
-				s.t.Errorf("kind of %v", err)
+				s.t.Errorf("Check() yielded %v, want an error of kind fault.Corrupt", err)
 			}
 			all = append(all, err.Error())
 		}

@@ -98,7 +98,7 @@ func (s *Store) Delete(tx *storage.WriteTx, at SeriesID, from, to timeseries.Ins
 // changeFunc applies a change to a series.
 type changeFunc func(*timeseries.Series) (timeseries.Change, error)
 
-// writeMode says why a series is being changed, and so what a changeFunc may do.
+// writeMode is the reason why a series is being changed, which determines what a changeFunc may do.
 type writeMode uint8
 
 const (
@@ -115,8 +115,8 @@ func (m writeMode) keepsRollups() bool { return m == modeRetention || m == modeR
 
 func (m writeMode) onlyRemoves() bool { return m == modeDelete || m == modeRetention }
 
-// change calls do to change a series within the span touched, and updates the series' record to
-// match.
+// applyChange calls fn to change a series within the span touched, and updates the series' record
+// to match.
 func (s *Store) change(tx *storage.WriteTx, at SeriesID, touched span, mode writeMode, do changeFunc) (WriteResult, error) {
 	w := s.begin(tx, at)
 	n, err := noteOf(tx, w.seriesKey)
@@ -171,7 +171,8 @@ func (s *Store) change(tx *storage.WriteTx, at SeriesID, touched span, mode writ
 	}
 	if r.Entries == 0 {
 		err := s.finishEmptySeries(tx, w.seriesKey, &r, mode)
-		if err == nil && mode == modeRollup { // the dead entries that would have replicated the deletion are gone too
+		// the dead entries that would have replicated the deletion were removed too
+		if err == nil && mode == modeRollup {
 			err = s.addTombstone(tx, bytes.Clone(w.seriesKey),
 				span{from: timeseries.InstantMin, to: timeseries.InstantMax}, w.round, s.stamp)
 		}
@@ -183,8 +184,9 @@ func (s *Store) change(tx *storage.WriteTx, at SeriesID, touched span, mode writ
 	return out, s.putRecord(tx, w.seriesKey, &r)
 }
 
-// recordFor returns the record of a series, or an initial record if the series does not exist. For
-// a series that was deleted, the initial record keeps the range that is still to be rolled up.
+// loadOrInitRecord returns the record of a series, or an initial record if the series does not
+// exist. For a series that was deleted, the initial record keeps the range that is still to be
+// rolled up.
 func (s *Store) recordFor(tx storage.Tx, seriesKey []byte, at SeriesID, touched span) (r Record, exists bool, err error) {
 	r, known, err := s.anyRecord(tx, seriesKey)
 	if at.Collection != "" && err == nil {
@@ -202,7 +204,7 @@ func (s *Store) recordFor(tx storage.Tx, seriesKey []byte, at SeriesID, touched 
 	}, false, nil
 }
 
-// countSums counts the distinct times with live entries in an incremental series, whose
+// countLiveTimes counts the distinct times with live entries in an incremental series, whose
 // timeseries.Change counts per-replica entries instead. For a plain series it returns 0, because
 // the Change has the right count.
 func countSums(v timeseries.View, kind timeseries.Kind, within span) (int, error) {
@@ -249,7 +251,7 @@ func (s *Store) putRecord(tx *storage.WriteTx, seriesKey []byte, r *Record) erro
 	return tree.Put(seriesKey, s.recordBuf)
 }
 
-// begin resets the store's segmentWriter for a series.
+// resetWriter resets the store's segmentWriter for a series, and returns it.
 func (s *Store) begin(tx *storage.WriteTx, at SeriesID) *segmentWriter {
 	w := &s.writer
 	w.writeTx, w.tx = tx, tx

@@ -71,9 +71,11 @@ func (q Query) check() error {
 type Bucket struct {
 	From, To Instant // To is the start of the next frame
 	Key      string  // the tag, with ByTag
-	Entries  int     // number of raw entries, including those behind rollups; 0 for an interpolated bucket
-	Counts   []int   // for each column, the number of entries that have it
-	Results  [][]float64
+	// number of raw entries, including the entries that rollups summarize; 0 for an interpolated
+	// bucket
+	Entries int
+	Counts  []int // for each column, the number of entries that have it
+	Results [][]float64
 }
 
 // Aggregate groups samples, which must be ordered by time, into buckets. It yields the buckets by

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// at parses a time.
+// parseInstant parses a time in UTC.
 func at(t testing.TB, text string) timeseries.Instant {
 	t.Helper()
 	parsed, err := time.Parse("2006-01-02T15:04:05.999", text)
@@ -21,7 +21,7 @@ func at(t testing.TB, text string) timeseries.Instant {
 	return timeseries.InstantOf(parsed)
 }
 
-// bruteColumns computes the column summaries of integer values naively.
+// naiveColumns computes the column summaries of integer values naively.
 func bruteColumns(entries []timeseries.Entry) timeseries.Columns {
 	var columns timeseries.Columns
 	for _, e := range entries {
@@ -109,7 +109,7 @@ var allMeasures = []timeseries.Measure{
 	{Kind: timeseries.StandardDeviation},
 }
 
-// bruteMeasures computes all measures of one column naively.
+// naiveMeasures computes all measures of one column naively.
 func bruteMeasures(entries []timeseries.Entry, column int, scale float64) []float64 {
 	var values []float64
 	var times []timeseries.Instant
@@ -244,7 +244,7 @@ func TestAggregate_FillsGaps(t *testing.T) {
 			got = append(got, b.Results[0][0])
 			filled := how != timeseries.FillNone && i > 0 && i < 4
 			if (b.Entries == 0) != filled || (b.Results[1][0] == 0) != filled || how != timeseries.FillNone && b.From != timeseries.Instant(i)*second {
-				t.Errorf("bucket %d: %+v", i, b)
+				t.Errorf("bucket %d = %+v, want consecutive frames, with no entries exactly in the interpolated buckets", i, b)
 			}
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
@@ -268,7 +268,7 @@ func TestAggregate_RejectsInvalidQueries(t *testing.T) {
 			last = err
 		}
 		if last == nil || fault.Of(last) != want {
-			t.Errorf("%+v: %v", q, last)
+			t.Errorf("Aggregate(%+v) returned %v, want an error of the expected kind", q, last)
 		}
 	}
 	for _, m := range allMeasures[7:] {

@@ -26,8 +26,8 @@ var shapes = []struct {
 	{"random", func(r *rand.Rand, _ int, _ []float64) []float64 { return []float64{r.Float64()} }},
 }
 
-// walk returns the next step of a random walk that moves by up to one, with two decimals, like a
-// price.
+// nextRandomWalk returns the next step of a random walk that moves by up to one, with two decimals,
+// like a price.
 func walk(r *rand.Rand, before []float64, columns int) []float64 {
 	values := make([]float64, columns)
 	for i := range values {
@@ -40,7 +40,7 @@ func walk(r *rand.Rand, before []float64, columns int) []float64 {
 	return values
 }
 
-// shaped returns n entries of a shape, one per second.
+// generateEntries returns n entries, one per second, whose values come from next.
 func shaped(n int, next func(*rand.Rand, int, []float64) []float64) []timeseries.Entry {
 	r := rand.New(rand.NewPCG(1, 2))
 	list := make([]timeseries.Entry, n)
@@ -204,9 +204,9 @@ func TestSegment_BytesPerEntry(t *testing.T) {
 		_, err := timeseries.NewSeries(store, timeseries.Plain).Append(list)
 		must(t, err)
 		if got := float64(totalBytes(store)) / float64(len(list)); got > limits[shape.name] {
-			t.Errorf("%s: %.2f bytes an entry, at most %v expected", shape.name, got, limits[shape.name])
+			t.Errorf("%s: %.2f bytes per entry, want at most %v", shape.name, got, limits[shape.name])
 		} else {
-			t.Logf("%-10s %.2f bytes an entry", shape.name, got)
+			t.Logf("%-10s %.2f bytes per entry", shape.name, got)
 		}
 	}
 }

@@ -24,7 +24,7 @@ func (w *bitWriter) write(v uint64, n int) {
 	}
 }
 
-// bitReader reads what a bitWriter wrote.
+// bitReader reads the bits that a bitWriter wrote.
 type bitReader struct {
 	buf   []byte
 	off   int // offset of the next bit
@@ -32,7 +32,7 @@ type bitReader struct {
 	short bool
 }
 
-// read returns the next n bits. n is 0 to 64. Past the end it returns zero and sets short.
+// read returns the next n bits. n is 0 to 64. Past the end it returns zero and sets r.overrun.
 func (r *bitReader) read(n int) uint64 {
 	if n > r.bits-r.off {
 		r.short = true
@@ -51,8 +51,8 @@ func (r *bitReader) read(n int) uint64 {
 	return v >> (64 - n)
 }
 
-// bit reads one bit.
+// readBit reads one bit.
 func (r *bitReader) bit() bool { return r.read(1) != 0 }
 
-// signed reads n bits as a two's complement number.
+// readSigned reads n bits as a two's complement number.
 func (r *bitReader) signed(n int) int64 { return int64(r.read(n)<<(64-n)) >> (64 - n) }

@@ -47,7 +47,7 @@ func minIgnoringNaN(a, b float64) float64 {
 // Columns holds the Column for each value index.
 type Columns []Column
 
-// merge adds next, whose entries follow those of c, and returns the possibly extended list.
+// merge adds next, whose entries follow the entries of c, and returns the possibly extended list.
 func (c Columns) merge(next Columns) Columns {
 	for i := range next {
 		c = c.ensure(i)

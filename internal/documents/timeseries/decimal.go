@@ -15,12 +15,12 @@ import (
 // are integers that a float64 holds exactly.
 const decimalMax = 1e12
 
-// windowBitsCheap is the cost in bits up to which XOR encoding is used without trying a decimal
+// cheapWindowBits is the cost in bits up to which XOR encoding is used without trying a decimal
 // step. A new window also benefits the values that follow, which a step never does. With this
 // threshold, integers near 70 take 1.0 bytes each, and without it 1.3.
 const windowBitsCheap = 24
 
-// powers holds the power of ten for each number of decimals.
+// powersOfTen holds the power of ten for each number of decimals.
 var powers = [1 << decimalsBits]float64{1, 10, 100, 1000}
 
 // decimalStep is the difference between two numbers, in units of their last decimal.
@@ -40,8 +40,8 @@ func (s decimalStep) apply(before float64) float64 {
 	return float64(int64(math.Round(before*power))+s.units) / power
 }
 
-// stepBetween returns the step with the fewest decimals that leads exactly from before to after, if
-// there is one.
+// findDecimalStep returns the step with the fewest decimals that leads exactly from before to
+// after, if there is one.
 func stepBetween(before, after float64) (decimalStep, bool) {
 	if !(math.Abs(before) < decimalMax && math.Abs(after) < decimalMax) { // also true for NaN
 		return decimalStep{}, false

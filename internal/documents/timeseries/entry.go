@@ -16,9 +16,9 @@ type Entry struct {
 	Values []float64 // 1 to ValuesMax values with arbitrary bits; none if the entry is dead
 	Tag    string    // at most TagBytesMax bytes; empty means no tag
 	Dead   bool
-	// Round is a version counter for merging: of two entries with the same key, the higher round
-	// wins. It is incremented when a write replaces an entry that would otherwise win the merge, or
-	// writes to a time that was deleted.
+	// Round is a version counter for merging: of two entries with the same key, the entry with the
+	// higher round wins. It is incremented when a write replaces an entry that would otherwise win
+	// the merge, or writes to a time that was deleted.
 	Round uint32
 }
 

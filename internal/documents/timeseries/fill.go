@@ -15,7 +15,7 @@ const (
 	FillNext                // the next result
 )
 
-// fill inserts interpolated buckets into the gaps between buckets.
+// fillGaps inserts interpolated buckets into the gaps between buckets.
 func fill(buckets iter.Seq2[Bucket, error], q Query) iter.Seq2[Bucket, error] {
 	return func(yield func(Bucket, error) bool) {
 		var before Bucket

@@ -34,7 +34,7 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 	for name, widths := range timeseries.Widths {
 		line := fmt.Sprintf("- Widths of %s: %s.", name, strings.Trim(strings.Join(strings.Fields(fmt.Sprint(widths)), ", "), "[]"))
 		if !strings.Contains(string(page), line) {
-			t.Errorf("the document does not say %q", line)
+			t.Errorf("docs/format/timeseries.md does not contain %q", line)
 		}
 	}
 }
@@ -87,13 +87,13 @@ func TestKey_EncodingPreservesOrder(t *testing.T) {
 		data := timeseries.AppendKey(nil, key)
 		back, err := timeseries.DecodeKey(data)
 		if err != nil || back != key || string(data) < before {
-			t.Errorf("%+v: % x, %+v, %v", key, data, back, err)
+			t.Errorf("key %+v is encoded as % x and decoded as %+v, %v; want the same key, and encodings in ascending order", key, data, back, err)
 		}
 		before = string(data)
 	}
 	for _, bad := range []string{"", "1234567", "\xff2345678", strings.Repeat("\x80", 300)} {
 		if _, err := timeseries.DecodeKey([]byte(bad)); err == nil {
-			t.Errorf("accepted %q", bad)
+			t.Errorf("DecodeKey(%q) succeeded, want an error", bad)
 		}
 	}
 	if got := start.String(); got != "2024-01-02T03:04:05.6780000Z" || timeseries.InstantOf(start.Time()) != start {

@@ -41,7 +41,7 @@ func TestMergeIncoming_MatchesMerge(t *testing.T) {
 			merged, err := timeseries.NewSeries(merging, timeseries.Plain).MergeSegment(r.data)
 			mustDraw(t, err)
 			if got.Live != merged.Live || (got.Segments > 0) != (merged.Segments > 0) {
-				t.Fatalf("MergeIncoming: %+v, MergeSegment: %+v", got, merged)
+				t.Fatalf("MergeIncoming() = %+v, want the same effect as MergeSegment() = %+v", got, merged)
 			}
 			if got.Segments == 1 {
 				storedAsIs++
@@ -51,10 +51,11 @@ func TestMergeIncoming_MatchesMerge(t *testing.T) {
 		wantEntries(t, incoming.all(t), merging.all(t))
 	})
 	if storedAsIs == 0 {
-		t.Error("no segment was stored as it came")
+		t.Error("no segment was stored without re-encoding, so the test does not cover that path")
 	}
 }
 
+// mustRapid is like must, for the *rapid.T of a property test.
 func mustDraw(t *rapid.T, err error) {
 	t.Helper()
 	if err != nil {

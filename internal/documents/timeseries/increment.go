@@ -92,7 +92,7 @@ func addValues(a, b []float64) []float64 {
 }
 
 // mergeIncrements merges two copies of a replica's entry. The higher round wins, and then a dead
-// entry. Otherwise each value is the one further from zero.
+// entry. Otherwise it takes, at each index, the value that is further from zero.
 func mergeIncrements(a, b Entry) Entry {
 	if a.Dead || b.Dead || a.Round != b.Round {
 		return winner(a, b)

@@ -121,7 +121,7 @@ func wantValid(t tb, m *memoryStore) {
 			t.Fatalf("segment %d: %v", i, err)
 		}
 		if s.Start() != r.key.At || len(r.data) > timeseries.SegmentBytesMax {
-			t.Fatalf("segment %d under %v starts at %v and has %d bytes", i, r.key, s.Start(), len(r.data))
+			t.Fatalf("segment %d under key %v starts at %v and has %d bytes, want the key's time and at most SegmentBytesMax", i, r.key, s.Start(), len(r.data))
 		}
 		if i+1 < len(m.rows) && s.End() > m.rows[i+1].key.At {
 			t.Fatalf("segment %d ends at %v, after the next begins, %v", i, s.End(), m.rows[i+1].key.At)
@@ -129,7 +129,7 @@ func wantValid(t tb, m *memoryStore) {
 	}
 }
 
-// all returns all stored entries, including dead ones.
+// allEntries returns all stored entries, including dead ones.
 func (m *memoryStore) all(t tb) []timeseries.Entry {
 	t.Helper()
 	var list []timeseries.Entry

@@ -35,7 +35,7 @@ func drawReplicaEntries(t *rapid.T, kind timeseries.Kind, label string) []timese
 	}), 0, 6).Draw(t, label)
 }
 
-// merged returns a new store into which the lists were merged in order.
+// mergeAll returns a new store into which the lists were merged in order.
 func merged(t *rapid.T, kind timeseries.Kind, lists ...[]timeseries.Entry) *memoryStore {
 	t.Helper()
 	store := &memoryStore{}
@@ -66,7 +66,7 @@ func TestMerge_Laws(t *testing.T) {
 			s := timeseries.NewSeries(store, kind)
 			for _, list := range [][]timeseries.Entry{b, a, want} {
 				if change, err := s.Merge(list); err != nil || change != (timeseries.Change{}) {
-					t.Fatalf("merging again: %+v, %v", change, err)
+					t.Fatalf("repeated Merge() = %+v, %v, want no change", change, err)
 				}
 			}
 			for _, r := range bc.rows {
@@ -75,7 +75,7 @@ func TestMerge_Laws(t *testing.T) {
 				}
 			}
 			if store.puts != puts {
-				t.Fatalf("merging again wrote %d segments", store.puts-puts)
+				t.Fatalf("repeated merges wrote %d segments, want 0", store.puts-puts)
 			}
 		})
 	}
@@ -203,7 +203,7 @@ func TestIncrement_AddsUpAcrossNodes(t *testing.T) {
 	})
 }
 
-// exchange merges the segments of one replica into others.
+// replicate merges the segments of one replica into others.
 func exchange(t *rapid.T, from *memoryStore, into ...*memoryStore) {
 	t.Helper()
 	for _, to := range into {
@@ -251,7 +251,7 @@ func wantSums(t *rapid.T, v timeseries.View, want map[timeseries.Instant]map[str
 			}
 		}
 	})) {
-		t.Fatalf("last %v, %v, %v", last, ok, err)
+		t.Fatalf("Last() = %v, %v, %v, want the sum with the latest time", last, ok, err)
 	}
 }
 
@@ -273,19 +273,19 @@ func TestIncrement_ManyNodesAtOneTime(t *testing.T) {
 		must(t, err)
 		sums++
 		if len(sum.Nodes) != 60 || sum.Values[0] != 3*60*61/2 {
-			t.Errorf("%d nodes, sum %v", len(sum.Nodes), sum.Values[0])
+			t.Errorf("got %d nodes with the sum %v, want 60 nodes with the sum 5490", len(sum.Nodes), sum.Values[0])
 		}
 	}
 	if sums != 1 || len(store.rows) < 2 {
-		t.Errorf("%d sums of %d segments", sums, len(store.rows))
+		t.Errorf("got %d sums in %d segments, want 1 sum in at least 2 segments", sums, len(store.rows))
 	}
 	if at, ok, err := s.StartOfLastN(2); at != start || !ok || err != nil {
-		t.Errorf("since last: %v, %v, %v", at, ok, err)
+		t.Errorf("StartOfLastN(2) = %v, %v, %v, want start", at, ok, err)
 	}
 	change, err := s.Delete(start, start)
 	must(t, err)
 	if st, err := s.Stats(); change.Live != -60 || st.Entries != 0 || err != nil {
-		t.Errorf("after deleting: %+v, %+v, %v", change, st, err)
+		t.Errorf("Delete() = %+v, then Stats() = %+v, %v; want Live -60 and no entries", change, st, err)
 	}
 }
 
@@ -294,7 +294,7 @@ func TestIncrement_RejectsInvalidIncrements(t *testing.T) {
 	f := func(node string, e timeseries.Entry) {
 		t.Helper()
 		if _, err := s.Increment(node, []timeseries.Entry{e}); err == nil {
-			t.Errorf("accepted %+v of node %.10q", e, node)
+			t.Errorf("Increment() accepted %+v from node %.10q, want an error", e, node)
 		}
 	}
 	f("A", timeseries.Entry{At: start, Values: []float64{math.NaN()}})

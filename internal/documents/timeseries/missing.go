@@ -5,7 +5,8 @@ import "slices"
 // Missing returns a bitmap of the live entries in another replica's segment that this series lacks,
 // or nil if it lacks none. Entry i of the segment is bit i%8 of byte i/8.
 //
-// The series has an entry if it has a live one with the same key that a merge would not change.
+// An entry counts as present if this series has a live entry with the same key that merging the two
+// would not change.
 func (v View) Missing(other Segment) ([]byte, error) {
 	entries, err := other.decode()
 	if err != nil {
@@ -47,7 +48,7 @@ func (k Kind) search(entries []Entry, key Key) (int, bool) {
 	return slices.BinarySearchFunc(entries, key, func(e Entry, key Key) int { return k.key(e).Compare(key) })
 }
 
-// supersedes reports whether a is live, and is the result of merging it with b.
+// supersedes reports whether a is live, and merging it with b yields a.
 func (k Kind) supersedes(a, b Entry) bool {
 	merge := winner
 	if k == Incremental {

@@ -24,7 +24,8 @@ func policy(name string, retention, aggregation timeseries.TimeValue) timeseries
 	return timeseries.Policy{Name: name, RetentionTime: retention, AggregationTime: aggregation}
 }
 
-// collection returns a configuration for one collection. A zero raw retention omits the raw policy.
+// newConfiguration returns a configuration for one collection. A zero raw retention omits the raw
+// policy.
 func collection(raw timeseries.TimeValue, policies ...timeseries.Policy) *timeseries.Configuration {
 	c := &timeseries.CollectionConfiguration{Policies: policies}
 	if raw != (timeseries.TimeValue{}) {
@@ -48,10 +49,10 @@ func TestConfiguration_RoundTripsClientJSON(t *testing.T) {
 		t.Errorf("got\n%s\nwant\n%s", got, text)
 	}
 	if c.CheckFrequency() != time.Second || (&timeseries.Configuration{}).CheckFrequency() != 30*time.Minute {
-		t.Error("check frequency")
+		t.Error("CheckFrequency() is wrong, want 1s as configured and 30m by default")
 	}
 	if c.Collection("users") == nil || c.Collection("Users") == nil || c.Collection("x") != nil {
-		t.Error("collections are found by name without regard to case")
+		t.Error("Collection() is wrong, want a case-insensitive lookup that returns nil for an unknown name")
 	}
 }
 
@@ -68,7 +69,7 @@ func TestConfiguration_SortsByAggregation(t *testing.T) {
 		t.Error(diff)
 	}
 	if raw := c.Collections["Users"].RawPolicy; raw.Name != "rawpolicy" || raw.RetentionTime != timeseries.Unlimited() {
-		t.Errorf("raw policy %+v", raw)
+		t.Errorf("RawPolicy = %+v, want the name rawpolicy and unlimited retention", raw)
 	}
 }
 
@@ -122,21 +123,21 @@ func TestConfiguration_ChangesOnePolicy(t *testing.T) {
 	must(t, c.SetPolicy(policy("ByMinute", seconds(3600), seconds(60))))
 	must(t, c.SetPolicy(policy("BYHOUR", days(2), seconds(3600))))
 	if len(c.Policies) != 2 || c.Policies[1].RetentionTime != days(2) {
-		t.Errorf("%+v", c.Policies)
+		t.Errorf("Policies = %+v, want two, with ByHour retained for 2 days", c.Policies)
 	}
 	if err := c.SetRawPolicy(timeseries.RawPolicy{RetentionTime: seconds(59)}); err == nil || !strings.Contains(err.Error(), "'rawpolicy'") {
-		t.Errorf("raw retention under a minute: %v", err)
+		t.Errorf("SetRawPolicy() with a retention under a minute = %v, want an error about the raw policy", err)
 	}
 	must(t, c.SetRawPolicy(timeseries.RawPolicy{RetentionTime: seconds(60)}))
 	if _, err := c.RemovePolicy("byminute"); err == nil {
-		t.Error("removed the policy that the raw entries reach ByHour through")
+		t.Error("RemovePolicy(byminute) succeeded, want an error because raw entries would expire before ByHour rolls them up")
 	}
 	c = &timeseries.CollectionConfiguration{Policies: []timeseries.Policy{policy("A", timeseries.Unlimited(), seconds(5))}}
 	must(t, c.SetRawPolicy(timeseries.RawPolicy{RetentionTime: seconds(60)}))
 	for _, want := range []bool{true, false} {
 		for _, name := range []string{"rawPolicy", "a"} {
 			if existed, err := c.RemovePolicy(name); existed != want || err != nil {
-				t.Errorf("remove %s: %v, %v", name, existed, err)
+				t.Errorf("RemovePolicy(%s) = %v, %v, want true the first time and false the second", name, existed, err)
 			}
 		}
 	}
@@ -149,7 +150,7 @@ func TestConfiguration_WritesListsNotNull(t *testing.T) {
 	must(t, err)
 	const want = `{"Disabled":false,"Policies":[],"RawPolicy":{"Name":"rawpolicy","RetentionTime":{"Value":2147483647,"Unit":"None"},"AggregationTime":{"Value":0,"Unit":"None"}}}`
 	if string(got) != want {
-		t.Errorf("got %s", got)
+		t.Errorf("Marshal() = %s, want an empty list of policies and the default raw policy", got)
 	}
 }
 
@@ -157,7 +158,7 @@ func TestConfiguration_NamesValuesOnce(t *testing.T) {
 	var c timeseries.Configuration
 	must(t, c.NameValues("Users", "HR", []string{"bpm"}, false))
 	if err := c.NameValues("users", "hr", []string{"x"}, false); err == nil {
-		t.Error("changed the names without update")
+		t.Error("NameValues() replaced existing names without update, want an error")
 	}
 	must(t, c.NameValues("users", "hr", []string{"x", "y"}, true))
 	if diff := cmp.Diff(map[string]map[string][]string{"Users": {"HR": {"x", "y"}}}, c.NamedValues); diff != "" {
@@ -193,7 +194,7 @@ func TestTimeValue_Before(t *testing.T) {
 	f := func(v timeseries.TimeValue, from, want string) {
 		t.Helper()
 		if got := v.Before(at(t, from)); got != at(t, want) {
-			t.Errorf("%s before %s: %s", v, from, got)
+			t.Errorf("%s before %s = %s, which is not the expected time", v, from, got)
 		}
 	}
 	f(seconds(90), "2024-01-01T00:01:00", "2023-12-31T23:59:30")
@@ -220,7 +221,7 @@ func TestInterval_JSON(t *testing.T) {
 		back, err := json.Marshal(i)
 		must(t, err)
 		if time.Duration(i) != want || string(back) != text {
-			t.Errorf("%s: %v, %s", text, time.Duration(i), back)
+			t.Errorf("%s is decoded as %v and encoded as %s, want the expected duration and the same text", text, time.Duration(i), back)
 		}
 	}
 	f(`null`, 0)
@@ -229,12 +230,12 @@ func TestInterval_JSON(t *testing.T) {
 	for _, bad := range []string{`5`, `"x"`, `"24:00:00"`, `"00:60:00"`, `"1.-5:00:00"`, `"-00:00:01"`} {
 		var i timeseries.Interval
 		if json.Unmarshal([]byte(bad), &i) == nil {
-			t.Errorf("accepted %s", bad)
+			t.Errorf("Unmarshal(%s) succeeded, want an error", bad)
 		}
 	}
 	var u timeseries.Unit
 	if u.UnmarshalText([]byte("Week")) == nil || u.UnmarshalText([]byte("month")) != nil || u != timeseries.Month {
-		t.Error("units")
+		t.Error("Unit.UnmarshalText must reject Week and accept month")
 	}
 }
 
@@ -243,7 +244,7 @@ func TestFrame_FollowsTheCalendar(t *testing.T) {
 		t.Helper()
 		got := frame.Start(at(t, moment))
 		if got != at(t, start) || frame.Next(got) != at(t, next) {
-			t.Errorf("%+v: %s lies in %s to %s", frame, moment, got, frame.Next(got))
+			t.Errorf("%+v: %s is in the frame from %s to %s, want the calendar's bounds", frame, moment, got, frame.Next(got))
 		}
 	}
 	f(seconds(3600).Frame(), "2024-05-06T07:08:09.123", "2024-05-06T07:00:00", "2024-05-06T08:00:00")
@@ -260,7 +261,7 @@ func TestName_Rules(t *testing.T) {
 		strings.Repeat("n", 513): fault.TooLarge,
 	} {
 		if err := timeseries.CheckName(name); err == nil || fault.Of(err) != want {
-			t.Errorf("%.20q: %v", name, err)
+			t.Errorf("CheckName(%.20q) = %v, want an error of the expected kind", name, err)
 		}
 	}
 	for _, name := range []string{"HR", "B P", "Gas m³", "INC:Likes", strings.Repeat("n", 512)} {
@@ -270,11 +271,11 @@ func TestName_Rules(t *testing.T) {
 		"INC:a": timeseries.Incremental, "inc:a": timeseries.Incremental, "INC": timeseries.Plain, "a": timeseries.Plain, "INC:a@ByHour": timeseries.Plain,
 	} {
 		if got := timeseries.KindOf(name); got != want {
-			t.Errorf("%s: kind %d", name, got)
+			t.Errorf("KindOf(%s) = %d, want the other kind", name, got)
 		}
 	}
 	if timeseries.FoldName("Hr") != timeseries.FoldName("hR") {
-		t.Error("names are case-sensitive")
+		t.Error("FoldName(Hr) differs from FoldName(hR), want them equal")
 	}
 	rollup := timeseries.RollupName("HR", "ByHour")
 	name, by, ok := timeseries.SplitRollup(rollup)
@@ -282,6 +283,6 @@ func TestName_Rules(t *testing.T) {
 		t.Error(rollup, name, by, ok)
 	}
 	if _, _, ok := timeseries.SplitRollup("HR"); ok || !timeseries.IsRollup(rollup) {
-		t.Error("raw and rollup names are confused")
+		t.Error("SplitRollup accepts a raw name, or IsRollup rejects a rollup name")
 	}
 }

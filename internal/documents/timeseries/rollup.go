@@ -13,9 +13,9 @@ import (
 // min, max, sum and count.
 const rollupFields = 6
 
-// Rule is what a collection's policies prescribe for one series: how long its entries are kept, and
-// into which series they are rolled up. Rules form a chain that starts at the raw series, in which
-// each applies to the target of the previous one.
+// Rule holds the settings that a collection's policies prescribe for one series: how long its
+// entries are kept, and into which series they are rolled up. Rules form a chain that starts at the
+// raw series, in which each rule applies to the target of the previous one.
 type Rule struct {
 	Retention   TimeValue
 	IsRollup    bool   // the series is itself a rollup
@@ -98,9 +98,9 @@ type RollupResult struct {
 // between from and to, and that have ended by now. A frame without live entries is deleted from
 // target.
 //
-// A frame that starts before the retention cutoff may have lost entries. If target already has such
-// a frame, that is the best information available, and it is kept. Otherwise the frame is computed
-// from the remaining entries.
+// A frame that starts before the retention cutoff may have lost entries. If target already has a
+// rollup for such a frame, that rollup is the best information available, and it is kept. Otherwise
+// the frame is computed from the remaining entries.
 func (r Rule) Run(source View, target *Series, from, to, now Instant) (RollupResult, error) {
 	openFrameStart := r.Frame.Start(now)
 	from, to = r.Frame.Start(from), min(to, openFrameStart-1)
@@ -159,7 +159,7 @@ func (r Rule) rollUpBatch(source View, from, end Instant) (batch []Entry, until 
 	return batch, end, nil
 }
 
-// withoutExisting removes from batch the frames in [from, until) that target already has.
+// removeExistingFrames removes from batch the frames in [from, until) that target already has.
 func withoutExisting(batch []Entry, target *Series, from, until Instant) ([]Entry, error) {
 	if from >= until || mutation.Is(mutation.RollUpRest) {
 		return batch, nil

@@ -107,7 +107,7 @@ func TestRollup_AggregatesFirstFiveValues(t *testing.T) {
 	wantEntries(t, got, want)
 	for _, err := range timeseries.Rollup(sequence(entries), timeseries.Frame{}, false) {
 		if err == nil {
-			t.Error("rolled up into no frames")
+			t.Error("Rollup() with a zero Frame succeeded, want an error")
 		}
 	}
 }
@@ -137,7 +137,7 @@ func TestRule_KeepsRollupsAfterRetention(t *testing.T) {
 		rolled, err := rule.Run(source.View, target, day, now, now)
 		must(t, err)
 		if rolled.Next != rule.Frame.Start(now) {
-			t.Errorf("over at %v", rolled.Next)
+			t.Errorf("Run().Next = %v, want the start of the current frame", rolled.Next)
 		}
 	}
 	write(1)
@@ -177,7 +177,7 @@ func TestConfiguration_Rules(t *testing.T) {
 			t.Errorf("rule of %s, %v (-want +got):\n%s", series, ok, diff)
 		}
 		if ok && got.Cutoff(at(t, now)) != at(t, cutoff) {
-			t.Errorf("cutoff of %s: %s", series, got.Cutoff(at(t, now)))
+			t.Errorf("rule for %s: Cutoff() = %s, which is not the expected time", series, got.Cutoff(at(t, now)))
 		}
 	}
 	minute := timeseries.Rule{Retention: seconds(90), Target: "HR@ByMinute", Frame: timeseries.Frame{Millis: 60_000}}

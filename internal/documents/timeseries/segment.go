@@ -98,7 +98,7 @@ func (s Segment) decode() ([]Entry, error) {
 // is a *CorruptError.
 func (s Segment) Check() error { return s.check(func(Entry) error { return nil }) }
 
-// check is like Check, but also calls each for every entry.
+// check is like Check, but also calls visit for every entry.
 func (s Segment) check(each func(Entry) error) error {
 	var columns Columns
 	live, maxRound := 0, uint32(0)

@@ -19,19 +19,19 @@ const second = 1000
 // start is a time in which no field is zero.
 const start timeseries.Instant = 1_704_164_645_678
 
-// build encodes entries into one segment, and fails the test if they do not fit.
+// buildSegment encodes entries into one segment, and fails the test if they do not fit.
 func build(t tb, entries ...timeseries.Entry) []byte {
 	t.Helper()
 	var b timeseries.Builder
 	for i, e := range entries {
 		if !b.Append(e) {
-			t.Fatalf("no room for entry %d", i)
+			t.Fatalf("entry %d does not fit into the segment", i)
 		}
 	}
 	return b.AppendTo(nil)
 }
 
-// read opens a segment, checks it, and returns its entries.
+// readSegment opens a segment, checks it, and returns its entries.
 func read(t tb, data []byte) []timeseries.Entry {
 	t.Helper()
 	s, err := timeseries.Open(data)
@@ -92,7 +92,7 @@ func TestSegment_KeepsRounds(t *testing.T) {
 	wantEntries(t, read(t, build(t, want...)), want)
 	wantEntries(t, read(t, build(t, want[0])), want[:1])
 	if plain := build(t, want[0]); plain[0] != 1 {
-		t.Errorf("a segment without rounds has version %d", plain[0])
+		t.Errorf("a segment without rounds has version %d, want 1", plain[0])
 	}
 	var b timeseries.Builder
 	for _, e := range want { // append each entry to a resumed segment
@@ -120,7 +120,7 @@ func TestSegment_KeepsDifferentShapes(t *testing.T) {
 	wantEntries(t, read(t, data), want)
 	s, _ := timeseries.Open(data)
 	if s.Entries() != 7 || s.Live() != 5 || s.Start() != start || s.End() != start+math.MaxInt32 {
-		t.Errorf("%d entries, %d live, %v to %v", s.Entries(), s.Live(), s.Start(), s.End())
+		t.Errorf("segment has %d entries, %d live, from %v to %v; want 7, 5, from start to start+MaxInt32", s.Entries(), s.Live(), s.Start(), s.End())
 	}
 	if got, want := s.Columns()[0], (timeseries.Column{First: 1, Last: 4, Min: 0, Max: 4, Sum: 7, Count: 5}); got != want {
 		t.Errorf("column 0: %+v, want %+v", got, want)
@@ -156,7 +156,7 @@ func TestBuilder_ResumeYieldsSameBytes(t *testing.T) {
 				break
 			}
 			if !parts.Append(e) {
-				t.Fatalf("no room after resuming")
+				t.Fatalf("the resumed builder rejected an entry that the uninterrupted one accepted")
 			}
 			want = append(want, e)
 			s, err := timeseries.Open(parts.AppendTo(nil))
@@ -193,7 +193,7 @@ func TestBuilder_FillsUpToSizeLimit(t *testing.T) {
 		}
 		data := b.AppendTo(nil)
 		if len(data) != b.Bytes() || len(data) > timeseries.SegmentBytesMax || len(data) < timeseries.SegmentBytesMax-12*columns {
-			t.Errorf("%d columns: %d bytes", columns, len(data))
+			t.Errorf("%d columns: the segment has %d bytes, want Builder.Bytes() and just below SegmentBytesMax", columns, len(data))
 		}
 		wantEntries(t, read(t, data), want)
 	}
@@ -216,14 +216,14 @@ func TestBuilder_RejectsEntriesBeyondLimits(t *testing.T) {
 	for i := range timeseries.TagsMax + 1 {
 		e := timeseries.Entry{At: start + timeseries.Instant(i) + 1, Values: []float64{1}, Tag: fmt.Sprint(i)}
 		if got, want := b.Append(e), i < timeseries.TagsMax; got != want {
-			t.Errorf("tag %d: %v", i+1, got)
+			t.Errorf("Append() with tag number %d = %v, want true only up to TagsMax", i+1, got)
 		}
 	}
 	b.Reset()
 	for b.Append(timeseries.Entry{At: start + timeseries.Instant(b.Len()), Dead: true}) {
 	}
 	if b.Len() < 7000 || b.Len() >= timeseries.EntriesMax {
-		t.Errorf("%d dead entries: the bound of bytes should come before that of entries", b.Len())
+		t.Errorf("%d dead entries fit, want at least 7000, and the size limit reached before EntriesMax", b.Len())
 	}
 }
 
@@ -240,11 +240,11 @@ func TestOpen_RejectsCorruption(t *testing.T) {
 			}
 			var damage *timeseries.CorruptError
 			if err != nil && (!errors.As(err, &damage) || fault.Of(err) != fault.Corrupt || damage.Error() == "") {
-				t.Errorf("byte %d, bit %d: %v", i, bit, err)
+				t.Errorf("byte %d, bit %d flipped: got %v, want no error or a CorruptError", i, bit, err)
 			}
 		}
 		if _, err := timeseries.Open(data[:i]); err == nil {
-			t.Errorf("opened the first %d bytes", i)
+			t.Errorf("Open() of the first %d bytes succeeded, want an error", i)
 		}
 	}
 	// Open itself checks these header fields.
@@ -252,7 +252,7 @@ func TestOpen_RejectsCorruption(t *testing.T) {
 		bad := slices.Clone(data)
 		bad[off] = value
 		if _, err := timeseries.Open(bad); err == nil {
-			t.Errorf("opened with %d at %d", value, off)
+			t.Errorf("Open() with the value %d at offset %d succeeded, want an error", value, off)
 		}
 	}
 }
@@ -281,7 +281,7 @@ func TestCursor_StopsAtCorruptStream(t *testing.T) {
 		c := s.Cursor()
 		for c.Next() {
 			if e := c.Entry(); e.At <= before || e.At < s.Start() || e.At > s.End() || len(e.Values) > 2 || e.Dead != (len(e.Values) == 0) {
-				t.Fatalf("entry %+v after %v", e, before)
+				t.Fatalf("got entry %+v after %v, want a well-formed entry in order and within the segment's span", e, before)
 			}
 			before = c.Entry().At
 		}
@@ -298,7 +298,7 @@ func TestCursor_StopsAtCorruptStream(t *testing.T) {
 		"time outside the span of the segment", "step in units from a value that has none",
 	} {
 		if ends[reason] == 0 {
-			t.Errorf("never ended by: %s; %v", reason, ends)
+			t.Errorf("no random stream failed with the reason %s; reasons seen: %v", reason, ends)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 type Series struct {
 	View
 	// Round is the lowest round for newly written entries. The caller sets it above the round of
-	// every deleted range, because the series may no longer have dead entries for those.
+	// every deleted range, because the series may no longer have dead entries for these ranges.
 	Round   uint32
 	store   Store
 	builder Builder
@@ -37,7 +37,8 @@ func (c *Change) add(o Change) {
 	c.Round = max(c.Round, o.Round)
 }
 
-// combine resolves two entries with the same key, the existing one and the new one, into one.
+// combineFunc resolves two entries with the same key, an existing entry and a new one, into a
+// single entry.
 type combine func(old, next Entry) Entry
 
 // lastWins combines the entries of a single write: the last one counts.
@@ -71,7 +72,7 @@ func (s *Series) Append(entries []Entry) (Change, error) {
 	return s.write(s.withRound(slices.Clone(entries)), lastWins, overwrite)
 }
 
-// withRound sets the round of locally written entries to s.Round.
+// setRounds sets the round of locally written entries to s.Round.
 func (s *Series) withRound(entries []Entry) []Entry {
 	for i := range entries {
 		entries[i].Round = s.Round
@@ -195,7 +196,7 @@ func (s *Series) write(batch []Entry, inBatch, withStored combine) (Change, erro
 	return change, nil
 }
 
-// sortBatch sorts the entries, and combines those with equal keys.
+// sortBatch sorts the entries, and combines entries with equal keys.
 func (s *Series) sortBatch(batch []Entry, pick combine) []Entry {
 	byKey := func(a, b Entry) int { return s.kind.key(a).Compare(s.kind.key(b)) }
 	if !slices.IsSortedFunc(batch, byKey) {
@@ -235,8 +236,8 @@ func keyOrNil(key Key, data []byte, err error) (*Key, []byte, error) {
 	return &key, data, nil
 }
 
-// writeInto writes entries that belong to one segment. It appends them if they all follow its last
-// entry, and otherwise rewrites the segment.
+// writeToSegment writes entries that belong to one segment. It appends them if they all follow its
+// last entry, and otherwise rewrites the segment.
 func (s *Series) writeInto(target foundSegment, batch []Entry, pick combine) (Change, error) {
 	if !target.ok || target.lastKey(s.kind).Compare(s.kind.key(batch[0])) < 0 {
 		return s.appendToSegment(target, batch)

@@ -14,7 +14,8 @@ import (
 // model represents a plain series as a map. A dead entry has no values.
 type model map[timeseries.Instant]timeseries.Entry
 
-// entries returns the entries between from and to in order, including dead ones if dead is set.
+// entries returns the entries between from and to in order, including dead ones if includeDead is
+// set.
 func (m model) entries(from, to timeseries.Instant, dead bool) []timeseries.Entry {
 	var list []timeseries.Entry
 	for _, at := range slices.Sorted(maps.Keys(m)) {
@@ -123,20 +124,20 @@ func wantReads(t *rapid.T, s *timeseries.Series, want model) {
 	all := want.entries(timeseries.InstantMin, timeseries.InstantMax, false)
 	st, err := s.Stats()
 	if err != nil || st.Entries != len(all) || len(all) > 0 && (st.Start != all[0].At || st.End != all[len(all)-1].At) {
-		t.Fatalf("stats %+v of %d entries: %v", st, len(all), err)
+		t.Fatalf("Stats() = %+v, want the model's %d entries and their bounds (error: %v)", st, len(all), err)
 	}
 	first, ok, err := s.First()
 	if err != nil || ok != (len(all) > 0) || ok && !first.Equal(all[0]) {
-		t.Fatalf("first %v, %v, %v", first, ok, err)
+		t.Fatalf("First() = %v, %v, %v, want the model's first entry", first, ok, err)
 	}
 	last, ok, err := s.Last()
 	if err != nil || ok != (len(all) > 0) || ok && !last.Equal(all[len(all)-1]) {
-		t.Fatalf("last %v, %v, %v", last, ok, err)
+		t.Fatalf("Last() = %v, %v, %v, want the model's last entry", last, ok, err)
 	}
 	n := rapid.IntRange(1, 40).Draw(t, "last")
 	at, ok, err := s.StartOfLastN(n)
 	if err != nil || ok != (len(all) > 0) || ok && at != all[max(0, len(all)-n)].At {
-		t.Fatalf("since last %d: %v, %v, %v", n, at, ok, err)
+		t.Fatalf("StartOfLastN(%d) = %v, %v, %v, which differs from the model", n, at, ok, err)
 	}
 }
 
@@ -148,12 +149,12 @@ func TestSeries_AppendInOrderWritesOneSegment(t *testing.T) {
 		c, err := s.Append([]timeseries.Entry{{At: start + second*timeseries.Instant(i), Values: []float64{float64(60 + i*i%31)}}})
 		must(t, err)
 		if store.puts != before+1 || c.Live != 1 {
-			t.Fatalf("entry %d: %d puts, %+v", i, store.puts-before, c)
+			t.Fatalf("entry %d: %d puts and change %+v, want 1 put and Live 1", i, store.puts-before, c)
 		}
 	}
 	wantValid(t, store)
 	if len(store.rows) > 3 {
-		t.Errorf("%d segments", len(store.rows))
+		t.Errorf("got %d segments, want at most 3", len(store.rows))
 	}
 }
 
@@ -167,7 +168,7 @@ func TestSeries_BackwardsFillsSegments(t *testing.T) {
 	}
 	wantValid(t, store)
 	if bytes := totalBytes(store); bytes > len(store.rows)*timeseries.SegmentBytesMax || bytes < len(store.rows)*timeseries.SegmentBytesMax*4/10 {
-		t.Errorf("%d segments hold %d bytes", len(store.rows), bytes)
+		t.Errorf("%d segments hold %d bytes, want them at least two fifths full", len(store.rows), bytes)
 	}
 }
 
@@ -189,7 +190,7 @@ func TestSeries_RejectsInvalidEntries(t *testing.T) {
 			t.Errorf("got %v, want kind %v", err, want)
 		}
 		if len(store.rows) != 0 {
-			t.Error("something was written")
+			t.Error("a rejected call wrote a segment")
 		}
 	}
 	app := func(s *timeseries.Series, e timeseries.Entry, want fault.Kind) {
@@ -234,12 +235,12 @@ func TestSeries_PropagatesStoreErrors(t *testing.T) {
 			break
 		}
 		if !errors.As(err, &storeError{}) {
-			t.Fatalf("call %d failed, but got error %v", i, err)
+			t.Fatalf("store call %d failed: got error %v, want a storeError", i, err)
 		}
 		failures++
 	}
 	if failures < 20 {
-		t.Errorf("only %d calls failed", failures)
+		t.Errorf("only %d store calls were made to fail, want at least 20", failures)
 	}
 }
 

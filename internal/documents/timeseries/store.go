@@ -45,7 +45,8 @@ type foundSegment struct {
 	ok      bool
 }
 
-// openFound opens the segment that a method of Source has returned, and checks it against its key.
+// openFoundSegment opens the segment that a method of Source has returned, and checks it against
+// its key.
 func openFound(key Key, data []byte, err error) (foundSegment, error) {
 	if err != nil || data == nil {
 		return foundSegment{}, err

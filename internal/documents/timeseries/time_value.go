@@ -107,9 +107,10 @@ func (v TimeValue) compare(o TimeValue) (int, error) {
 }
 
 // coversFrame reports whether a retention of v keeps entries until a frame of length o can be
-// rolled up. A retention in days is enough if it is as long as the shortest such months, because in
-// longer months the entries are kept until the frame ends (Rule.Cutoff). A retention in months is
-// compared with days strictly, as clients expect, and can fail as in compare.
+// rolled up. For a frame in months, a retention in days is enough if it is as long as the shortest
+// possible frame, because in longer months the entries are kept until the frame ends (Rule.Cutoff).
+// A retention in months is compared strictly with a frame in days, as clients expect, and can cause
+// the same error as compare.
 func (v TimeValue) coversFrame(o TimeValue) (bool, error) {
 	if v.Unit == Second && o.Unit == Month {
 		least, _ := o.bounds()

@@ -66,8 +66,8 @@ func (v View) Page(from, to Instant, start, size int) iter.Seq2[Entry, error] {
 	}
 }
 
-// skipSegments skips the segments that lie entirely before a page. It returns the time from which
-// to read, and the number of entries still to skip.
+// skipSegments skips the segments that end before the requested page. It returns the time from
+// which to read, and the number of entries still to skip.
 func (v View) skipSegments(from, to Instant, start int) (Instant, int, error) {
 	for f, err := range v.segments(from, to) {
 		if err != nil {
@@ -85,7 +85,7 @@ func (v View) skipSegments(from, to Instant, start int) (Instant, int, error) {
 	return from, start, nil
 }
 
-// liveWithin counts the live entries between from and to, inclusive.
+// countLiveInRange counts the live entries between from and to, inclusive.
 func (s Segment) liveWithin(from, to Instant) (int, error) {
 	if s.Start() >= from && s.End() <= to {
 		return s.Live(), nil
@@ -232,7 +232,7 @@ func (v View) StartOfLastN(n int) (Instant, bool, error) {
 }
 
 // countBackward counts up to remaining distinct times of live entries, from the end of s. at is the
-// time counted last, unless none is set. It returns the updated at and remaining.
+// time counted last, unless noneCounted is set. It returns the updated at and remaining.
 func (v View) countBackward(s Segment, at Instant, remaining int, none bool) (Instant, int, error) {
 	entries, err := s.decode()
 	if err != nil {

@@ -38,8 +38,8 @@ func (f field) within(s *valueRange) predicate {
 	return f.matching(s.has)
 }
 
-// rangeOf returns the range described by "f op v". at is the operand that v came from, for error
-// positions.
+// comparisonRange returns the range described by "f op v". at is the operand that v came from, for
+// error positions.
 func (b *builder) rangeOf(f field, op rql.CompareOp, v jsondoc.Value, at rql.Value) *valueRange {
 	s := &valueRange{mode: f.mode}
 	switch op {
@@ -146,7 +146,7 @@ func (b *builder) compareFields(f field, op rql.CompareOp, g field) predicate {
 	}
 }
 
-// inOrder reports whether the comparison result c satisfies op.
+// satisfiesOp reports whether the comparison result c satisfies op.
 func inOrder(c int, op rql.CompareOp) bool {
 	switch op {
 	case rql.Less:

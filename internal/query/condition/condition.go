@@ -73,7 +73,7 @@ func (b *builder) condition(c rql.Condition) predicate {
 		return never
 	case *rql.And:
 		return allOf(b.conditions(c.Terms))
-	case *rql.Intersect: // without an index a document is a single entry, so intersect is the same as and
+	case *rql.Intersect: // without an index a document is a single entry, so intersect is the same as "and"
 		return allOf(b.conditions(c.Terms))
 	case *rql.Or:
 		return anyOf(b.conditions(c.Terms))
@@ -178,7 +178,7 @@ func (b *builder) check(err error) {
 	}
 }
 
-// reject records an *InvalidError that says what is wrong and what to write instead.
+// reject records an *InvalidError that describes the problem and what to write instead.
 func (b *builder) reject(at rql.Pos, what, instead string) predicate {
 	b.fail(&InvalidError{at, what, instead})
 	return never

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// build compiles a where clause for documents with the alias o.
+// compileWhere compiles a where clause for documents with the alias o.
 func build(t testing.TB, where, params string) (*condition.Condition, error) {
 	t.Helper()
 	q, err := rql.Parse("from Orders as o where " + where)
@@ -32,7 +32,7 @@ func parse(t testing.TB, text string) jsondoc.Doc {
 	return doc
 }
 
-// checkerFor returns a function that checks a condition against doc, which has the ID orders/1-A.
+// newChecker returns a function that checks a condition against doc, which has the ID orders/1-A.
 func checkerFor(t *testing.T, doc string) func(want bool, where string, params ...string) {
 	t.Helper()
 	d := parse(t, doc)

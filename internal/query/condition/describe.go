@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// describe returns the function name of a condition, such as "moreLikeThis()".
+// functionName returns the function name of a condition, such as "moreLikeThis()".
 func describe(c rql.Condition) string {
 	name, _, _ := strings.Cut(rql.FormatCondition(c), "(")
 	return name + "()"

@@ -54,7 +54,7 @@ func (b *builder) isAlias(v rql.Selected) bool {
 	return ok && b.scope.Alias != "" && p.Text() == b.scope.Alias
 }
 
-// any reports whether fn holds for some value of f in the document.
+// anyValue reports whether fn holds for some value of f in the document.
 func (f field) any(r *evalContext, fn func(jsondoc.Value) bool) bool {
 	if f.mode == asID {
 		return fn(stringValue(r.id))

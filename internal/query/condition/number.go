@@ -17,7 +17,7 @@ type number struct {
 	float   float64
 }
 
-// numberOf returns v as a number. ok is false if v is not a number.
+// toNumber returns v as a number. ok is false if v is not a number.
 func numberOf(v jsondoc.Value) (n number, ok bool) {
 	if i, ok := v.Int64(); ok {
 		return number{integer: i}, true
@@ -41,7 +41,7 @@ func (n number) compare(m number) int {
 	return cmp.Compare(n.float, m.float)
 }
 
-// double returns the nearest float64.
+// toFloat64 returns the nearest float64.
 func (n number) double() float64 {
 	if n.float != 0 {
 		return n.float

@@ -31,7 +31,7 @@ type token struct {
 	term     string
 }
 
-// termsOf analyzes the text of v and returns its tokens in order.
+// tokenize analyzes the text of v and returns its tokens in order.
 func termsOf(v jsondoc.Value) []token {
 	s, _ := textOf(v, matchCase)
 	if v.Kind() == jsondoc.String {

@@ -19,7 +19,7 @@ const (
 // Text returns the text by which conditions and orderings compare v. ok is false if v has none.
 func Text(v jsondoc.Value) (text string, ok bool) { return textOf(v, ignoreCase) }
 
-// textOf returns the text of v in the given mode. ok is false if v has none.
+// comparisonText returns the text of v in the given mode. ok is false if v has none.
 func textOf(v jsondoc.Value, mode compareMode) (text string, ok bool) {
 	if mode == asID {
 		return strings.ToLower(v.Str()), v.Kind() == jsondoc.String
@@ -50,7 +50,7 @@ func foldCase(s string, mode compareMode) string {
 	return strings.ToLower(s)
 }
 
-// valueSet holds the values that = and in compare a field with.
+// valueSet holds the values with which the operators = and "in" compare a field.
 type valueSet struct {
 	mode    compareMode
 	null    bool

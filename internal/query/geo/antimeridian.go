@@ -6,7 +6,7 @@ import (
 )
 
 // OnGlobe returns s as it is interpreted on the Earth. A segment that spans more than 180 degrees
-// of longitude takes the shorter way, across the antimeridian, and a part that crosses the
+// of longitude takes the shorter route, across the antimeridian, and a part that crosses the
 // antimeridian is split into parts on both sides. Rings around a pole are left unchanged.
 func (s *Shape) OnGlobe() *Shape {
 	if !slices.ContainsFunc(s.parts, func(p part) bool { _, crosses := unwrapLongitudes(p.points); return crosses }) {
@@ -50,7 +50,7 @@ func unwrapLongitudes(path []Point) (_ []Point, crosses bool) {
 	return out, true
 }
 
-// shiftLongitudes returns a copy of path with by degrees added to each longitude.
+// shiftLongitudes returns a copy of path with the given number of degrees added to each longitude.
 func shiftLongitudes(path []Point, by float64) []Point {
 	out := slices.Clone(path)
 	for i := range out {

@@ -45,11 +45,11 @@ func TestSpace_Relations(t *testing.T) {
 		t.Helper()
 		x, y := parse(t, a), parse(t, b)
 		if got := earth.Within(x, y); got != within {
-			t.Errorf("%s within %s: %t", a, b, got)
+			t.Errorf("Within(%s, %s) = %t, want the opposite", a, b, got)
 		}
 		for _, got := range []bool{earth.Intersects(x, y), earth.Intersects(y, x)} {
 			if got != intersects {
-				t.Errorf("%s and %s intersect: %t", a, b, got)
+				t.Errorf("Intersects(%s, %s) = %t, want the opposite", a, b, got)
 			}
 		}
 	}
@@ -87,10 +87,10 @@ func TestShape_OnGlobe(t *testing.T) {
 		t.Helper()
 		x, y := parse(t, a).OnGlobe(), parse(t, b).OnGlobe()
 		if got := (geo.Space{}).Within(x, y); got != within {
-			t.Errorf("%s within %s: %t", a, b, got)
+			t.Errorf("Within(%s, %s) = %t, want the opposite", a, b, got)
 		}
 		if got := (geo.Space{}).Intersects(x, y); got != intersects {
-			t.Errorf("%s and %s intersect: %t", a, b, got)
+			t.Errorf("Intersects(%s, %s) = %t, want the opposite", a, b, got)
 		}
 	}
 	const fiji = "POLYGON ((175 -20, -175 -20, -175 -10, 175 -10, 175 -20), (179 -16, -179 -16, -179 -14, 179 -14, 179 -16))"
@@ -110,7 +110,7 @@ func TestShape_OnGlobe(t *testing.T) {
 	f("POINT (175 0)", "ENVELOPE (-170, 170, 10, -10)", false, false)
 	f("POINT (0 0)", "POLYGON ((-180 -90, 180 -90, 180 90, -180 90, -180 -90))", true, true)
 	if got := parse(t, fiji).OnGlobe().Center(); got != (geo.Point{X: 180, Y: -15}) {
-		t.Errorf("got center %v", got)
+		t.Errorf("Center() = %v, want {180 -15}", got)
 	}
 }
 

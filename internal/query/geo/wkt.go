@@ -8,10 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Parse reads a shape in WKT (OGC 06-103r4, section 7): POINT (30 10), LINESTRING, POLYGON, their
-// MULTI forms, GEOMETRYCOLLECTION; and ENVELOPE (minX, maxX, maxY, minY) and CIRCLE (x y d=radius),
-// as many programs write them. The longitude comes first. Letters' case does not matter; more than
-// two coordinates are read, and the rest left out. The error is of kind fault.Invalid.
+// Parse parses a shape in WKT (OGC 06-103r4, section 7): POINT (30 10), LINESTRING, POLYGON, their
+// MULTI forms, and GEOMETRYCOLLECTION. It also accepts the common extensions ENVELOPE (minX, maxX,
+// maxY, minY) and CIRCLE (x y d=radius). The longitude comes first. Keywords are case-insensitive,
+// and coordinates after the first two are ignored. The error is of kind fault.Invalid.
 func Parse(text string) (*Shape, error) {
 	p := parser{text: text}
 	var s Shape

@@ -47,7 +47,7 @@ type FieldWatch struct {
 	seen       []atomic.Bool // parallel to paths
 }
 
-// WatchFields starts watching the paths in n. The caller must call Close.
+// WatchFields starts watching the paths in req. The caller must call Close.
 func (s *Set) WatchFields(n Requirements) *FieldWatch {
 	w := &FieldWatch{set: s, collection: key(n.Collection)}
 	n.EachPath(func(path string) {

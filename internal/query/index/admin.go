@@ -75,7 +75,7 @@ func (s *Set) Check(d *Definition) error {
 	return s.checkOutputCollectionEmpty(d)
 }
 
-// specOf returns the spec for d with the database's current analyzers.
+// resolveSpec returns the spec for d with the database's current analyzers.
 func (s *Set) specOf(d *Definition) spec {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -97,8 +97,8 @@ func (d *Definition) assemblyError() error {
 }
 
 // FilterChanged returns the definitions in list that must be written to the database record. It
-// omits those that are unchanged or whose lock mode ignores changes, and returns a *LockedError for
-// a change that the lock mode forbids.
+// omits a definition that is unchanged or whose lock mode ignores changes, and returns a
+// *LockedError for a change that the lock mode forbids.
 func (s *Set) FilterChanged(list []*Definition) (changed []*Definition, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -49,7 +49,7 @@ func TestResetSideBySide_KeepsServingQueries(t *testing.T) {
 	replacement, err := s.indexes.Index(index.ReplacementPrefix + "A")
 	must(t, err)
 	if current != old || replacement == old || len(s.indexes.All()) != 2 {
-		t.Errorf("%d indexes; the old one serves queries: %v", len(s.indexes.All()), current == old)
+		t.Errorf("got %d indexes, old index serves queries = %v; want 2, true, and a separate replacement", len(s.indexes.All()), current == old)
 	}
 	list := s.indexes.All()
 	s.indexes.Resume()
@@ -64,7 +64,7 @@ func TestResetSideBySide_KeepsServingQueries(t *testing.T) {
 	st, err := current.Stats()
 	must(t, err)
 	if st.Entries != 2 || len(s.indexes.All()) != 1 {
-		t.Errorf("%d entries in %d indexes", st.Entries, len(s.indexes.All()))
+		t.Errorf("got %d entries in %d indexes, want 2 entries in 1 index", st.Entries, len(s.indexes.All()))
 	}
 	s.want(listedNames(t, list), "A", "ReplacementOf/A") // an old list shows neither a duplicate name nor an error
 }
@@ -75,7 +75,7 @@ func listedNames(t *testing.T, list []index.Listed) (names []string) {
 		st, err := x.Stats()
 		must(t, err)
 		if d := x.Definition(); d.Name != st.Name {
-			t.Errorf("%s is defined as %s", st.Name, d.Name)
+			t.Errorf("Stats().Name = %s, but Definition().Name = %s", st.Name, d.Name)
 		}
 		names = append(names, st.Name)
 	}
@@ -89,12 +89,12 @@ func TestIndex_ErrorsWhenReducesFail(t *testing.T) {
 	x := s.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N, V = 1 }"],"Reduce":"from r in results group r by r.N into g select new { N = g.Key, V = 1 / g.Key }"}`)
 	err := x.Wait(t.Context())
 	if failing, ok := errors.AsType[*index.TooManyFailuresError](err); !ok || failing.Of != "groups" || failing.Attempts != 2 || failing.Failures != 1 {
-		t.Errorf("got %v", err)
+		t.Errorf("Wait() = %v, want a TooManyFailuresError for 1 of 2 groups", err)
 	}
 	st, err := x.Stats()
 	must(t, err)
 	if st.Attempts != 2 || st.Failures != 0 || st.ReduceAttempts != 2 || st.ReduceFailures != 1 || st.State != index.StateError {
-		t.Errorf("got %+v", st)
+		t.Errorf("Stats() = %+v, want 2 maps with no failure, 2 reduces with 1 failure, and the Error state", st)
 	}
 }
 
@@ -116,7 +116,7 @@ func TestReplacement_WithFailingDefinitions(t *testing.T) {
 	}
 	define("1")
 	if wait("A") {
-		t.Fatal("a good definition fails")
+		t.Fatal("the index with a working definition failed")
 	}
 	define("1 / o.N")
 	if !wait("ReplacementOf/A") || wait("A") {
@@ -127,13 +127,13 @@ func TestReplacement_WithFailingDefinitions(t *testing.T) {
 	must(t, s.indexes.ApplyDefinitions(nil, nil))
 	define("2 / o.N")
 	if !wait("A") {
-		t.Fatal("a bad definition works")
+		t.Fatal("the index that divides by zero did not fail")
 	}
 	s.indexes.Pause() // keep the next index from catching up
 	define("2")
 	s.want(listedNames(t, s.indexes.All()), "A")
 	s.indexes.Resume()
 	if wait("A") {
-		t.Error("it still fails")
+		t.Error("the index still fails after its definition was corrected")
 	}
 }

@@ -35,8 +35,8 @@ func CheckAnalyzer(name, code string) error {
 	return err
 }
 
-// recipeOf returns the recipe for an analyzer's code, which is either a JSON recipe or C# that
-// translates to one.
+// compileRecipe returns the recipe for an analyzer's code, which is either a JSON recipe or C# that
+// translates to one. A recipe is the declarative definition of an analyzer; see text.Recipe.
 func recipeOf(name, code string) (recipe string, err error) {
 	var r text.Recipe
 	if strings.HasPrefix(strings.TrimSpace(code), "{") {

@@ -24,16 +24,17 @@ type AutoDefinition struct {
 	LockMode     LockMode
 }
 
-// newAutoDefinition returns the definition of an index that provides exactly n.
+// newAutoDefinition returns the definition of an index that provides exactly req.
 func newAutoDefinition(n Requirements) *AutoDefinition {
-	// any index of the collection can serve a query on IDs alone, but there is none yet
+	// Any index of the collection could serve a query on IDs alone, but the collection has none
+	// yet.
 	if n = n.canonical(); len(n.Fields) == 0 {
 		n.Fields = []RequiredField{{Path: inverted.FieldID}}
 	}
 	return &AutoDefinition{Name: n.indexName(), Requirements: n, Priority: PriorityNormal, State: StateNormal, LockMode: LockNone}
 }
 
-// canonical returns n in a form in which equivalent requirements are identical: fields are sorted
+// canonical returns r in a form in which equivalent requirements are identical: fields are sorted
 // by name and have no duplicates. A Search or Exact field also supports plain comparisons, so the
 // Plain field for the same path is dropped. Groups always get a Count field, which costs nothing
 // and may serve a later query.
@@ -87,11 +88,11 @@ func (f RequiredField) displayName() string {
 	return name
 }
 
-// sortKey returns the key by which fields are sorted. Of two points, the one whose path is a prefix
-// of the other's comes first.
+// sortKey returns the key by which fields are sorted. If the path of one point field is a prefix of
+// the path of another, the shorter path comes first.
 func (f RequiredField) sortKey() string { return strings.ReplaceAll(key(f.displayName()), "|", " ") }
 
-// indexName returns the name of the auto-index for n, which must be canonical.
+// indexName returns the name of the auto-index for r, which must be canonical.
 func (r Requirements) indexName() string {
 	var fields, keys []string
 	for _, f := range r.Fields {
@@ -120,14 +121,14 @@ func shortenName(name string) string {
 	return string([]rune(name)[:nameRunesMax-len(end)]) + end
 }
 
-// sameGranularity reports whether the entries of indexes for n and other represent the same things:
-// the documents of one collection, or groups by the same keys.
+// sameGranularity reports whether indexes for r and other have entries for the same units: the
+// documents of one collection, or groups by the same keys.
 func (r Requirements) sameGranularity(other Requirements) bool {
 	return key(r.Collection) == key(other.Collection) && slices.Equal(r.GroupBy, other.GroupBy)
 }
 
 // Mismatch returns a human-readable reason why the index cannot serve a query with the requirements
-// n, or "" if it can.
+// req, or "" if it can.
 func (a *AutoDefinition) Mismatch(n Requirements) (reason string) {
 	n = n.canonical()
 	switch {
@@ -146,7 +147,7 @@ func (a *AutoDefinition) Mismatch(n Requirements) (reason string) {
 	return ""
 }
 
-// has reports whether n, which must be canonical, provides f.
+// has reports whether r, which must be canonical, provides f.
 func (r Requirements) has(f RequiredField) bool {
 	for _, existing := range r.Fields {
 		if existing.Name() == f.Name() {
@@ -156,9 +157,9 @@ func (r Requirements) has(f RequiredField) bool {
 	return f.Kind == Plain && !f.Suggestions && r.impliesPlain(f.Path)
 }
 
-// mergeAutoDefinitions returns the definition of an index that serves n and also replaces those of
-// the others that have the same granularity. A collection thus converges to one auto-index, or to
-// several with about autoIndexFieldsMax fields each.
+// mergeAutoDefinitions returns the definition of an index that serves req and also replaces the
+// indexes in others that have the same granularity. A collection thus converges to one auto-index,
+// or to several with about autoIndexFieldsMax fields each.
 func mergeAutoDefinitions(n Requirements, others []*AutoDefinition) *AutoDefinition {
 	n = n.canonical()
 	narrowFirst := slices.SortedStableFunc(slices.Values(others), func(a, b *AutoDefinition) int { return len(a.Requirements.Fields) - len(b.Requirements.Fields) })
@@ -184,5 +185,6 @@ func (a *AutoDefinition) supersededBy(other *AutoDefinition) bool {
 	if key(a.Name) == key(other.Name) || other.Mismatch(a.Requirements) != "" {
 		return false
 	}
-	return a.Mismatch(other.Requirements) != "" || other.Name < a.Name // of two equivalent indexes, the first by name stays
+	// of two equivalent indexes, the first by name stays
+	return a.Mismatch(other.Requirements) != "" || other.Name < a.Name
 }

@@ -77,7 +77,7 @@ func (a *AutoDefinition) JSON() []byte {
 	return text
 }
 
-// AutoMapType returns the type of the auto-index for n.
+// AutoMapType returns the type of the auto-index for req.
 func AutoMapType(n Requirements) Type {
 	if len(n.GroupBy) > 0 {
 		return TypeAutoMapReduce
@@ -154,8 +154,8 @@ func ParseAutoDefinition(text []byte) (*AutoDefinition, error) {
 	return a, nil
 }
 
-// fields converts the JSON field with the given name to required fields. If it is invalid, reason
-// says why.
+// fields converts the JSON field with the given name to required fields. If the field is invalid,
+// reason describes the problem.
 func (f *autoFieldJSON) fields(name string) (fields []RequiredField, reason string) {
 	if s := f.Spatial; s != nil {
 		switch {

@@ -129,7 +129,7 @@ const metadataPath = "@metadata."
 
 func isMetadata(path string) bool { return strings.HasPrefix(path, metadataPath) }
 
-// valuesAt returns the values at a path.
+// collectValues returns the values at a path.
 func (m *autoMap) valuesAt(root jsondoc.Value, path string) []jsondoc.Value {
 	start := len(m.values)
 	root.Walk(path, func(v jsondoc.Value) bool {

@@ -15,7 +15,7 @@ func TestAutoDefinition_Names(t *testing.T) {
 	f := func(want, collection string, fields ...RequiredField) {
 		t.Helper()
 		if got := newAutoDefinition(Requirements{Collection: collection, Fields: fields}).Name; got != want {
-			t.Errorf("got %s, want %s", got, want)
+			t.Errorf("index name = %s, want %s", got, want)
 		}
 	}
 	f("Auto/users/Byage", "users", RequiredField{Path: "age"})
@@ -35,7 +35,7 @@ func TestAutoDefinition_MapReduceNames(t *testing.T) {
 		t.Helper()
 		n.Collection = "Orders"
 		if got := newAutoDefinition(n).Name; got != want {
-			t.Errorf("got %s, want %s", got, want)
+			t.Errorf("index name = %s, want %s", got, want)
 		}
 	}
 	f("Auto/Orders/ByCountReducedByShipTo.Country", Requirements{
@@ -51,7 +51,7 @@ func TestAutoDefinition_Mismatch(t *testing.T) {
 	f := func(want string, n Requirements) {
 		t.Helper()
 		if got := have.Mismatch(n); got != want {
-			t.Errorf("got %q, want %q", got, want)
+			t.Errorf("Mismatch() = %q, want %q", got, want)
 		}
 	}
 	f("", Requirements{Collection: "orders", Fields: []RequiredField{{Path: "Company"}}})
@@ -119,7 +119,7 @@ func TestAutoDefinition_MergeIsBounded(t *testing.T) {
 		n := Requirements{Collection: "Orders", Fields: []RequiredField{{Path: fmt.Sprintf("Attributes.k%03d", i)}}}
 		a := mergeAutoDefinitions(n, have)
 		if len(a.Requirements.Fields) > autoIndexFieldsMax || a.Mismatch(n) != "" {
-			t.Fatalf("an index of %d fields: %s", len(a.Requirements.Fields), a.Mismatch(n))
+			t.Fatalf("merged index has %d fields, want at most autoIndexFieldsMax and no mismatch; mismatch: %s", len(a.Requirements.Fields), a.Mismatch(n))
 		}
 		have = append(slices.DeleteFunc(have, func(old *AutoDefinition) bool { return old.supersededBy(a) }), a)
 	}

@@ -34,7 +34,7 @@ type batch struct {
 	rows         []entry.Entry
 	failures     []Failure
 	links        []itemReferences  // references of the mapped items, if maps load other documents
-	remap        map[string]string // see references.go
+	remap        map[string]string // referenced IDs whose referrers must be mapped again; see references.go
 	indexTx      *storage.ReadTx   // the state of the index before this batch
 	extensions   extensionState    // see extension_items.go
 	pipeline     pipelinedWriter   // see pipeline.go
@@ -221,8 +221,8 @@ func (b *batch) minIndexedEtag(remaining []*source) int64 {
 	return etag
 }
 
-// isFull counts one item and reports whether the batch must end because it is too large, has run
-// too long, or the index is closing.
+// countItemAndCheckFull counts one item and reports whether the batch must end because it is too
+// large, has run too long, or the index is closing.
 func (b *batch) isFull(ctx context.Context) bool {
 	end := EndDone
 	b.itemCount++
@@ -253,8 +253,8 @@ func (b *batch) mapDocument(ctx context.Context, d docstore.Document) error {
 	return b.mapItem(ctx, d, itemReferences{id: d.ID}, d.Data.Root(), b.x.program.mapsOf(d.Collection))
 }
 
-// mapItem rebuilds the entries of one item: a document or an extension item. l gives the ID under
-// which the index knows the item.
+// mapItem rebuilds the entries of one item: a document or an extension item. refs gives the ID
+// under which the index knows the item.
 func (b *batch) mapItem(ctx context.Context, d docstore.Document, l itemReferences, value jsondoc.Value, maps []entry.Map) error {
 	x, w := b.x, &b.x.mapCtx
 	w.reset(d)

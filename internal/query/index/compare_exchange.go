@@ -84,8 +84,8 @@ func (b *batch) withCompareExchange(fn func() error) error {
 	return err
 }
 
-// findChangedValues schedules for remapping the items whose maps read a compare-exchange value that
-// has changed.
+// findChangedValues finds the items whose maps read a compare-exchange value that has changed, and
+// schedules them to be mapped again.
 func (b *batch) findChangedValues(ctx context.Context, _ *storage.ReadTx) error {
 	b.exchangeIndex = b.x.exchangeIndex
 	v := b.x.mapCtx.exchange

@@ -95,7 +95,7 @@ type compiler struct {
 	reduce func(text string, p *program) (reduce.Function, error)
 }
 
-// compilerFor returns the compiler for the language of d.
+// selectCompiler returns the compiler for the language of d.
 func (s *Set) compilerFor(d *Definition) (compiler, error) {
 	switch {
 	case d.Type == TypeMap || d.Type == TypeMapReduce:

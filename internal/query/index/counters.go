@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// mapCountersOf compares the counters of a document with the indexed ones, and maps those that
-// differ. A batch reads one snapshot, so it does this at most once per document.
+// mapDocumentCounters compares the counters of a document with the indexed ones, and maps the
+// counters that differ. A batch reads one snapshot, so it does this at most once per document.
 func (b *batch) mapCountersOf(ctx context.Context, document string) error {
 	if b.extensions.fullyMapped[document] {
 		return nil

@@ -51,10 +51,10 @@ func TestClientDefinitionsJSON_KeepsUnknownProperties(t *testing.T) {
 	}
 	if diff := cmp.Diff(map[string]any{"a": []any{1.0}}, got["A"]["Odd"]); diff != "" || got["A"]["IndexType"] != "Map" ||
 		got["A"]["AdditionalSources"] == nil {
-		t.Errorf("got %v", got["A"])
+		t.Errorf("definition A = %v, want Odd and IndexType preserved and AdditionalSources added", got["A"])
 	}
 	if diff := cmp.Diff(map[string]any{"Name": "B"}, got["B"]); diff != "" {
-		t.Errorf("a definition that cannot be read:\n%s", diff)
+		t.Errorf("the unparsable definition was changed (-want +got):\n%s", diff)
 	}
 }
 

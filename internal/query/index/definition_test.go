@@ -22,7 +22,7 @@ func TestDefinition_FindsTypeAndSource(t *testing.T) {
 		d := &Definition{Name: "X", Maps: []string{text}}
 		d.normalize()
 		if d.Type != wantType || d.SourceType != wantSource {
-			t.Errorf("%s: got %s of %s, want %s of %s", text, d.Type, d.SourceType, wantType, wantSource)
+			t.Errorf("%s: got type %s and source %s, want %s and %s", text, d.Type, d.SourceType, wantType, wantSource)
 		}
 	}
 	f("from u in docs.Users select new { u.Name }", TypeMap, SourceDocuments)
@@ -41,7 +41,7 @@ func TestDefinition_EqualIgnoresFormatting(t *testing.T) {
 	f := func(want bool, text string) {
 		t.Helper()
 		if got := base.Equal(parse(t, text)); got != want {
-			t.Errorf("%s: got %v, want %v", text, got, want)
+			t.Errorf("Equal(%s) = %v, want %v", text, got, want)
 		}
 	}
 	f(true, `{"Name":"a/b","Maps":["map('V', u => u)\r\n","map('U', u => u)"],"Reduce":null,"LockMode":null,"Priority":"Normal","State":"Normal","Configuration":{},

@@ -79,7 +79,7 @@ func cutLast(s, sep string) (before, after string, found bool) {
 	return s[:i], s[i+len(sep):], true
 }
 
-// directories lists the index directories, and finishes any interrupted removals.
+// listDirectories lists the index directories, and finishes any interrupted removals.
 func (s *Set) directories() ([]directory, error) {
 	names, err := s.o.FS.List(s.o.Dir)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -70,12 +70,12 @@ func TestDryRun_EnforcesTimeLimit(t *testing.T) {
 	err := s.indexes.DryRun(t.Context(), definition(t,
 		`{"Name":"A","Maps":["map('Orders', o => { for (let i = 0; i < 1e6; i++) ; return { N: o.N } })"]}`), index.Sample{Count: 10}, func(run *index.DryRun) error {
 		if run.End != index.EndTime || run.Documents == 3 {
-			t.Errorf("it mapped %d documents, and ended with %s", run.Documents, run.End)
+			t.Errorf("dry run mapped %d documents and ended with %s, want fewer than 3 and EndTime", run.Documents, run.End)
 		}
 		return nil
 	})
 	if e, ok := errors.AsType[*index.DryRunTimeoutError](err); err != nil && !ok {
-		t.Errorf("%v (%v), want a DryRunTimeoutError or partial output", err, e)
+		t.Errorf("DryRun() = %v (%v), want a DryRunTimeoutError or partial output", err, e)
 	}
 }
 
@@ -93,7 +93,7 @@ func TestDryRun_AbortsSlowReduce(t *testing.T) {
 		"Reduce":"groupBy(x => x.N).aggregate(g => { for (let i = 0; i < 1e6; i++) ; return { N: g.key, C: g.values.length } })"}`)
 	err := s.indexes.DryRun(t.Context(), slow, index.Sample{Count: 100}, func(run *index.DryRun) error {
 		if run.End != index.EndTime { // on a busy machine, the maps may already hit the limit
-			t.Errorf("it reduced %d documents", run.Documents)
+			t.Errorf("dry run reduced %d documents, want it to hit the time limit", run.Documents)
 		}
 		return nil
 	})
@@ -111,11 +111,11 @@ func TestDryRun_CanBeSearched(t *testing.T) {
 		for hit, err := range found.Hits() {
 			must(t, err)
 			if hit.ID != "o/2" {
-				t.Errorf("found %s", hit.ID)
+				t.Errorf("search found %s, want o/2", hit.ID)
 			}
 		}
 		if found.Total != 1 {
-			t.Errorf("found %d", found.Total)
+			t.Errorf("search found %d hits, want 1", found.Total)
 		}
 		return nil
 	}))
@@ -127,6 +127,6 @@ func TestDryRun_EnforcesSizeLimit(t *testing.T) {
 	lines := s.dryRunLines(definition(t, `{"Name":"A","Maps":["from o in docs.Orders select new { o.Text }"],"Fields":{"Text":{"Indexing":"No"}}}`),
 		index.Sample{IDs: []string{"o/1", "o/2"}})
 	if lines[0] != "1 Bytes" || len(lines) != 2 {
-		t.Errorf("got %d lines, and %s", len(lines), lines[0])
+		t.Errorf("got %d lines starting with %s, want 2 lines starting with 1 Bytes", len(lines), lines[0])
 	}
 }

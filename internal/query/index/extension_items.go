@@ -59,7 +59,7 @@ func putItemChanges(tx *storage.WriteTx, changes []itemChange) error {
 	return err
 }
 
-// itemKeyOf returns the item key of a counter, or the key prefix of a series. document must be a
+// makeItemKey returns the item key of a counter, or the key prefix of a series. document must be a
 // lowercase ID.
 func itemKeyOf(document, name string) string {
 	return document + "\x00" + string(docstore.Folded(name)) + "\x00"
@@ -83,7 +83,7 @@ func extensionItemID(itemKey string) string {
 	return document + "\x00" + hex.EncodeToString(hash[:16])
 }
 
-// eachIndexedItem yields the key and value of each item that the index had before this batch and
+// forEachIndexedItem yields the key and value of each item that the index had before this batch and
 // whose key starts with prefix, beginning at from.
 func (b *batch) eachIndexedItem(prefix, from string, yield func(place string, value []byte) (more bool)) error {
 	tree, ok := b.indexTx.Tree(extensionItemsTree)
@@ -149,8 +149,9 @@ func (p *program) extensionMaps(collection, name string) (maps []entry.Map) {
 	return maps
 }
 
-// mapChangedExtensions maps the counters or segments that were written since the last batch. Those
-// that were written before the first batch are mapped together with their documents.
+// mapChangedExtensions maps the counters or segments that were written since the last batch.
+// Counters and segments that were written before the first batch are mapped together with their
+// documents.
 func (b *batch) mapChangedExtensions(ctx context.Context, tx *storage.ReadTx) error {
 	store, kind := b.x.set.store, b.x.program.kind
 	switch {
@@ -187,8 +188,8 @@ func (b *batch) mapChangedExtensions(ctx context.Context, tx *storage.ReadTx) er
 	return nil
 }
 
-// mapExtensionsOf brings the extension items of a written document up to date. The document may be
-// new or recreated.
+// mapDocumentExtensions brings the extension items of a written document up to date. The document
+// may be new or recreated.
 func (b *batch) mapExtensionsOf(ctx context.Context, d docstore.Document) error {
 	document := string(docstore.Folded(d.ID))
 	if b.x.program.kind == entry.Counters {

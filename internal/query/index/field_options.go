@@ -80,8 +80,8 @@ func (s *SpatialOptions) level() int {
 	}
 }
 
-// entryOptions converts o to the options of index entries. If a value is invalid, reason says
-// which.
+// entryOptions converts o to the options of index entries. If a value is invalid, reason describes
+// the problem.
 func (o FieldOptions) entryOptions() (e entry.Options, reason string) {
 	e = entry.Options{Analyzer: o.Analyzer, Suggestions: o.Suggestions}
 	switch o.Indexing {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Find returns the auto-index that serves a query with the requirements n. If there is none,
+// Find returns the auto-index that serves a query with the requirements req. If there is none,
 // missing is the definition to create, which also serves earlier queries.
 //
 // An index that has not finished its initial build is returned only if no other index qualifies. A
@@ -54,11 +54,11 @@ func compareSuitability(a, b *Index) int {
 	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(fields(a), fields(b)), cmp.Compare(b.Name(), a.Name()))
 }
 
-// Explanation says why an index was or was not chosen.
+// Explanation gives the reason why an index was or was not chosen.
 type Explanation struct{ Index, Reason string }
 
 // Explain reports, for each auto-index of the collection, why it is or is not chosen for a query
-// with the requirements n.
+// with the requirements req.
 func (s *Set) Explain(n Requirements) []Explanation {
 	chosen := s.Covering(n)
 	list := []Explanation{}

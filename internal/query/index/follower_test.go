@@ -32,7 +32,7 @@ func (d *interceptedDocuments) View(fn func(tx *storage.ReadTx) error) error {
 }
 
 // A batch that loads a document from another collection for the first time must learn of its later
-// deletion, although nothing on disk says yet that the index follows that collection.
+// deletion, although nothing on disk records yet that the index follows that collection.
 func TestFollowers_HoldTombstonesDuringBatch(t *testing.T) {
 	horizon := make(chan int64, 1)
 	var s *shop
@@ -43,7 +43,7 @@ func TestFollowers_HoldTombstonesDuringBatch(t *testing.T) {
 			must(t, s.View(func(tx *storage.ReadTx) error {
 				list, known, err := s.indexes.Followers(tx)
 				if len(list) != 1 || !known {
-					t.Errorf("got %v, known: %v", list, known)
+					t.Errorf("Followers() = %v, %v, want one follower and true", list, known)
 				}
 				horizon <- list[0].Etag
 				return err
@@ -66,6 +66,6 @@ func TestFollowers_HoldTombstonesDuringBatch(t *testing.T) {
 	must(t, err)
 	defer r.Close()
 	for city, err := range r.Reader.Terms(t.Context(), "City", "") {
-		t.Errorf("the order is still in %v, %v", city, err)
+		t.Errorf("the index still has the City term %v (error %v), want no terms", city, err)
 	}
 }

@@ -33,7 +33,7 @@ type Step uint8
 // The steps of a batch, in order.
 const (
 	StepRemove Step = iota // process tombstones
-	StepRefer              // find changed documents and values that maps have loaded
+	StepRefer              // find changed documents and compare-exchange values that maps have loaded
 	StepRead               // read documents; sampled and extrapolated
 	StepMap
 	StepReduce

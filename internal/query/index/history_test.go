@@ -47,11 +47,11 @@ func TestHistory_RecordsBatchStats(t *testing.T) {
 			}
 		}
 		if sum != b.Ended.Sub(b.Started) {
-			t.Errorf("batch %d: the steps took %v of %v", i, sum, b.Ended.Sub(b.Started))
+			t.Errorf("batch %d: the steps add up to %v, want the batch duration %v", i, sum, b.Ended.Sub(b.Started))
 		}
 	}
 	if len(list) != 2 || lost != 0 {
-		t.Fatalf("got %d batches, and %d lost: %+v", len(list), lost, list)
+		t.Fatalf("got %d batches and %d lost, want 2 and 0: %+v", len(list), lost, list)
 	}
 	f(0, "10 mapped, 1 failed, 0 removed, 18 rows, 2 groups")
 	f(1, "0 mapped, 0 failed, 1 removed, 0 rows, 2 groups")
@@ -62,10 +62,10 @@ func TestHistory_MergesSmallBatches(t *testing.T) {
 	x := runTwoBatches(s)
 	list, _ := x.Batches(0, 10, nil)
 	if len(list) != 1 || list[0].Batches != 2 || list[0].Mapped != 10 || list[0].Removed != 1 {
-		t.Errorf("got %+v", list)
+		t.Errorf("Batches() = %+v, want one record with the expected counts", list)
 	}
 	if more, _ := x.Batches(1, 10, nil); len(more) > 0 {
-		t.Errorf("returned twice: %+v", more)
+		t.Errorf("Batches(after 1) = %+v, want no records", more)
 	}
 }
 
@@ -82,10 +82,10 @@ func TestHistory_CountsAutoMapReduceEntries(t *testing.T) {
 	x.Pause() // waits for the end of the batch
 	list, _ := x.Batches(0, 10, nil)
 	if len(list) != 1 || list[0].Mapped != 2 || list[0].Entries != 4 || list[0].Groups != 2 {
-		t.Errorf("got %+v", list)
+		t.Errorf("Batches() = %+v, want one record with the expected counts", list)
 	}
 	if st, err := x.Stats(); err != nil || st.MaxEntriesPerDocument != 3 {
-		t.Errorf("got %+v, %v", st, err)
+		t.Errorf("Stats() = %+v, %v, want MaxEntriesPerDocument 3", st, err)
 	}
 }
 
@@ -103,6 +103,6 @@ func TestHistory_SlowMapsHitTimeLimit(t *testing.T) {
 	x.Pause()
 	list, _ := x.Batches(0, 100, nil)
 	if len(list) < 5 || list[0].End != index.EndTime {
-		t.Errorf("got %d batches, of which the first ended by %s", len(list), list[0].End)
+		t.Errorf("got %d batches, the first with end reason %s; want at least 5, the first with EndTime", len(list), list[0].End)
 	}
 }

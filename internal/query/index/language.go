@@ -21,7 +21,7 @@ var (
 	sourcePattern    = regexp.MustCompile(`(?i)^(?:from\s+\S+\s+in\s+)?(timeseries|counters)\b`)
 )
 
-// languageOf detects the language of a map from how it starts.
+// detectLanguage detects the language of a map from how it starts.
 func languageOf(text string) language {
 	text = stripComments(text)
 	if cSharpPattern.MatchString(text) && !scriptMapPattern.MatchString(text) {
@@ -35,7 +35,7 @@ func stripComments(text string) string {
 	return strings.TrimSpace(commentPattern.ReplaceAllString(text, " "))
 }
 
-// typeOf derives the type and the source type of an index from its definition.
+// deriveType derives the type and the source type of an index from its definition.
 func typeOf(d *Definition) (Type, SourceType) {
 	if len(d.Maps) == 0 {
 		return TypeMap, SourceDocuments

@@ -53,8 +53,8 @@ func (x Listed) Stats() (Stats, error) { return x.fixStats(x.stats(false)) }
 // DetailedStats is like Index.DetailedStats with the listed name.
 func (x Listed) DetailedStats() (Stats, error) { return x.fixStats(x.stats(true)) }
 
-// fixStats sets the listed name in st. It suppresses the error of an index that was removed after
-// it was listed.
+// withListedName sets the listed name in st. It suppresses the error of an index that was removed
+// after it was listed.
 func (x Listed) fixStats(st Stats, err error) (Stats, error) {
 	st.Name = x.name
 

@@ -26,7 +26,7 @@ type mapContext struct {
 	produces      func(collection string) bool
 	producesCache map[string]bool // results of produces in the current batch
 
-	loaded []reference // what the maps of item have loaded, without duplicates
+	loaded []reference // the references that the maps of item have loaded, without duplicates
 	// err is the first error that is not specific to the item.
 	err error
 
@@ -53,7 +53,7 @@ func (c *mapContext) addReference(r reference) {
 	}
 }
 
-// reset prepares w for the maps of the next item.
+// reset prepares c for the maps of the next item.
 func (c *mapContext) reset(d docstore.Document) {
 	c.item, c.err = d, nil
 	clear(c.loaded)
@@ -88,7 +88,7 @@ func (c *mapContext) Peek(id, collection string) (entry.Item, bool, error) {
 	return entry.Item{ID: d.ID, Value: d.Data.Root()}, true, nil
 }
 
-// getUntracked resets w and reads a document on behalf of the batch rather than a map.
+// getUntracked resets c and reads a document on behalf of the batch rather than a map.
 func (c *mapContext) getUntracked(id string) (docstore.Document, bool, error) {
 	c.reset(docstore.Document{})
 	return c.get(id)
@@ -153,7 +153,8 @@ func (c *mapContext) Attachment(id, name string) (content []byte, found bool, er
 	return content, err == nil, c.recordError(err)
 }
 
-// isOwnOutput calls w.produces, at most once per collection and batch.
+// isOwnOutput reports whether a collection derives from the index's output. It calls c.produces at
+// most once per collection and batch.
 func (c *mapContext) isOwnOutput(collection string) bool {
 	if c.produces == nil {
 		return false

@@ -21,7 +21,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// shop is an in-memory database with a set of indexes.
+// testDatabase is an in-memory database with a set of indexes.
 type shop struct {
 	outputWrites chan int     // receives the number of documents in each output write
 	clockStep    atomic.Int64 // nanoseconds by which the clock advances on each read
@@ -56,7 +56,7 @@ func (s *shop) WriteOutput(_ context.Context, docs []index.OutputDocument) error
 	return err
 }
 
-// collection returns the documents of a collection, with their flags.
+// collectionLines returns the documents of a collection with their flags, one sorted line each.
 func (s *shop) collection(name string) (list []string) {
 	s.t.Helper()
 	must(s.t, s.View(func(tx *storage.ReadTx) error {
@@ -77,7 +77,7 @@ func openShop(t testing.TB) *shop {
 	return s
 }
 
-// openShopOn opens a shop on fs. The caller must close it.
+// openDatabaseOn opens a testDatabase on fs. The caller must close it.
 func openShopOn(t testing.TB, fs *memfs.FS, change ...func(*index.Options)) *shop {
 	t.Helper()
 	s := &shop{t: t, outputWrites: make(chan int, 100)}
@@ -132,7 +132,7 @@ func (s *shop) put(collection string, documents map[string]string) {
 	s.indexes.Notify([]string{""})
 }
 
-// results waits for the index and returns the reduce results that match q.
+// reduceResults waits for the index and returns the reduce results that match q.
 func (s *shop) results(x *index.Index, q inverted.Query, by ...inverted.Order) (list []string) {
 	s.t.Helper()
 	must(s.t, x.Wait(s.t.Context()))
@@ -266,7 +266,7 @@ func TestMapReduce_RejectsOutputCycles(t *testing.T) {
 		d, err := index.ParseDefinition([]byte(text[strings.Index(text, ":")+1:]))
 		must(t, err)
 		if err := s.indexes.Check(d); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want %s", err, want)
+			t.Errorf("Check() = %v, want an error containing %s", err, want)
 		}
 	}
 	f(totalsDefinition("C", "Orders", "Day", "Orders"), `the index would index its own output: Orders, read by "C"`)

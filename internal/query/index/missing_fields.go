@@ -12,7 +12,8 @@ import (
 // Settings in Definition.Configuration that control how documents with missing fields are indexed.
 const (
 	missingAsNullSetting = "Indexing.IndexMissingFieldsAsNull" // index a field without a value as null
-	emptyEntriesSetting  = "Indexing.IndexEmptyEntries"        // keep an entry that has no fields, instead of dropping it
+	// keep an entry that has no fields, instead of dropping it
+	emptyEntriesSetting = "Indexing.IndexEmptyEntries"
 )
 
 // boolSetting returns the value of a boolean setting, which is false by default.
@@ -30,8 +31,8 @@ func (d *Definition) boolSetting(name string) (bool, error) {
 
 func isEmpty(row entry.Entry) bool { return len(row.Fields) == 0 }
 
-// nullFillingMap wraps a map and gives each entry all fields of the map, with null for those that
-// have no value.
+// nullFillingMap wraps a map and gives each entry all fields of the map, with null for the fields
+// that have no value.
 type nullFillingMap struct {
 	inner
 

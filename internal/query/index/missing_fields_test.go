@@ -28,7 +28,7 @@ func TestMissingFieldsAsNull(t *testing.T) {
 	d, err := index.ParseDefinition([]byte(`{"Name":"A","Maps":["from o in docs.Orders select new { o.A }"],"Configuration":{"Indexing.IndexMissingFieldsAsNull":"yes"}}`))
 	must(t, err)
 	if err := s.indexes.Check(d); err == nil || !strings.Contains(err.Error(), `is "yes", not true or false`) {
-		t.Errorf("got %v", err)
+		t.Errorf("Check() = %v, want an error about the invalid boolean setting", err)
 	}
 }
 

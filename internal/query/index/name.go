@@ -13,7 +13,7 @@ const (
 	ReplacementPrefix = "ReplacementOf/" // followed by the name of the index that is being replaced
 )
 
-// key returns the form in which index names and collection names are compared.
+// foldName returns the form in which index names and collection names are compared.
 func key(name string) string { return strings.ToLower(name) }
 
 // checkName returns the reason why a static index cannot have the name, or "" if it can.

@@ -41,8 +41,9 @@ type OutputDocument struct {
 
 const (
 	// maps the lowercase ID of each output document to the ID of its reference document, if any
-	outputTree        = "made"
-	pendingOutputTree = "made-due" // maps the ID of each document to write to its group name; empty for reference documents
+	outputTree = "made"
+	// maps the ID of each document to write to its group name; empty for reference documents
+	pendingOutputTree = "made-due"
 
 	// outputBatchMax limits the number of documents in one write, which other writers have to wait
 	// for.
@@ -160,8 +161,8 @@ func (x *Index) nextPendingOutput() (docs []OutputDocument, err error) {
 	return docs, err
 }
 
-// outputDocumentOf returns the result of a group with the metadata of the output collection, or nil
-// if the group has no result.
+// buildOutputDocument returns the result of a group with the metadata of the output collection, or
+// nil if the group has no result.
 func (x *Index) outputDocumentOf(results reduce.View, group reduce.GroupID) (jsondoc.Doc, error) {
 	result, exists, err := results.Result(group)
 	if err != nil || !exists {

@@ -73,7 +73,7 @@ func (d *Definition) parseOutputRefPattern(fields []string) (l *outputRefPattern
 	return l, ""
 }
 
-// idOf returns the ID of the reference document that lists result.
+// documentID returns the ID of the reference document that lists result.
 func (o *outputRefPattern) idOf(result jsondoc.Doc) (string, error) {
 	var id strings.Builder
 	for _, p := range o.parts {
@@ -126,8 +126,8 @@ func moveOutputRef(tx *storage.WriteTx, result, from, to string) error {
 	return err
 }
 
-// document builds the current content of a reference document. It returns nil if the document lists
-// no results.
+// buildDocument builds the current content of a reference document. It returns nil if the document
+// lists no results.
 func (o *outputRefPattern) document(tx storage.Tx, id string) (jsondoc.Doc, error) {
 	tree, _ := tx.Tree(outputRefsTree)
 	prefix := outputRefKey(id, "")

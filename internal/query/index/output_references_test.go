@@ -109,7 +109,7 @@ func TestOutputReferences_SurvivePowerCuts(t *testing.T) {
 		step()
 		s.waitForOutput(s.checkDays)
 		if t.Failed() {
-			t.Fatalf("after step %d", i)
+			t.Fatalf("test failed after step %d", i)
 		}
 	}
 	s.close()
@@ -153,6 +153,6 @@ func TestMapReduce_CannotLoadOwnOutput(t *testing.T) {
 	failures, err := x.Failures()
 	must(t, err)
 	if len(failures) != 1 || !strings.Contains(failures[0].Error, "documents in Months are derived from this index") {
-		t.Errorf("got %+v", failures)
+		t.Errorf("Failures() = %+v, want one failure about loading the index's own output", failures)
 	}
 }

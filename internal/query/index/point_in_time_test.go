@@ -20,7 +20,7 @@ func (s *shop) define(name, text string) *index.Index {
 	return x
 }
 
-// idsAt returns the IDs of the documents with City = Ulm in the index as of tx.
+// findUlmIDs returns the IDs of the documents with City = Ulm in the index as of tx.
 func (s *shop) idsAt(x *index.Index, tx *storage.ReadTx) (ids []string) {
 	s.t.Helper()
 	r, err := x.OpenSnapshotAt(s.t.Context(), tx)
@@ -44,12 +44,12 @@ func TestOpenSnapshotAt_MatchesOlderSnapshot(t *testing.T) {
 	s.put("Orders", map[string]string{"o/1": `{"Company":"c/1"}`})
 	s.put("Orders", map[string]string{"o/2": `{"Company":"c/1"}`})
 	for name, change := range map[string]func(){
-		"nothing":        func() {},
-		"another":        func() { s.put("Others", map[string]string{"x": `{"Company":"c/1"}`}) },
-		"written":        func() { s.put("Orders", map[string]string{"o/1": `{"Company":"c/2"}`}) },
-		"deleted":        func() { s.put("Orders", map[string]string{"o/2": ""}) },
-		"added":          func() { s.put("Orders", map[string]string{"o/3": `{"Company":"c/1"}`}) },
-		"loaded by maps": func() { s.put("Companies", map[string]string{"c/1": `{"City":"Kiel"}`}) },
+		"nothing":          func() {},
+		"other collection": func() { s.put("Others", map[string]string{"x": `{"Company":"c/1"}`}) },
+		"written":          func() { s.put("Orders", map[string]string{"o/1": `{"Company":"c/2"}`}) },
+		"deleted":          func() { s.put("Orders", map[string]string{"o/2": ""}) },
+		"added":            func() { s.put("Orders", map[string]string{"o/3": `{"Company":"c/1"}`}) },
+		"loaded by maps":   func() { s.put("Companies", map[string]string{"c/1": `{"City":"Kiel"}`}) },
 	} {
 		tx, err := s.env.Read()
 		must(t, err)
@@ -57,7 +57,7 @@ func TestOpenSnapshotAt_MatchesOlderSnapshot(t *testing.T) {
 		change()
 		must(t, x.Wait(t.Context()))
 		if after := s.idsAt(x, tx); len(before) == 0 && name == "nothing" || len(after) != len(before) {
-			t.Errorf("%s: found %v, before it %v", name, after, before)
+			t.Errorf("change %s: the old snapshot finds %v, want %v as before the change", name, after, before)
 		}
 		tx.Close()
 		s.put("Companies", map[string]string{"c/1": `{"City":"Ulm"}`, "c/2": `{"City":"Bonn"}`})
@@ -77,11 +77,11 @@ func TestOpenSnapshotAt_EnforcesSizeLimit(t *testing.T) {
 	must(t, err)
 	defer tx.Close()
 	if got := s.idsAt(x, tx); len(got) != 3 {
-		t.Errorf("found %v", got)
+		t.Errorf("found %v, want 3 documents", got)
 	}
 	s.put("Orders", map[string]string{"o/1": ""})
 	_, err = x.OpenSnapshotAt(t.Context(), tx)
 	if _, ok := errors.AsType[*index.PointInTimeError](err); !ok {
-		t.Errorf("%v, want a PointInTimeError", err)
+		t.Errorf("OpenSnapshotAt() = %v, want a PointInTimeError", err)
 	}
 }

@@ -89,7 +89,8 @@ func decodeProgress(src []byte) (*progress, error) {
 	return p, nil
 }
 
-// decoder reads the fields of a record in order. After the first truncated field, bad stays true.
+// decoder reads the fields of a record in order. After the first truncated field, failed stays
+// true.
 type decoder struct {
 	src []byte
 	bad bool
@@ -131,7 +132,7 @@ func (d *decoder) text() string {
 	return s
 }
 
-// cursorOf returns a pointer to the cursor of a collection, adding the cursor if necessary.
+// ensureCursor returns a pointer to the cursor of a collection, adding the cursor if necessary.
 func (p *progress) cursorOf(collection string, referenced bool) *cursor {
 	for i := range p.cursors {
 		if c := &p.cursors[i]; c.collection == collection && c.referenced == referenced {

@@ -105,14 +105,13 @@ func (s *Set) reconcileLocked() error {
 	return nil
 }
 
-// matchesSpec reports whether the entries of x are those that this version of the program produces
-// for sp.
+// matchesSpec reports whether x holds the entries that this version of the program produces for sp.
 func (x *Index) matchesSpec(sp spec) bool {
 	d, ok := parseDirectory(x.dir)
 	return ok && d.fingerprintHash == hashOf(sp.fingerprint())
 }
 
-// ensureIndex makes sure that all contains an index for sp, creating it directly or as a
+// ensureIndex makes sure that indexes contains an index for sp, creating it directly or as a
 // replacement, and returns the new list.
 func (s *Set) ensureIndex(all []*Index, name string, sp spec) []*Index {
 	exists, satisfied := false, false
@@ -275,7 +274,8 @@ func (x *Index) hasFailed() bool {
 	return status.err != nil
 }
 
-// replaceLocked swaps x in for the index with the same name, and returns all without that index.
+// replaceLocked swaps x in for the index with the same name, and returns indexes without the
+// replaced index.
 func (s *Set) replaceLocked(all []*Index, x *Index) []*Index {
 	var old *Index
 	all = slices.DeleteFunc(slices.Clone(all), func(other *Index) bool {

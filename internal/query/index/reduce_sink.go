@@ -84,8 +84,8 @@ func (s *reduceSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) e
 	return s.results.Flush(tx)
 }
 
-// pendingOutputOf returns the output document for a changed group. It calls fail if the ID of the
-// reference document cannot be computed.
+// buildPendingOutput returns the output document for a changed group. It calls fail if the ID of
+// the reference document cannot be computed.
 func (s *reduceSink) pendingOutputOf(c *reduce.Change, fail func(error)) pendingOutput {
 	d := newPendingOutput(s.output, c)
 	if s.outputRefs != nil && d.exists {
@@ -97,8 +97,8 @@ func (s *reduceSink) pendingOutputOf(c *reduce.Change, fail func(error)) pending
 	return d
 }
 
-// entriesOf returns the index entry for a reduce result: all of its fields, and their aliases. The
-// entry is valid until the next call.
+// buildEntries returns the index entry for a reduce result: all of its fields, and their aliases.
+// The entry is valid until the next call.
 func (s *reduceSink) entriesOf(result jsondoc.Doc) []entry.Entry {
 	root, fields := result.Root(), s.row[0].Fields[:0]
 	var buf [64]byte

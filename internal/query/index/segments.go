@@ -33,8 +33,9 @@ func (b *batch) openSeries(d docstore.Document, seriesKey string) (s series, ok 
 	return s, ok, err
 }
 
-// mapSeriesOf maps the series of a document that are not indexed at all, and removes those that the
-// document no longer has. Changes to the other series are picked up segment by segment.
+// mapDocumentSeries maps the series of a document that are not indexed at all, and removes the
+// series that the document no longer has. Changes to the other series are picked up segment by
+// segment.
 func (b *batch) mapSeriesOf(ctx context.Context, d docstore.Document, document string) error {
 	exists := map[string]bool{}
 	for r, err := range b.x.set.store.SeriesOf(b.x.mapCtx.tx, document) {
@@ -95,7 +96,7 @@ func (b *batch) hasSeries(seriesKey string) (has bool, err error) {
 	return has, err
 }
 
-// mapWholeSeries maps all segments of a series, starting in this batch and continuing in later
+// mapEntireSeries maps all segments of a series, starting in this batch and continuing in later
 // ones.
 func (b *batch) mapWholeSeries(ctx context.Context, seriesKey string) error {
 	addToSet(&b.extensions.fullyMapped, seriesKey)

@@ -28,8 +28,8 @@ type DocumentSource interface {
 	Store() *bundle.Store
 }
 
-// Options configures a Set. All fields are required, except Logger, those that say what nil means,
-// Encryption and the limits.
+// Options configures a Set. All fields are required, except Logger, Encryption, the limits, and the
+// fields whose comments explain nil.
 type Options struct {
 	Database   string // name of the database, for logging
 	DatabaseID string // indexes that belong to another database ID are not used
@@ -201,7 +201,7 @@ func (s *Set) ForCollections(collections []string) (list []*Index) {
 	return list
 }
 
-// publish makes all the current list of indexes.
+// publish makes indexes the current list of indexes.
 func (s *Set) publish(all []*Index) {
 	l := &indexList{all: all, byName: map[string]*Index{}, byCollection: map[string][]*Index{}}
 	slices.SortFunc(all, func(a, b *Index) int { return strings.Compare(key(a.listedName()), key(b.listedName())) })

@@ -11,8 +11,8 @@ import (
 // sink buffers the map output of a batch and writes it in one transaction. It lives as long as its
 // index is open, but is replaced after a failed transaction.
 type sink interface {
-	// put replaces the entries of an item with rows, and returns the number of entries that the
-	// item now has. An error is specific to the item, which then keeps its previous entries.
+	// put replaces the entries of an item, and returns the number of entries that the item now has.
+	// An error is specific to the item, which then keeps its previous entries.
 	put(ctx context.Context, item entry.Item, rows []entry.Entry) (made int, err error)
 	// remove removes the entries of an item. id is case-insensitive.
 	remove(id string) error

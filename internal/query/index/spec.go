@@ -104,22 +104,24 @@ func parseSpec(text []byte) (s spec, err error) {
 
 // program is a compiled spec.
 type program struct {
-	kind                 entry.Kind // the kind of items that all maps read
-	sources              []*source
-	options              map[string]entry.Options // options of the fields whose entries carry none
-	fields               []string                 // the fields that entries can have
-	dynamic              bool                     // entries can also have other fields
-	newGroupWriter       func() groupWriter       // nil unless this is a map-reduce index
-	totals               *reduce.Totals           // set for an auto map-reduce index, whose groups store only totals
-	aliases              map[string][]string      // additional names under which fields of reduce results are indexed
-	outputRefs           *outputRefPattern        // nil if there are no reference documents
-	readsCompareExchange bool                     // the maps read compare-exchange values
+	kind           entry.Kind // the kind of items that all maps read
+	sources        []*source
+	options        map[string]entry.Options // options of the fields whose entries carry none
+	fields         []string                 // the fields that entries can have
+	dynamic        bool                     // entries can also have other fields
+	newGroupWriter func() groupWriter       // nil unless this is a map-reduce index
+	// set for an auto map-reduce index, whose groups store only totals
+	totals *reduce.Totals
+	// additional names under which fields of reduce results are indexed
+	aliases              map[string][]string
+	outputRefs           *outputRefPattern // nil if there are no reference documents
+	readsCompareExchange bool              // the maps read compare-exchange values
 
 	dropEmptyEntries bool   // entries without any field are not indexed
 	output           string // the collection that reduce results are written to; empty for none
 
-	// These cache the last result of mapsOf, because consecutive documents are usually in the same
-	// collection.
+	// These fields cache the last result of collectionMaps, because consecutive documents are
+	// usually in the same collection.
 	lastCollection string
 	lastMaps       []entry.Map
 }
@@ -153,8 +155,8 @@ func (p *program) add(m entry.Map) {
 	p.sources = append(p.sources, &source{Source: from, maps: []entry.Map{m}})
 }
 
-// mapsOf returns the maps that run on the documents of a collection. Only the indexing loop may
-// call it.
+// collectionMaps returns the maps that run on the documents of a collection. Only the indexing loop
+// may call it.
 func (p *program) mapsOf(collection string) []entry.Map {
 	if p.lastMaps != nil && p.lastCollection == collection {
 		return p.lastMaps

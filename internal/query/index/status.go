@@ -30,7 +30,7 @@ func (x *Index) Resume() {
 	x.publishEvent(changes.IndexAwake)
 }
 
-// Pause pauses all indexes, including those that are created later.
+// Pause pauses all indexes, including indexes that are created later.
 func (s *Set) Pause() {
 	for _, x := range s.setAllPaused(true) { // wait without the lock, so that indexes can still be defined
 		x.waitForBatch()
@@ -38,7 +38,7 @@ func (s *Set) Pause() {
 	}
 }
 
-// Resume resumes all indexes, including those that were paused individually.
+// Resume resumes all indexes, including indexes that were paused individually.
 func (s *Set) Resume() {
 	for _, x := range s.setAllPaused(false) {
 		x.wake()
@@ -232,8 +232,8 @@ func (x *Index) state(status indexStatus) State {
 // night without any queries therefore makes no index idle.
 func (x *Index) isIdle() bool { return x.idleFor() >= idleAfter }
 
-// idleFor returns the time from when this index was last queried or opened until the last query on
-// any index.
+// idleDuration returns the time from when this index was last queried or opened until the last
+// query on any index.
 func (x *Index) idleFor() time.Duration {
 	last := max(x.queriedAt.Load(), x.openedAt)
 	return time.Duration(x.set.queriedAt.Load() - last)

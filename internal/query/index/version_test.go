@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// buildWithOtherVersion returns the files of a shop whose index A appears to have been built by
+// buildWithOtherVersion returns the files of a database whose index A appears to have been built by
 // another version.
 func buildWithOtherVersion(t *testing.T) (*memfs.FS, *index.Index) {
 	t.Helper()
@@ -40,7 +40,7 @@ func TestOpen_KeepsIndexesOfOtherVersionsDisabled(t *testing.T) {
 	must(t, s.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","State":"Disabled","Maps":["from o in docs.Orders select new { o.N }"]}}`), nil))
 	for _, x := range s.indexes.All() {
 		if got := x.Definition().State; got != index.StateDisabled {
-			t.Errorf("%s is in the state %q", x.Name(), got)
+			t.Errorf("state of %s = %q, want Disabled", x.Name(), got)
 		}
 	}
 	s.want(listedNames(t, s.indexes.All()), "A")

@@ -43,8 +43,8 @@ func Tokens(text string) []Token {
 	}
 }
 
-// Open returns the innermost bracket that is unclosed after the last token. ok is false if there is
-// none.
+// InnermostBracket returns the innermost bracket that is unclosed after the last token. ok is false
+// if there is none.
 func (s *Scanner) Open() (b Bracket, ok bool) {
 	if len(s.open) == 0 {
 		return b, false
@@ -119,7 +119,7 @@ func (s *Scanner) skipSpace() (newLine, unclosed bool) {
 	return newLine, false
 }
 
-// push opens the bracket c, which is offset bytes after the current position.
+// pushBracket opens the bracket c, which is offset bytes after the current position.
 func (s *Scanner) push(c byte, offset int) {
 	b := Bracket{Close: c, Off: s.off + offset}
 	switch c {
@@ -139,7 +139,7 @@ func (s *Scanner) inTemplate() bool {
 	return n > 1 && s.open[n-1].Close == '}' && s.open[n-2].Close == '`'
 }
 
-// template scans a piece of a template literal, which starts with a backquote or with the brace
+// scanTemplate scans a piece of a template literal, which starts with a backquote or with the brace
 // that ends embedded code, and returns its length.
 func (s *Scanner) template(t *Token, rest string) int {
 	t.Kind = Template
@@ -159,7 +159,7 @@ func (s *Scanner) template(t *Token, rest string) int {
 	return len(rest)
 }
 
-// punctuator updates the stack of brackets for a punctuator, and sets t.EndsValue.
+// trackPunctuator updates the stack of brackets for a punctuator, and sets t.EndsValue.
 func (s *Scanner) punctuator(t *Token, text string) {
 	switch text {
 	case "(", "[", "{":
@@ -171,7 +171,7 @@ func (s *Scanner) punctuator(t *Token, text string) {
 		}
 		t.EndsValue = text == "]" || text == ")" && !b.controlHead
 	case "++", "--":
-		t.EndsValue = s.last.EndsValue && !t.NewLine // i++ / 2
+		t.EndsValue = s.last.EndsValue && !t.NewLine // a postfix operator ends a value, as in i++ / 2
 	}
 }
 
@@ -251,7 +251,8 @@ func nameLen(s string) int {
 
 func punctuatorLen(s string) int {
 	for _, p := range punctuators {
-		if strings.HasPrefix(s, p) && (p != "?." || len(s) < 3 || !isDigit(s[2])) { // a ?.5 : b
+		// in a ?.5 : b, the dot belongs to the number
+		if strings.HasPrefix(s, p) && (p != "?." || len(s) < 3 || !isDigit(s[2])) {
 			return len(p)
 		}
 	}

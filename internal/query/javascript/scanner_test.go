@@ -8,8 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/query/javascript"
 )
 
-// show formats tokens with one character for the kind, followed by | if a line break precedes the
-// token, and by ! if it is invalid.
+// formatTokens formats each token of text as kind:text. The kind is n for a name, d for a number, '
+// for a string, ` for a template, / for a regular expression and s for a punctuator. It is followed
+// by | if a line break precedes the token, and by ! if the token is invalid.
 func show(text string) string {
 	var all []string
 	for s := javascript.NewScanner(text); ; {
@@ -71,7 +72,7 @@ func TestScanner_TracksOpenBrackets(t *testing.T) {
 		}
 		got, ok := s.Open()
 		if ok != (want != "") || ok && (string(got.Close) != want || got.Off != wantOff) {
-			t.Errorf("%q: %q of %d is open, want %q of %d", text, got.Close, got.Off, want, wantOff)
+			t.Errorf("%q: the open bracket expects %q at offset %d, want %q at offset %d", text, got.Close, got.Off, want, wantOff)
 		}
 	}
 	f("{ (a) }", "", 0)
@@ -91,7 +92,7 @@ func FuzzTokens(f *testing.F) {
 		at := 0
 		for _, token := range javascript.Tokens(text) {
 			if token.Text == "" || token.Off < at || !strings.HasPrefix(text[token.Off:], token.Text) {
-				t.Fatalf("%q: %+v after offset %d", text, token, at)
+				t.Fatalf("%q: token %+v is empty, not in the text, or before offset %d", text, token, at)
 			}
 			between := text[at:token.Off]
 			visible := func(r rune) bool { return r > ' ' && r < 0x7f }

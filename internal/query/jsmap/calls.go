@@ -58,7 +58,7 @@ func closingBracket(tokens []javascript.Token, i int) int {
 	return len(tokens)
 }
 
-// readCall parses the call whose name is at index i.
+// parseMapCall parses the call whose name is at index i.
 func readCall(text string, tokens []javascript.Token, i int) (mapCall, error) {
 	c := mapCall{}
 	if i > 1 && tokens[i-1].Is(".") {
@@ -88,7 +88,7 @@ func readCall(text string, tokens []javascript.Token, i int) (mapCall, error) {
 		return c, newCompileError(text, tokens[i].Off, "map needs a function",
 			"functions are written document => ({ Name: document.Name })")
 	}
-	// without a name, counters and time series of all collections are read
+	// Without a collection name, the map reads the counters or time series of all collections.
 	if len(names) > 0 && names[0] != "@all_docs" {
 		c.source.Collection = names[0]
 	}
@@ -106,19 +106,20 @@ func unquote(s string) string {
 	return strings.NewReplacer(`\\`, `\`, `\'`, `'`, `\"`, `"`).Replace(s)
 }
 
-// shape describes the results of a function, as far as they can be determined without running it.
+// resultShape describes the results of a function, as far as they can be determined without running
+// it.
 type shape struct {
 	fields []string
 	// dynamic is set if results may have other fields, because the function returns something that
 	// is not an object literal.
 	dynamic bool
-	// certain is set if every result has exactly these fields. If a function has several object
-	// literals, some may not be results.
+	// exact is set if every result has exactly these fields. It is false for a function with
+	// several object literals, because some of them may not be results.
 	certain bool
 }
 
-// shapeOf collects the fields of all object literals that the function returns or adds to its
-// result.
+// inferResultShape collects the fields of all object literals that the function returns or adds to
+// its result.
 func shapeOf(function []javascript.Token) shape {
 	s, variable, objects := shape{}, false, 0
 	for i := 0; i < len(function); i++ {
@@ -149,7 +150,7 @@ func shapeOf(function []javascript.Token) shape {
 	return s
 }
 
-// add adds the fields of the object literal that starts at index i.
+// addObjectFields adds the fields of the object literal that starts at index i.
 func (s *shape) add(tokens []javascript.Token, i int) {
 	last := closingBracket(tokens, i)
 	for k := i + 1; k < last; k++ {
@@ -175,8 +176,8 @@ func (s *shape) add(tokens []javascript.Token, i int) {
 	}
 }
 
-// checkSameFields returns an error, positioned at off in text, if s certainly has different fields
-// than mapShape.
+// checkSameFields returns an error, positioned at off in text, if s is known to have different
+// fields than mapShape.
 func (s shape) checkSameFields(text string, off int, mapShape shape) error {
 	if !s.certain || !mapShape.certain {
 		return nil

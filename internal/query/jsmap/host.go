@@ -63,7 +63,7 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 	return v, nil
 }
 
-// null is the value of a missing document.
+// nullValue is the value of a missing document.
 var null = script.Value{Doc: nullDoc()}
 
 func nullDoc() jsondoc.Doc {

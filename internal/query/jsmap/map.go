@@ -92,10 +92,10 @@ type entryBuilder struct {
 	names   map[string]string // interned field names, to avoid allocations
 }
 
-// namesMax limits entryBuilder.names, because definitions can compute field names.
+// internedNamesMax limits entryBuilder.names, because definitions can compute field names.
 const namesMax = 1024
 
-// errShape reports that a map returned something other than entries.
+// errNotEntries reports that a map returned something other than entries.
 var errShape = errors.New("a map returns an object with fields, or an array of such")
 
 func (e *entryBuilder) read(returned []byte) ([]entry.Entry, error) {

@@ -9,13 +9,13 @@ import (
 	"github.com/rookerydb/rookery/internal/query/javascript"
 )
 
-// native is a fast path that runs the most common maps without the script engine. They return an
+// nativeMap is a fast path that runs the most common maps without the script engine. They return an
 // object of paths and constants, or one such object for each item of an array:
 //
 //	u => ({ Name: u.Name, City: u.Address.City })
 //	o => o.Lines.map(l => ({ Product: l.Product, Company: o.Company }))
 //
-// A document for which a path is more than a lookup in objects, as with name.length, is left to the
+// If a path needs more than lookups in objects, as name.length does, the document is left to the
 // engine.
 type native struct {
 	arrayPath []string // path to the array; nil if there is none
@@ -23,7 +23,7 @@ type native struct {
 }
 
 // nativeField is a field of the result. It is a constant or a path, which starts at the array item
-// or, if outer is set, at the document.
+// or, if fromDocument is set, at the document.
 type nativeField struct {
 	name     string
 	path     []string
@@ -31,13 +31,14 @@ type nativeField struct {
 	constant jsondoc.Value
 }
 
-// reader parses a function in the subset that native supports, and fails on anything else.
+// nativeParser parses a function in the subset that the fast paths support, and sets failed on
+// anything else.
 type reader struct {
 	tokens []javascript.Token
 	failed bool
 }
 
-// nativeOf compiles function for the fast path. It returns nil if that is not possible.
+// compileNativeMap compiles function for the fast path. It returns nil if that is not possible.
 func nativeOf(function []javascript.Token) *native {
 	r := &reader{tokens: function}
 	item, block := r.head()
@@ -99,7 +100,7 @@ func (r *reader) want(text string) {
 	}
 }
 
-// head parses x =>, (x) => or function (x), and reports whether a block follows.
+// parseFunctionHead parses x =>, (x) => or function (x), and reports whether a block follows.
 func (r *reader) head() (param string, block bool) {
 	function := r.take("function")
 	brackets := r.take("(")
@@ -122,7 +123,7 @@ var inheritedNames = []string{
 	"constructor", "hasOwnProperty", "isPrototypeOf", "propertyIsEnumerable", "toLocaleString", "toString", "valueOf", "__proto__",
 }
 
-// path parses item.a.b and returns the names after item.
+// parsePath parses item.a.b and returns the names after item.
 func (r *reader) path(item string) []string {
 	if r.next().Text != item {
 		r.failed = true
@@ -138,7 +139,7 @@ func (r *reader) path(item string) []string {
 	return names
 }
 
-// object parses ({ name: value, … }), with or without the parentheses.
+// parseObject parses ({ name: value, … }), with or without the parentheses.
 func (r *reader) object(item, outer string) []nativeField {
 	brackets := r.take("(")
 	r.want("{")
@@ -185,14 +186,14 @@ func (r *reader) field(item, outer string) nativeField {
 	}
 	if len(r.tokens) > 0 {
 		t := r.tokens[0]
-		// the next field, without a comma before it
+		// The next field may start on a new line without a comma.
 		next := t.NewLine && (t.Kind == javascript.Name || t.Kind == javascript.String)
-		r.failed = r.failed || !next && !t.Is(",") && !t.Is("}") // an operator or a call
+		r.failed = r.failed || !next && !t.Is(",") && !t.Is("}") // any other token is an operator or a call
 	}
 	return f
 }
 
-// constant parses a number, a string without escapes, true or false.
+// parseConstant parses a number, a string without escapes, true or false.
 func (r *reader) constant() jsondoc.Value {
 	t := r.next()
 	text := t.Text
@@ -212,7 +213,7 @@ func (r *reader) constant() jsondoc.Value {
 	return d.Root()
 }
 
-// buildEntries builds the entries for item in w. ok is false if the item needs the engine.
+// buildEntries builds the entries for item in b. ok is false if the item needs the engine.
 func (n *native) buildEntries(w *entryBuilder, item jsondoc.Value) (ok bool) {
 	w.entries, w.fields = w.entries[:0], w.fields[:0]
 	if n.arrayPath == nil {

@@ -32,7 +32,7 @@ type reducedField struct {
 	seed float64
 }
 
-// nativeReduceOf compiles a reduce for the fast path. It returns nil if that is not possible.
+// compileNativeReduce compiles a reduce for the fast path. It returns nil if that is not possible.
 func nativeReduceOf(tokens []javascript.Token) *nativeReduce {
 	r := &reader{tokens: tokens}
 	r.want("groupBy")
@@ -72,7 +72,7 @@ func nativeReduceOf(tokens []javascript.Token) *nativeReduce {
 	return n
 }
 
-// keys parses the key function, which returns a path or an object of paths.
+// parseKeys parses the key function, which returns a path or an object of paths.
 func (r *reader) keys() []nativeField {
 	row, block := r.head()
 	if block {
@@ -95,8 +95,11 @@ func (r *reader) keys() []nativeField {
 	return keys
 }
 
-// reducedField parses a field of the result: g.key, g.key.name, or g.values.reduce((a, v) => a +
-// v.path, 0).
+// parseReducedField parses a field of the result, whose value has one of these forms:
+//
+//	g.key
+//	g.key.name
+//	g.values.reduce((a, v) => a + v.path, 0)
 func (r *reader) reducedField(group string, keys []nativeField) reducedField {
 	t := r.next()
 	name := t.Text
@@ -131,7 +134,7 @@ func (r *reader) reducedField(group string, keys []nativeField) reducedField {
 	return f
 }
 
-// sum parses ((a, v) => a + v.path, 0).
+// parseSum parses ((a, v) => a + v.path, 0).
 func (r *reader) sum() (path []string, seed float64) {
 	r.want("(")
 	r.want("(")
@@ -191,7 +194,7 @@ func (n *nativeReduce) appendRow(dst []byte, rows []jsondoc.Value) (_ []byte, ok
 	return append(dst, '}'), true
 }
 
-// total sums the field over rows. ok is false if a value is not a number, or if JavaScript would
+// sumRows sums the field over rows. ok is false if a value is not a number, or if JavaScript would
 // print the sum with an exponent.
 func (f *reducedField) total(rows []jsondoc.Value) (total float64, ok bool) {
 	total = f.seed

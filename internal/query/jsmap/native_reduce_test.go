@@ -30,7 +30,7 @@ func TestReduce_FastPathMatchesEngine(t *testing.T) {
 	} {
 		fast, slow := compileReduce(t, text), compileReduce(t, text)
 		if !jsmap.DisableReduceFastPath(slow) {
-			t.Errorf("%s needs the engine", text)
+			t.Errorf("%s has no fast path, want one", text)
 		}
 		rapid.Check(t, func(r *rapid.T) {
 			c := entrytest.Case{}

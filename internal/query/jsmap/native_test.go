@@ -23,7 +23,7 @@ func TestMap_FastPathMatchesEngine(t *testing.T) {
 	} {
 		fast, slow := compileOne(t, text), compileOne(t, text)
 		if !jsmap.DisableFastPath(slow) {
-			t.Errorf("%s needs the engine", text)
+			t.Errorf("%s has no fast path, want one", text)
 		}
 		rapid.Check(t, func(r *rapid.T) {
 			c := entrytest.Case{Items: [][2]string{{"c/1", drawObject(r, 3)}}}

@@ -36,7 +36,7 @@ func compile(engine *script.Engine, sources map[string]string, text, epilogue st
 	if err == nil {
 		return p, nil
 	}
-	// The rewrite may have broken a text that is valid as it is.
+	// Rewriting may have broken a text that was valid, so try the original text too.
 	if asIs, other := compileWith(engine, sources, text, epilogue, func(text string) script.RewrittenSource { return script.RewrittenSource{Original: text} }); other == nil {
 		return asIs, nil
 	}

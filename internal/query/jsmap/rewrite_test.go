@@ -28,7 +28,7 @@ func TestRewrite(t *testing.T) {
 	f(`new A.B(c.d).e`, `new A.B(c?.d).e`)
 	f("a.b`x`", "a.b`x`")
 
-	// Dots and brackets that are not member accesses.
+	// Dots and brackets that are not member accesses stay unchanged.
 	f(`Math.max(1.5, ...a.b, this.c) + [1, 2][a.b] + /a.b[c]/.test(a.c)`, `Math?.max(1.5, ...a?.b, this?.c) + [1, 2]?.[a?.b] + /a.b[c]/?.test(a?.c)`)
 	f(`return [a.b]; 'a.b' // a.b`, `return [a?.b]; 'a.b' // a.b`)
 	f("`a.b${a.b}c.d${{ e: a.b }.e}` + a.b", "`a.b${a?.b}c.d${{ e: a?.b }?.e}` + a?.b")
@@ -56,13 +56,13 @@ func FuzzMend(f *testing.F) {
 		}
 		rewritten := jsmap.Rewrite(text)
 		if strings.Count(rewritten, "\n") != strings.Count(text, "\n") || len(rewritten) < len(text) {
-			t.Fatalf("%q became %q", text, rewritten)
+			t.Fatalf("Rewrite(%q) = %q, want the same number of lines and no shorter text", text, rewritten)
 		}
 		if _, err := engine.Compile(text, script.Factory); err != nil {
 			return
 		}
 		if _, err := engine.Compile(rewritten, script.Factory); err != nil {
-			t.Fatalf("%q became %q: %v", text, rewritten, err)
+			t.Fatalf("Rewrite(%q) = %q, which does not compile: %v", text, rewritten, err)
 		}
 	})
 }

@@ -14,7 +14,7 @@ import (
 
 var _ = flag.Bool("update", false, "rewrite the expected results in testdata; review the diff afterwards")
 
-// sources are the additional sources for all cases.
+// additionalSources are available to the definitions of all test cases.
 var sources = map[string]string{
 	"Names":   "function shout(s) {\n  return s.name.toUpperCase() + '!';\n}",
 	"Recurse": "function all(x) { return x ? [x.n].concat((x.children || []).flatMap(all)) : []; }\nfunction city(u) { return load(u.city, 'Cities').name }",

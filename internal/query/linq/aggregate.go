@@ -25,7 +25,7 @@ func (c call) eachValue(fn func(v value)) {
 	}
 }
 
-// total returns the sum of the values, and their count.
+// sumAndCount returns the sum of the values, and their count.
 func (c call) total() (sum value, n int64) {
 	sum = intValue(0)
 	c.eachValue(func(v value) {

@@ -59,7 +59,7 @@ func (p *analyzerParser) findClass(name string) {
 	}
 }
 
-// class parses the rest of the class, and returns its recipe.
+// parseClass parses the rest of the class, and returns its recipe.
 func (p *analyzerParser) class(name string) terms.Recipe {
 	if p.accept(":") {
 		off := p.tok.off
@@ -116,7 +116,7 @@ var modifiers = map[string]bool{
 	"const": true, "override": true, "sealed": true, "virtual": true,
 }
 
-// member parses a field, the constructor or a method.
+// parseMember parses a field, the constructor or a method.
 func (p *analyzerParser) member(class string) {
 	for p.tok.kind == tokenName && modifiers[p.tok.text] {
 		p.advance()
@@ -156,7 +156,7 @@ func (p *analyzerParser) member(class string) {
 	}
 }
 
-// baseCall parses the base(…) call of a constructor.
+// parseBaseCall parses the base(…) call of a constructor.
 func (p *analyzerParser) baseCall() {
 	p.expectName("base")
 	for _, v := range p.arguments() {
@@ -166,7 +166,8 @@ func (p *analyzerParser) baseCall() {
 	}
 }
 
-// parameters parses the parameters of a method. The one of type TextReader is the text to analyze.
+// parseParameters parses the parameters of a method. The parameter of type TextReader is the text
+// to analyze.
 func (p *analyzerParser) parameters() {
 	p.expect("(", "")
 	for p.err == nil && !p.accept(")") {
@@ -201,7 +202,7 @@ func (p *analyzerParser) skipBody() parser {
 	return at
 }
 
-// body evaluates the statements of a method, and returns its result. It restores the parser's
+// evalBody evaluates the statements of a method, and returns its result. It restores the parser's
 // position afterwards, unless there was an error.
 func (p *analyzerParser) body(at parser) (result analyzerValue) {
 	after := p.parser
@@ -225,7 +226,7 @@ func (p *analyzerParser) body(at parser) (result analyzerValue) {
 	return result
 }
 
-// statement parses a declaration or an assignment.
+// parseStatement parses a declaration or an assignment.
 func (p *analyzerParser) statement() {
 	const hint = "TokenStream declares, assigns and returns; it has no conditions and no loops"
 	if p.acceptWord("this") {

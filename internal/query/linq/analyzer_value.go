@@ -32,7 +32,7 @@ type analyzerValue struct {
 	isBool bool // number represents a boolean
 }
 
-// value parses and evaluates an expression.
+// evalExpr parses and evaluates an expression.
 func (p *analyzerParser) value() analyzerValue {
 	defer p.enter()()
 	var v analyzerValue
@@ -64,7 +64,7 @@ func (p *analyzerParser) value() analyzerValue {
 	return v
 }
 
-// named evaluates a variable, or a static member of a class.
+// evalName evaluates a variable, or a static member of a class.
 func (p *analyzerParser) named() analyzerValue {
 	off, first := p.tok.off, p.tok.text
 	p.advance()
@@ -121,7 +121,7 @@ func (p *analyzerParser) methodCall(v analyzerValue) analyzerValue {
 	return analyzerValue{}
 }
 
-// setOf returns the set of the words in all values.
+// newWordSet returns the set of the words in all values.
 func setOf(values []analyzerValue) analyzerValue {
 	set := analyzerValue{kind: wordSetExpr, words: []string{}}
 	for _, v := range values {
@@ -137,12 +137,13 @@ func setOf(values []analyzerValue) analyzerValue {
 	return set
 }
 
-// arguments parses an argument list. It ignores the names of named arguments.
+// evalArguments evaluates an argument list. It ignores the names of named arguments.
 func (p *analyzerParser) arguments() []analyzerValue {
 	p.expect("(", "")
 	return p.valuesUntil(")")
 }
 
+// evalList evaluates comma-separated expressions, and consumes the closing token end.
 func (p *analyzerParser) valuesUntil(end string) (list []analyzerValue) {
 	for p.err == nil && !p.accept(end) {
 		if p.tok.kind == tokenName && p.peek().is(":") {

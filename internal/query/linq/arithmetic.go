@@ -144,8 +144,8 @@ func ratio(a, b value) value {
 	return slowPath(a, b, dec.Decimal.Quo, func(x, y float64) float64 { return x / y })
 }
 
-// fractionDigits returns a number of fractional digits that is enough to represent rest / y
-// exactly, or -1 if that takes more than scaleMax.
+// fractionDigits returns a number of fractional digits that is enough to represent rem / y exactly,
+// or -1 if that takes more than scaleMax.
 func fractionDigits(rest, y int64) int {
 	if rest == 0 {
 		return 0
@@ -180,7 +180,7 @@ var floatRoundings = [...]func(float64) float64{
 	dec.ToEven: math.RoundToEven, dec.AwayFromZero: math.Round, dec.ToZero: math.Trunc, dec.Down: math.Floor, dec.Up: math.Ceil,
 }
 
-// rounded rounds a to at most the given number of fractional digits.
+// roundToPlaces rounds a to at most the given number of fractional digits.
 func rounded(a value, places int, mode dec.Rounding) value {
 	if a.kind != double {
 		if int(a.scale) <= places {
@@ -202,5 +202,5 @@ func rounded(a value, places int, mode dec.Rounding) value {
 		v.typ = a.typ
 		return v
 	}
-	return a // a is too large to have such digits
+	return a // a is too large for a float64 to have that many fractional digits
 }

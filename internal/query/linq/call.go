@@ -10,8 +10,8 @@ import (
 
 // builtin is a function or method that definitions can call.
 type builtin struct {
-	// args is the signature, with one letter per parameter: v for a value, f for a lambda, and *
-	// for any number of values. Uppercase letters mark optional parameters.
+	// signature has one letter per parameter: v for a value, f for a lambda, and * for any number
+	// of values. Uppercase letters mark optional parameters.
 	args string
 	// run implements the function. It gets the values, starting with a method's receiver, and the
 	// lambdas, each in order. It is nil for the ordering methods, which sort.go compiles.
@@ -21,6 +21,7 @@ type builtin struct {
 // call is one invocation of a builtin.
 type call struct {
 	*run
+	// off is the byte offset of the call in the definition, for errors.
 	at     int
 	args   []value // valid only until the call returns
 	lambda []lambda
@@ -38,7 +39,7 @@ func (c call) arg(i int) value {
 }
 
 // lambda is a compiled lambda expression. Its parameters are slots in run.vars, so calling it only
-// assigns those and evaluates the body.
+// assigns those slots and evaluates the body.
 type lambda struct {
 	slots []int
 	body  eval
@@ -98,7 +99,8 @@ func (c *compiler) call(n *callNode) expr {
 	return c.fail(n.at(), "this cannot be called", "")
 }
 
-// class returns the class name that n denotes. It returns false if n is a variable, or not a name.
+// className returns the class name that n denotes. It returns false if n is a variable, or not a
+// name.
 func (c *compiler) class(n node) (string, bool) {
 	if m, ok := n.(*memberNode); ok { // qualified with its namespace, as in System.Math
 		if base, ok := m.target.(*nameNode); !ok || base.name != "System" {
@@ -120,10 +122,10 @@ func isEnumerable(class string) bool {
 	return class == "Enumerable" || class == "DynamicEnumerable" || class == "Queryable"
 }
 
-// static compiles Class.Name(…).
+// staticCall compiles Class.Name(…).
 func (c *compiler) static(n *callNode, class, name string) expr {
 	full := class + "." + name
-	// an extension method in its static form
+	// Compile the static form of an extension method as a method call on its first argument.
 	if _, ok := statics[full]; !ok && isEnumerable(class) && len(n.args) > 0 {
 		return c.call(&callNode{n.pos, &memberNode{n.pos, n.args[0], name}, n.typ, n.args[1:]})
 	}
@@ -154,7 +156,7 @@ func suggestClass(class string) string {
 	return strings.Join(found, ", ")
 }
 
-// builtin compiles a call of f. target is the receiver, or nil for a function.
+// builtinCall compiles a call of f. target is the receiver, or nil for a function.
 func (c *compiler) builtin(n *callNode, name string, f builtin, target node) expr {
 	var evals []eval
 	if target != nil {
@@ -237,8 +239,8 @@ func (c *compiler) lambda(n node) lambda {
 	return f
 }
 
-// positional converts named arguments to positional ones. CreateField is the only function that
-// accepts them.
+// positionalArgs converts named arguments to positional ones. CreateField is the only function that
+// accepts named arguments.
 func (c *compiler) positional(name string, args []node) []node {
 	if name != "CreateField" {
 		return args
@@ -266,7 +268,7 @@ func (c *compiler) positional(name string, args []node) []node {
 	return sorted
 }
 
-// suggest returns a hint with the known name that is most similar to name.
+// suggestName returns a hint with the known name that is most similar to name.
 func suggest(name string, known map[string]builtin) string {
 	best := spelling.Nearest(name, min(len(name)/2, 7), slices.Sorted(maps.Keys(known))...)
 	if best == "" {

@@ -82,7 +82,7 @@ func (c *compiler) appendMethod(at pos, m *memberNode, lambdas []*lambdaNode) []
 	return append(all, clause{pos: at, kind: selectClause, value: item})
 }
 
-// appendGroupBy appends the clauses for GroupBy. others holds the optional element selector and
+// appendGroupBy appends the clauses for GroupBy. selectors holds the optional element selector and
 // result selector.
 func appendGroupBy(at pos, all []clause, key *lambdaNode, others []*lambdaNode) []clause {
 	g := clause{pos: at, kind: groupClause, key: key.body, value: &nameNode{at, key.params[0]}}
@@ -100,7 +100,7 @@ func appendGroupBy(at pos, all []clause, key *lambdaNode, others []*lambdaNode) 
 }
 
 // appendSelectMany appends the clauses for SelectMany, which iterates over inner for each item.
-// result holds the optional result selector.
+// resultSelector holds the optional result selector.
 func appendSelectMany(at pos, all, inner []clause, item node, result []*lambdaNode) []clause {
 	all = append(all, inner...)
 	if len(result) == 0 {

@@ -35,7 +35,7 @@ func getRange(c call) value {
 	return listValue(all[start : start+n])
 }
 
-// entry looks up the first argument in the receiver, which is a dictionary.
+// lookupEntry looks up the first argument in the receiver, which is a dictionary.
 func (c call) entry() (value, bool) {
 	if c.this().kind != object {
 		return value{}, false
@@ -60,13 +60,14 @@ func valueOrDefault(c call) value {
 	case len(c.args) == 1:
 		return intValue(0)
 	case len(c.args) == 2 && c.arg(1).kind == text:
-		// the argument is a key for a missing dictionary, since strings are not Nullable
+		// Strings are not Nullable, so the argument is a key and the receiver is a missing
+		// dictionary.
 		return value{}
 	}
 	return c.arg(len(c.args) - 1)
 }
 
-// valuesOf returns the values of a dictionary.
+// dictionaryValues returns the values of a dictionary.
 func valuesOf(v value) []value {
 	if v.kind != object {
 		return nil
@@ -78,7 +79,7 @@ func valuesOf(v value) []value {
 	return all
 }
 
-// keysOf returns the keys of a dictionary.
+// dictionaryKeys returns the keys of a dictionary.
 func keysOf(v value) []value {
 	all := make([]value, v.len())
 	for i := range all {
@@ -93,13 +94,14 @@ func numberRange(c call) value {
 	return c.generate(1, func(i int64) value { return intValue(start + i) })
 }
 
-// repeated implements Enumerable.Repeat.
+// repeatValue implements Enumerable.Repeat.
 func repeated(c call) value {
 	v := c.this()
 	return c.generate(1, func(int64) value { return v })
 }
 
-// generate returns a list of fn's results. Argument n is the length.
+// generate returns a list of fn's results. lengthArg is the index of the argument that gives the
+// length.
 func (c call) generate(n int, fn func(i int64) value) value {
 	all := []value{}
 	for i := range c.number(n).int() {

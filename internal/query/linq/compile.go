@@ -55,7 +55,7 @@ func (c *compiler) lookup(name string) (binding, bool) {
 	return binding{}, false
 }
 
-// bindingOf returns the binding of n, if n is a plain name.
+// lookupNode returns the binding of n, if n is a plain name.
 func (c *compiler) bindingOf(n node) (binding, bool) {
 	name, ok := n.(*nameNode)
 	if !ok {

@@ -9,7 +9,7 @@ import (
 // conversion converts a value to another type. ok is false if that is not possible.
 type conversion func(v value) (value, bool)
 
-// conversionOf returns the conversion to a C# type.
+// lookupConversion returns the conversion to a C# type.
 func conversionOf(typ string) (conversion, bool) {
 	switch strings.TrimRight(typ, "?") {
 	case "int", "long", "short", "byte", "sbyte", "uint", "ulong", "ushort", "Int32", "Int64", "Int16":
@@ -36,7 +36,7 @@ func conversionOf(typ string) (conversion, bool) {
 	return nil, false
 }
 
-// numberOf converts v to a number. It also accepts booleans, time spans, enum constants and numeric
+// toNumber converts v to a number. It also accepts booleans, time spans, enum constants and numeric
 // strings.
 func numberOf(v value) (value, bool) {
 	switch v.kind {
@@ -145,7 +145,7 @@ func (c *compiler) tryConvert(n *callNode, e expr) expr {
 	}}
 }
 
-// parseCall compiles int.Parse and similar calls.
+// staticParseCall compiles int.Parse and similar calls.
 func (c *compiler) parseCall(n *callNode, class string, _ conversion) expr {
 	if len(n.args) == 0 {
 		return c.fail(n.at(), class+".Parse needs a text", "")

@@ -15,7 +15,7 @@ const (
 	dateTicksMax = 3_155_378_975_999_999_999 // the last tick of the year 9999
 )
 
-// For a date, value.scale holds one of these, which describe its time zone.
+// Time zone kinds. For a date, value.scale holds one of them.
 const (
 	zoneUnknown int8 = iota // compared as if it were UTC
 	zoneUTC
@@ -162,6 +162,7 @@ func parseDigits(s string) int {
 	return n
 }
 
+// monthLength returns the number of days in a month.
 func daysIn(year, month int) int {
 	return time.Date(year, time.Month(month)+1, 0, 0, 0, 0, 0, time.UTC).Day()
 }

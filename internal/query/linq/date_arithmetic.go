@@ -72,7 +72,7 @@ func (r *run) subtractTimes(at int, a, b value) (value, bool) {
 // wrapToDay returns the time of day that is the given ticks after midnight.
 func wrapToDay(ticks int64) int64 { return (ticks%ticksPerDay + ticksPerDay) % ticksPerDay }
 
-// ticksOf returns the ticks of a time span, or of a time span string, as a number.
+// spanToTicks returns the ticks of a time span, or of a time span string, as a number.
 func ticksOf(v value) (value, bool) {
 	if v.isNumber() || v.kind == timeOnly {
 		return v, false
@@ -114,7 +114,7 @@ func (r *run) div(at int, a, b value) value {
 	return spanOf(v)
 }
 
-// spanOf converts a number of ticks to a time span.
+// ticksToSpan converts a number of ticks to a time span.
 func spanOf(v value) value {
 	if v.isNull() {
 		return v

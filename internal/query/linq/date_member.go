@@ -64,10 +64,10 @@ func datePart(v value, name string) (value, bool) {
 // number.
 const enumText int8 = 1
 
-// withWeekdays adds the constants of DayOfWeek to all.
+// withWeekdays adds the constants of DayOfWeek to table.
 func withWeekdays(all map[string]value) map[string]value {
 	for i := range int64(7) {
-		// the year 1 began on a Monday
+		// Sunday is 0, and the year 1 began on a Monday, so day 6 was the first Sunday.
 		d, _ := dateMember(value{kind: dateOnly, num: (i + 6) * ticksPerDay}, "dayofweek")
 		all["DayOfWeek."+d.text] = d
 	}

@@ -39,7 +39,8 @@ func asTime(v value) value {
 	return v
 }
 
-// date returns the receiver as a date. ok is false if it is null, or not a date, which is an error.
+// thisDate returns the receiver as a date. It returns false if the receiver is null or is not a
+// date; the latter also fails the run.
 func (c call) date() (value, bool) {
 	d, ok := toDate(c.this())
 	if !ok && !c.this().isNull() {
@@ -48,7 +49,7 @@ func (c call) date() (value, bool) {
 	return d, ok
 }
 
-// member returns a member of the receiver, which is a date.
+// thisDateMember returns a member of the receiver, which is a date.
 func (c call) member(name string) value {
 	d, ok := c.date()
 	if !ok {
@@ -85,7 +86,8 @@ func (c call) addUnits(unit int64) value {
 func (c call) isDate() bool { _, ok := toDate(c.this()); return ok }
 
 // addMonths adds the argument, in units of the given months, to a date. The day is clamped to the
-// length of the resulting month.
+// length of the resulting month. An argument above 120,000, the months in 10,000 years, is always
+// out of range.
 func (c call) addMonths(unit int) value {
 	d, ok := c.date()
 	if !ok || c.arg(1).isNull() {

@@ -46,7 +46,7 @@ func (c *compiler) newValue(n *newNode) expr {
 	}}
 }
 
-// integers truncates args to integers. It returns false unless all are numbers.
+// toIntegers truncates args to integers. It returns false unless all are numbers.
 func integers(args []value) ([]int64, bool) {
 	all := make([]int64, len(args))
 	for i, a := range args {

@@ -22,7 +22,7 @@ func parseExact(c call) value {
 	return v
 }
 
-// dateReader parses a string according to a date pattern.
+// dateParser parses a string according to a date pattern.
 type dateReader struct {
 	rest   string
 	fields map[byte]int // by pattern letter; f holds ticks, and p is 12 for PM
@@ -65,7 +65,7 @@ func (r *dateReader) accept(s string) (ok bool) {
 	return ok
 }
 
-// part parses the component that a run of n letters c specifies.
+// parseComponent parses the component that a run of n letters c specifies.
 func (r *dateReader) part(c byte, n int) bool {
 	switch c {
 	case 'M', 'd':
@@ -109,7 +109,7 @@ func (r *dateReader) part(c byte, n int) bool {
 	return size > 0 && (size >= n)
 }
 
-// name parses the name of a month, or skips the name of a weekday.
+// parseName parses the name of a month, or skips the name of a weekday.
 func (r *dateReader) name(c byte, n int) bool {
 	for i := range 12 {
 		name := time.Month(i + 1).String()
@@ -129,7 +129,7 @@ func (r *dateReader) name(c byte, n int) bool {
 	return false
 }
 
-// offset parses a zone such as Z or +01:00. If optional is set, the zone may be missing.
+// parseZone parses a zone such as Z or +01:00. If optional is set, the zone may be missing.
 func (r *dateReader) offset(optional bool) bool {
 	if r.accept("Z") {
 		r.zone.scale = zoneUTC
@@ -145,7 +145,7 @@ func (r *dateReader) offset(optional bool) bool {
 	return ok || optional
 }
 
-// date returns the parsed date, and reports whether it is valid and all input was consumed.
+// result returns the parsed date, and reports whether it is valid and all input was consumed.
 func (r *dateReader) date() (value, bool) {
 	f := r.fields
 	hour := f['H']

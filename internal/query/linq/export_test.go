@@ -5,6 +5,6 @@ import (
 	"slices"
 )
 
-// Names returns the sorted names of all functions and methods that are not qualified by a class
-// name.
+// BuiltinNames returns the sorted names of all functions and methods that are not qualified by a
+// class name.
 func Names() []string { return slices.Sorted(maps.Keys(mergeTables(functions, methods))) }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// formatted is like format, but returns "" for an unknown layout. Null is formatted as "".
+// formatOrEmpty is like format, but returns "" for an unknown layout. Null is formatted as "".
 func formatted(v value, layout string) string {
 	s, _ := format(v, layout)
 	return s
@@ -94,7 +94,7 @@ func formatDate(v value, layout string) string {
 	return b.String()
 }
 
-// zonePart formats the date's offset from UTC, for a run of n letters c, which is K or z.
+// formatZone formats the date's offset from UTC, for a run of n letters c, which is K or z.
 func zonePart(v value, c byte, n int) string {
 	if c == 'K' && v.scale != zoneOffset {
 		return map[int8]string{zoneUTC: "Z"}[v.scale]
@@ -109,8 +109,8 @@ func zonePart(v value, c byte, n int) string {
 	return sign + padded(minutes/60, 2) + ":" + padded(minutes%60, 2)
 }
 
-// patternPart formats the component for a run of n letters c. It returns asIs if c is not a pattern
-// letter.
+// formatComponent formats the component for a run of n letters c. It returns literal if c is not a
+// pattern letter.
 func patternPart(t time.Time, c byte, n int, asIs string) string {
 	switch c {
 	case 'y':
@@ -138,8 +138,8 @@ func patternPart(t time.Time, c byte, n int, asIs string) string {
 	return asIs
 }
 
-// nameOrNumber formats a month or day for a run of n letters: as a number for one or two, as an
-// abbreviation for three, and as the full name for more.
+// formatNameOrNumber formats a month or day for a run of n letters: as a number for one or two, as
+// an abbreviation for three, and as the full name for more.
 func nameOrNumber(name string, number, n int) string {
 	switch {
 	case n <= 2:
@@ -150,7 +150,7 @@ func nameOrNumber(name string, number, n int) string {
 	return name
 }
 
-// padded formats n with leading zeros to at least the given number of digits.
+// zeroPad formats n with leading zeros to at least the given number of digits.
 func padded(n, digits int) string {
 	s := strconv.Itoa(n)
 	return strings.Repeat("0", max(0, digits-len(s))) + s

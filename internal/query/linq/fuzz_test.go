@@ -45,6 +45,8 @@ func FuzzCompile(f *testing.F) {
 	})
 }
 
+// runAsReduce compiles text as a reduce and, if that succeeds, runs it on doc. It may fail, but
+// must not panic.
 func reduceAny(t *testing.T, text string, doc jsondoc.Doc) {
 	t.Helper()
 	d, err := linq.CompileReduce(text, nil)

@@ -16,7 +16,7 @@ func TestGuide_NamesAllFunctions(t *testing.T) {
 	}
 	for _, name := range linq.Names() {
 		if !strings.Contains(string(page), "`"+name+"`") && !strings.Contains(string(page), "`."+name+"`") {
-			t.Errorf("docs/definitions.md has no %s", name)
+			t.Errorf("docs/definitions.md does not mention %s", name)
 		}
 	}
 }

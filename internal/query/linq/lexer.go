@@ -48,7 +48,7 @@ func (l *lexer) read(t *token) {
 	}
 }
 
-// at returns the byte n positions ahead, or 0 past the end.
+// peekByte returns the byte n positions ahead, or 0 past the end.
 func (l *lexer) at(n int) byte {
 	if i := l.off + n; i < len(l.text) {
 		return l.text[i]
@@ -82,7 +82,7 @@ func (l *lexer) skipSpace() {
 	}
 }
 
-// name reads an identifier. It drops a leading @, which escapes a reserved word.
+// scanName reads an identifier. It drops a leading @, which escapes a reserved word.
 func (l *lexer) name() string {
 	if l.text[l.off] == '@' {
 		l.off++
@@ -103,7 +103,7 @@ func (l *lexer) name() string {
 	return l.text[start:l.off]
 }
 
-// number reads a number with its suffix, such as 1M or 2.5f. It sets *typ, and returns the text
+// scanNumber reads a number with its suffix, such as 1M or 2.5f. It sets *typ, and returns the text
 // without suffix and separators.
 func (l *lexer) number(typ *numberType) string {
 	start := l.off
@@ -154,7 +154,7 @@ func (l *lexer) digits() {
 	}
 }
 
-// punctuator reads an operator or a bracket.
+// scanPunctuator reads an operator or a bracket.
 func (l *lexer) punctuator() string {
 	for _, s := range [...]string{"=>", "==", "!=", "<=", ">=", "&&", "||", "??", "?."} {
 		if strings.HasPrefix(l.text[l.off:], s) && (s != "?." || !isDigit(l.at(2))) {

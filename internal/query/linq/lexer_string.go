@@ -6,7 +6,7 @@ import (
 	"unicode/utf16"
 )
 
-// quoted reads a string literal and returns its content.
+// scanString reads a string literal and returns its content.
 //
 // Definitions are often copied out of string literals of other languages. The lexer therefore also
 // accepts strings in single quotes, and strings with doubled quotes around them. That is
@@ -35,8 +35,8 @@ func (l *lexer) quoted(quote byte) string {
 	return s
 }
 
-// closing returns the offset of the quote that closes the string at l.off, or -1 if the line ends
-// first.
+// findClosingQuote returns the offset of the quote that closes the string at l.off, or -1 if the
+// line ends first.
 func (l *lexer) closing(quote byte) int {
 	for i := l.off; i < len(l.text); i++ {
 		switch l.text[i] {
@@ -51,8 +51,8 @@ func (l *lexer) closing(quote byte) int {
 	return -1
 }
 
-// prefixed reads a verbatim or interpolated string, which starts with @, $ or both. It reports
-// whether there is one.
+// scanPrefixedString reads a verbatim or interpolated string, which starts with @, $ or both. It
+// reports whether there is such a string.
 func (l *lexer) prefixed(t *token) bool {
 	n := 1
 	if c := l.at(1); (c == '@' || c == '$') && c != l.at(0) {
@@ -82,8 +82,8 @@ func (l *lexer) prefixed(t *token) bool {
 	return true
 }
 
-// closingVerbatim is like closing, for verbatim strings, in which the only escape is a doubled
-// quote.
+// findClosingVerbatimQuote is like findClosingQuote, for verbatim strings, in which the only escape
+// is a doubled quote.
 func (l *lexer) closingVerbatim() int {
 	for i := l.off; i < len(l.text); i++ {
 		if l.text[i] != '"' {
@@ -97,7 +97,8 @@ func (l *lexer) closingVerbatim() int {
 	return -1
 }
 
-// unescape decodes the escapes of a string literal. bad is the offset of an unknown escape, or -1.
+// unescape decodes the escapes of a string literal. badOffset is the offset of an unknown escape,
+// or -1.
 func unescape(raw string) (s string, bad int) {
 	if strings.IndexByte(raw, '\\') < 0 {
 		return raw, -1

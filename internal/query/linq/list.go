@@ -43,7 +43,7 @@ var listMethods = map[string]builtin{
 	"DefaultIfEmpty": {"V", defaultIfEmpty},
 
 	"Order": {"", func(c call) value { return c.sorted(1) }}, "OrderDescending": {"", func(c call) value { return c.sorted(-1) }},
-	// see compiler.sorted
+	// The ordering methods have no implementation here; compiler.orderingCall compiles them.
 	"OrderBy": {"f", nil}, "OrderByDescending": {"f", nil}, "ThenBy": {"f", nil}, "ThenByDescending": {"f", nil},
 
 	"GroupBy":      {"fFF", groupBy},
@@ -66,8 +66,8 @@ var listMethods = map[string]builtin{
 	"MaxBy":   {"f", func(c call) value { return c.extremeBy(1) }},
 }
 
-// itemsOf returns the items of v in a new slice. Null has no items, and an object's items are its
-// key-value pairs.
+// collectItems returns the items of v in a new slice. Null has no items, and an object's items are
+// its key-value pairs.
 func (c call) itemsOf(v value) []value {
 	if v.isNull() {
 		return []value{}
@@ -136,7 +136,7 @@ func selectMany(c call) value {
 
 func distinct(c call) value { return listValue(c.unique(c.items())) }
 
-// keyOf returns a map key that is the same for equal values.
+// equalityKey returns a map key that is the same for equal values.
 func keyOf(v value) string { return string(appendKey(nil, v)) }
 
 func appendKey(dst []byte, v value) []byte {
@@ -162,7 +162,7 @@ func appendKey(dst []byte, v value) []byte {
 	}
 }
 
-// clampedCount returns the argument, clamped to the range from 0 to len(all).
+// clampedCount returns the argument, clamped to the range from 0 to len(items).
 func (c call) clampedCount(all []value) int {
 	n := c.number(1).int()
 	return int(min(max(n, 0), int64(len(all))))
@@ -250,7 +250,7 @@ func (c call) keyedItems() []keyedItem {
 	return all
 }
 
-// groups groups the items by key, in the order of each key's first occurrence.
+// groupByKey groups the items by key, in the order of each key's first occurrence.
 func groups(pairs []keyedItem) []value {
 	found := map[string]int{}
 	all := []value{}
@@ -280,7 +280,7 @@ func toDictionary(c call) value {
 	return value{kind: object, parts: o}
 }
 
-// matching returns the items that satisfy the lambda, or all items if there is no lambda.
+// matchingItems returns the items that satisfy the lambda, or all items if there is no lambda.
 func (c call) matching() []value {
 	all := c.items()
 	if len(c.lambda) == 0 {

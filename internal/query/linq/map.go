@@ -24,7 +24,7 @@ type Map struct {
 
 var _ entry.Map = (*Map)(nil)
 
-// output is a field of the results.
+// outputField is a field of the results.
 type output struct {
 	name string
 	path *path // set if the field is only a path

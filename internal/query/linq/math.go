@@ -72,7 +72,7 @@ func lesser(a, b value) value {
 	return a
 }
 
-// math applies fn to the first argument, which must be a number or null.
+// applyNumeric applies fn to the first argument, which must be a number or null.
 func (c call) math(fn func(value) value) value {
 	return c.calculate(c.at, c.this(), intValue(0), func(v, _ value) value { return fn(v) })
 }
@@ -84,7 +84,7 @@ func floatFunction(fn func(float64) float64) builtin {
 	}}
 }
 
-// floats applies a float64 function to both arguments.
+// applyFloats applies a float64 function to both arguments.
 func (c call) floats(fn func(a, b float64) float64) value {
 	return c.calculate(c.at, c.this(), c.arg(1), func(a, b value) value { return doubleValue(fn(a.float(), b.float())) })
 }

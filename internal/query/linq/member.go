@@ -137,7 +137,7 @@ func (c *compiler) member(n node) expr {
 	return expr{eval: p.eval, path: p}
 }
 
-// members compiles the member accesses in chain, applied to e.
+// compileMemberChain compiles the member accesses in chain, applied to e.
 func members(e expr, chain []*memberNode) expr {
 	for _, m := range chain {
 		target, name := e.eval, newMemberName(m.name)

@@ -66,7 +66,7 @@ func parseNumber(s string) value {
 	return decimalValue(n, scale)
 }
 
-// parseLong is the slow path of parseNumber, for numbers with an exponent or many digits.
+// parseNumberSlow is the slow path of parseNumber, for numbers with an exponent or many digits.
 func parseLong(s string) value {
 	if d, ok := dec.Parse(s); ok {
 		return fromDecimal(d)
@@ -110,7 +110,7 @@ func (v value) toDecimal() dec.Decimal {
 	return dec.FromParts(magnitude(v.num), 0, uint8(v.scale), v.num < 0)
 }
 
-// as returns the number v with the C# type t.
+// withType returns the number v with the C# type t.
 func (v value) as(t numberType) value {
 	switch {
 	case v.typ == t:
@@ -136,7 +136,8 @@ func (v value) float() float64 {
 	case v.scale == 0:
 		return float64(v.num)
 	case -1<<53 < v.num && v.num < 1<<53:
-		// both operands are exact, as are powers up to 10^22, so this rounds only once
+		// Both operands are exact, as are all powers of ten up to 10^22, so the division rounds
+		// only once.
 		return float64(v.num) / float64(powers[v.scale])
 	}
 	f, _ := strconv.ParseFloat(string(appendNumber(nil, v)), 64)

@@ -37,7 +37,7 @@ func parse(text string) (node, error) {
 	return n, nil
 }
 
-// hintAfter returns a hint for an unexpected token t after a complete expression, or "".
+// trailingTokenHint returns a hint for an unexpected token t after a complete expression, or "".
 func hintAfter(t token) string {
 	switch {
 	case t.is(")") || t.is("}") || t.is("]"):
@@ -159,10 +159,10 @@ func (p *parser) coalesce() node {
 	return &binaryNode{pos: pos(off), op: "??", left: left, right: p.coalesce()}
 }
 
-// levels lists the left-associative operators, from lowest to highest precedence.
+// precedenceLevels lists the left-associative operators, from lowest to highest precedence.
 var levels = [...][]string{{"||"}, {"&&"}, {"|"}, {"^"}, {"&"}, {"==", "!="}, {"<", ">", "<=", ">="}, {"+", "-"}, {"*", "/", "%"}}
 
-// Indexes into levels.
+// Indexes into precedenceLevels.
 const (
 	relational = 6
 	additive   = 7

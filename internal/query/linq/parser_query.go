@@ -89,7 +89,7 @@ func (p *parser) orderings(off pos) []clause {
 	return all
 }
 
-// into parses an optional into clause, and returns its name.
+// intoClause parses an optional into clause, and returns its name.
 func (p *parser) into() string {
 	if !p.acceptWord("into") {
 		return ""

@@ -132,7 +132,7 @@ func (p *parser) typeList(depth int) (string, bool) {
 	}
 }
 
-// baseType returns typ without its namespace and nullability, as conversionOf expects it.
+// baseType returns typ without its namespace and nullability, as lookupConversion expects it.
 func baseType(typ string) string {
 	typ = strings.TrimRight(typ, "?")
 	if i := strings.IndexAny(typ, "<["); i >= 0 {

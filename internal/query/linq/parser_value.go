@@ -29,7 +29,7 @@ func (p *parser) primary() node {
 	return nil
 }
 
-// named parses an expression that starts with a name.
+// nameExpr parses an expression that starts with a name.
 func (p *parser) named() node {
 	t := p.tok
 	p.advance()
@@ -279,8 +279,8 @@ func (p *parser) interpolated() node {
 	return n
 }
 
-// untilBrace returns the decoded text of raw before its first placeholder, and the offset of that
-// placeholder's brace, or len(raw).
+// cutAtPlaceholder returns the decoded text of raw before its first placeholder, and the offset of
+// that placeholder's brace, or len(raw).
 func untilBrace(raw string, verbatim bool) (text string, size int) {
 	for size < len(raw) && (raw[size] != '{' || strings.HasPrefix(raw[size:], "{{")) {
 		if raw[size] == '{' {

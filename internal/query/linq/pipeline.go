@@ -152,7 +152,7 @@ func (c *compiler) planner() *planner {
 
 func (p *planner) stage(s stage) { p.last.stages = append(p.last.stages, s) }
 
-// clause compiles c, which is not the final clause.
+// addClause compiles c, which is not the final clause.
 func (p *planner) clause(c clause) {
 	switch c.kind {
 	case nestClause:
@@ -177,7 +177,7 @@ func (p *planner) clause(c clause) {
 	}
 }
 
-// order adds a sort key. Consecutive keys share one sort.
+// addSortKey adds a sort key. Consecutive keys share one sort.
 func (p *planner) order(c clause) {
 	key := p.expr(c.value).eval
 	if p.sort != nil && p.sort.next == p.last && len(p.last.stages) == 0 {

@@ -15,7 +15,7 @@ type Reduce struct {
 	names []string
 
 	before      *pipeline // the clauses before the grouping, which are usually empty
-	keys        []output  // compute the key of a row
+	keys        []output  // the expressions that compute the key of a row
 	keyIsObject bool      // the key is an object, whose members are keys
 	item        eval      // computes the element of a group; nil for the row itself
 
@@ -61,7 +61,7 @@ func CompileReduce(text string, fields []string) (*Reduce, error) {
 	return d, nil
 }
 
-// compile compiles the clauses. clauses[at] is the group clause.
+// compile compiles the clauses. clauses[groupIndex] is the group clause.
 func (d *Reduce) compile(c *compiler, clauses []clause, at int) {
 	row := clauses[0].name
 	c.declare(row)
@@ -94,8 +94,8 @@ func (d *Reduce) compile(c *compiler, clauses []clause, at int) {
 	}
 }
 
-// clause compiles a clause that neither groups nor ends the query. Such a clause must not change
-// the number of rows, and hint explains why.
+// compileClause compiles a clause that neither groups nor ends the query. Such a clause must not
+// change the number of rows; if it would, hint is the hint of the error.
 func (d *Reduce) clause(p *planner, c clause, hint string) {
 	switch c.kind {
 	case letClause, selectClause:
@@ -121,8 +121,8 @@ func (d *Reduce) compileKey(c *compiler, n node) {
 	}
 }
 
-// check verifies that the results can be reduced again: they need the same fields as the maps'
-// rows, including the fields of the key.
+// checkFields verifies that the results can be reduced again: they need the same fields as the
+// maps' rows, including the fields of the key.
 func (d *Reduce) check(c *compiler, clauses []clause, at int, fields []string) {
 	end := clauses[len(clauses)-1].at()
 	for _, k := range d.keys {
@@ -204,8 +204,8 @@ func (d *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) (
 	return out, nil
 }
 
-// keyOf returns g.Key for the group of row. Missing parts become null, because rows with a missing
-// value and rows with null are in the same group.
+// groupKey returns g.Key for the group of row. Missing parts become null, because rows with a
+// missing value and rows with null are in the same group.
 func (d *Reduce) keyOf(row jsondoc.Value) *value {
 	r := &d.run
 	r.vars[0] = value{kind: object, json: row}
@@ -228,7 +228,7 @@ func orNull(v value) value {
 	return v
 }
 
-// items returns the elements of the group of rows.
+// groupItems returns the elements of the group of rows.
 func (d *Reduce) items(rows []jsondoc.Value) []value {
 	r := &d.run
 	all := make([]value, len(rows))

@@ -31,7 +31,7 @@ type run struct {
 	builder entryBuilder
 }
 
-// begin resets r for the next document.
+// reset prepares r for the next document.
 func (r *run) begin(ctx context.Context, mapCtx entry.MapContext) {
 	r.ctx, r.mapCtx, r.err, r.steps, r.stringBytes = ctx, mapCtx, nil, 0, 0
 	r.builder.reset()

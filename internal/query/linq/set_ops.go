@@ -32,7 +32,7 @@ func (c call) unique(all []value) []value {
 	})
 }
 
-// keyOf returns the comparison key of an item, or of the lambda's result for it.
+// itemKey returns the equality key of an item, or of the lambda's result for it.
 func (c call) keyOf(v value) string {
 	if len(c.lambda) > 0 {
 		v = c.lambda[0].call1(c.run, v)
@@ -40,8 +40,8 @@ func (c call) keyOf(v value) string {
 	return keyOf(v)
 }
 
-// filterByMembership returns the distinct items that occur in the argument, or that do not if
-// reconcileMembers is false. If the call has a lambda, the argument is a list of keys.
+// filterByMembership returns the distinct items that occur in the argument or, if keepMembers is
+// false, those that do not. If the call has a lambda, the argument is a list of keys.
 func (c call) filterByMembership(keepMembers bool) value {
 	other := map[string]bool{}
 	for _, v := range c.itemsOf(c.arg(1)) {

@@ -15,8 +15,8 @@ type sortKey struct {
 // sort.
 var orderings = map[string]struct{ sign int }{"OrderBy": {1}, "OrderByDescending": {-1}, "ThenBy": {1}, "ThenByDescending": {-1}}
 
-// sorted compiles n, a call of an ordering method, together with the ordering calls before it. All
-// their keys form one sort.
+// orderingCall compiles n, a call of an ordering method, together with the ordering calls before
+// it. All their keys form one sort.
 func (c *compiler) sorted(n *callNode, m *memberNode) expr {
 	var keys []sortKey
 	for {
@@ -62,7 +62,7 @@ func (c *compiler) methodCall(n node) (*callNode, *memberNode) {
 	return call, m
 }
 
-// sortedBy sorts all stably by keys, the first of which is the most significant.
+// sortByKeys sorts items stably by keys, the first of which is the most significant.
 func sortedBy(r *run, all []value, keys []sortKey) []value {
 	type keyed struct {
 		by   []value
@@ -89,7 +89,7 @@ func sortedBy(r *run, all []value, keys []sortKey) []value {
 	return all
 }
 
-// sorted sorts the items by their own values. A sign of -1 reverses the order.
+// sortItems sorts the items by their own values. A sign of -1 reverses the order.
 func (c call) sorted(sign int) value {
 	all := c.items()
 	slices.SortStableFunc(all, func(a, b value) int { return sign * compareForSort(a, b) })

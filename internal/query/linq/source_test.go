@@ -23,7 +23,7 @@ func TestCompile_WhereEntityIsMapsEachCollection(t *testing.T) {
 		for _, m := range m.PerSource() {
 			rows, err := m.Map(t.Context(), item, &entrytest.MapContext{})
 			if err != nil || len(rows) != 1 || entrytest.Print(rows[0]) != ` Name="Tom"` {
-				t.Errorf("%s: got %v, %v", text, rows, err)
+				t.Errorf("%s: Map() = %v, %v; want one entry with the name Tom", text, rows, err)
 			}
 			got = append(got, m.Source().Collection)
 		}

@@ -38,7 +38,8 @@ func toTimeOnly(v value) (value, bool) {
 	return s, ok && s.num >= 0 && s.num < ticksPerDay
 }
 
-// parseSpan parses the output of appendSpan.
+// parseSpan parses the output of appendSpan. It accepts at most 10,675,198 days, so that the ticks
+// fit in an int64.
 func parseSpan(s string) (ticks int64, ok bool) {
 	rest := strings.TrimPrefix(s, "-")
 	if len(rest) < len("10:30:00") || !isDigit(rest[0]) {

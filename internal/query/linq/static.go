@@ -43,7 +43,7 @@ var statics = withClasses(map[string]builtin{
 	"Convert.ToDateTime": {"vV", func(c call) value { return c.convert(toDateTime, "date") }},
 })
 
-// withClasses adds the functions of whole classes to all, under each of the classes' C# names.
+// withClasses adds the functions of whole classes to table, under each of the classes' C# names.
 func withClasses(all map[string]builtin) map[string]builtin {
 	for _, class := range []struct {
 		names     []string
@@ -98,11 +98,12 @@ func compareStrings(c call) value {
 	return intValue(int64(compareForSort(a, b)))
 }
 
+// spanFromUnits returns the time span that is the argument's number of units of the given ticks.
 func (c call) span(unit int64) value {
 	return spanOf(c.calculate(c.at, c.this(), intValue(unit), multiply))
 }
 
-// convert converts the first argument. what names the target type in errors. Null stays null.
+// convert converts the first argument. typeName names the target type in errors. Null stays null.
 func (c call) convert(to conversion, what string) value {
 	if c.this().isNull() {
 		return value{}

@@ -62,7 +62,7 @@ var textMethods = map[string]builtin{
 	"ParseDouble":  {"V", func(c call) value { return c.parseOr(false) }},
 }
 
-// textOf returns the i-th argument as a string. Null yields "".
+// textArg returns the i-th argument as a string. Null yields "".
 func (c call) textOf(i int) string { return formatted(c.arg(i), "") }
 
 // stringResult returns s, or a missing value if the receiver is null or missing.
@@ -114,7 +114,7 @@ func substring(c call) value {
 	return c.stringResult(s[utf16Offset(s, int(start)):utf16Offset(s, int(end))])
 }
 
-// texts returns the strings in args, including those in nested lists.
+// flattenStrings returns the strings in args, including the strings in nested lists.
 func texts(args []value) []string {
 	var all []string
 	for _, a := range args {
@@ -206,7 +206,7 @@ func (c call) padding() string {
 }
 
 // compareStrings applies fn to the receiver and the argument, both lowercased if the last argument
-// asks to ignore case.
+// selects a case-insensitive comparison.
 func (c call) compareStrings(fn func(a, b string) bool) value {
 	if c.this().isNull() || c.arg(1).isNull() {
 		return boolValue(false)
@@ -218,8 +218,8 @@ func (c call) compareStrings(fn func(a, b string) bool) value {
 	return boolValue(fn(a, b))
 }
 
-// index returns the position of the argument in UTF-16 code units, or -1. Further arguments give
-// the start index and ask to ignore case.
+// findIndex returns the position of the argument in UTF-16 code units, or -1. Further arguments
+// give the start index and select a case-insensitive search.
 func (c call) index(find func(s, part string) int) value {
 	if c.this().isNull() {
 		return value{}
@@ -243,7 +243,7 @@ func (c call) index(find func(s, part string) int) value {
 	return intValue(int64(skipped + utf16Len(rest[:i])))
 }
 
-// parseOr parses the receiver as a number. If that fails, it returns the argument, or zero.
+// parseOrDefault parses the receiver as a number. If that fails, it returns the argument, or zero.
 func (c call) parseOr(integer bool) value {
 	n, ok := numberOf(c.this())
 	if ok && integer {

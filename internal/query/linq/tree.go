@@ -1,7 +1,7 @@
 package linq
 
-// node is an expression in the syntax tree. at returns the offset of its start or, for operators
-// and members, of the operator or name.
+// node is an expression in the syntax tree. offset returns the byte offset of its start or, for
+// operators and members, of the operator or name.
 type node interface{ at() int }
 
 // pos is the byte offset of a node in the text.
@@ -79,7 +79,7 @@ type (
 		op          string
 		left, right node
 	}
-	// conditionalNode is test ? yes : no.
+	// conditionalNode is test ? ifTrue : ifFalse.
 	conditionalNode struct {
 		pos
 		test, yes, no node

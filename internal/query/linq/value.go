@@ -103,7 +103,8 @@ func fromJSON(v jsondoc.Value) value {
 	}
 }
 
-// borrow is like string(b) without the copy. b must not be modified while the string is in use.
+// unsafeString is like string(b) without the copy. b must not be modified while the string is in
+// use.
 func borrow(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
 func (v value) isNull() bool   { return v.kind <= null }

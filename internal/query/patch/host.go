@@ -83,7 +83,7 @@ type call struct {
 	args []script.Value
 }
 
-// stringArg returns argument i, which must be a string. what names the argument in the error.
+// stringArg returns argument i, which must be a string. argName names the argument in the error.
 func (c call) stringArg(i int, what string) (string, error) {
 	if i >= len(c.args) || c.args[i].Doc == nil || c.args[i].Doc.Root().Kind() != jsondoc.String {
 		return "", &ArgumentError{c.name, what + " must be a string"}
@@ -145,7 +145,8 @@ func (h *host) metadata(c call) (script.Value, error) {
 	case !exists:
 		return nullValue()
 	}
-	h.plan.needsReplan = h.plan.needsReplan || doc.ChangeVector == "" // A pending document has no change vector yet.
+	// A pending document has no change vector yet.
+	h.plan.needsReplan = h.plan.needsReplan || doc.ChangeVector == ""
 	all, err := jsondoc.Parse(doc.AppendNamedMetadata(nil))
 	if err != nil {
 		return script.Value{}, fmt.Errorf("metadata of %s: %w", id, err)
@@ -207,8 +208,8 @@ func (h *host) delete(c call) (script.Value, error) {
 	return h.write(c, id, nil, strconv.FormatBool(exists))
 }
 
-// write plans a put of data, or a delete if data is nil, and returns the JSON text result to the
-// script. The optional last argument of c is the expected change vector.
+// write plans a put of data, or a delete if data is nil. result is the JSON text of the value to
+// return to the script. The optional last argument of c is the expected change vector.
 func (h *host) write(c call, id string, data jsondoc.Doc, result string) (script.Value, error) {
 	vectorArg := 2
 	if data == nil {

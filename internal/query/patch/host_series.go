@@ -18,7 +18,7 @@ const (
 	// seriesEntriesMax is the maximum number of entries that one call returns to a script. That is
 	// about 1 MiB of script values, and takes about 1 ms to validate in the writer.
 	seriesEntriesMax = 10_000
-	seriesEntryBytes = 24 // approximate
+	seriesEntryBytes = 24 // approximate size of an entry, for Write.sizeBytes
 )
 
 // series dispatches the methods of timeseries(document, name). Those two arguments precede the

@@ -84,7 +84,7 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, stat
 }
 
 // PlanScript computes the effect of a script that has no target document. The script sees input as
-// this, and its changes to input are discarded. The errors are the same as for Plan.
+// `this`, and its changes to input are discarded. The errors are the same as for Plan.
 func (r *Runner) PlanScript(ctx context.Context, tx storage.Tx, request *Request, input jsondoc.Doc, state *PlanState) (*Plan, error) {
 	started := time.Now()
 	p := &Plan{request: request, original: docstore.Document{Data: input}, generatedIDs: state.generatedIDs}
@@ -116,7 +116,9 @@ func (r *Runner) planChange(ctx context.Context, tx storage.Tx, p *Plan, c *Chan
 		return err
 	}
 	exists := p.original.Data != nil
-	explicit := p.lastTargetWrite() // If the script put or deleted the target by its ID, that write overrides its changes to this.
+	// If the script put or deleted the target by its ID, that write overrides the script's changes
+	// to `this`.
+	explicit := p.lastTargetWrite()
 	switch {
 	case !exists:
 		p.putDocument(data)
@@ -263,9 +265,9 @@ func (p *Plan) finish(status Status, exists bool) {
 // SizeBytes returns approximately how many bytes Apply will write.
 func (p *Plan) SizeBytes() int { return p.size }
 
-// Outcome returns the outcome of the plan without applying it. The change vector and the
-// modification time are those of the original document, also in the modified document that
-// Show.Modified requests.
+// Outcome returns the outcome of the plan without applying it. It has the change vector and the
+// modification time of the original document, and so does the modified document that Show.Modified
+// requests.
 func (p *Plan) Outcome() Outcome {
 	out := p.outcome
 	if w := p.lastTargetWrite(); w != nil && w.Data != nil && p.request.Show.Modified {

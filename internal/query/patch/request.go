@@ -31,7 +31,7 @@ type Request struct {
 
 // Change is a script or a JSON patch. The zero value means no change.
 type Change struct {
-	Script string      // JavaScript, run with the document as this
+	Script string      // JavaScript, run with the document as `this`
 	Args   jsondoc.Doc // the script's args; nil means {}
 	// Operations is a JSON patch, which is used instead of Script.
 	Operations []jsonpatch.Operation
@@ -73,11 +73,12 @@ type Outcome struct {
 	ChangeVector string
 	LastModified time.Time
 
-	// in the JSON form that clients read; nil if not requested or if there is no such document
+	// Modified and Original are in the JSON form that clients read. Each is nil if it was not
+	// requested or if there is no such document.
 	Modified, Original []byte
 
 	Output  []string // output lines of the script
-	Actions []Action // the script's writes, apart from changes to this
+	Actions []Action // the script's writes, apart from changes to `this`
 }
 
 // Action is a call of a host function that writes.

@@ -42,7 +42,7 @@ func oneOf[T any](t *rapid.T, list []T, label string) T {
 	return rapid.SampledFrom(list).Draw(t, label)
 }
 
-// chance draws a boolean that is true about one time in n. It shrinks to false.
+// oneIn draws a boolean that is true about one time in n. It shrinks to false.
 func chance(t *rapid.T, n int, label string) bool {
 	return rapid.IntRange(0, n-1).Draw(t, label) == n-1
 }

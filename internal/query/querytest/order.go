@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// orders is the order by clause of a query, most significant ordering first.
+// orderings is the order by clause of a query, most significant ordering first.
 type orders []ordering
 
 type ordering struct {
@@ -81,8 +81,8 @@ func (o ordering) text(r row) (text string, ok bool) {
 	return text, ok
 }
 
-// firstNumber returns the first value of the field that has a string form, or nil if that value is
-// not a number.
+// firstValueAsNumber returns the first value of the field that has a string form, or nil if that
+// value is not a number.
 func (o ordering) firstNumber(r row) (n *big.Float) {
 	r.doc.Root().Walk(o.path, func(v jsondoc.Value) bool {
 		if i, ok := v.Int64(); ok {
@@ -96,7 +96,7 @@ func (o ordering) firstNumber(r row) (n *big.Float) {
 	return n
 }
 
-// number returns the first number of the field, or nil.
+// firstNumericValue returns the first number of the field, or nil.
 func (o ordering) number(r row) (n *big.Float) {
 	r.doc.Root().Walk(o.path, func(v jsondoc.Value) bool {
 		if i, ok := v.Int64(); ok {
@@ -111,7 +111,7 @@ func (o ordering) number(r row) (n *big.Float) {
 	return n
 }
 
-// compareKinds compares two optional numbers. A number sorts before nil.
+// compareNumbersFirst compares two optional numbers. A number sorts before nil.
 func compareKinds(a, b *big.Float) int {
 	if a == nil || b == nil {
 		return -compareNumbers(a, b)
@@ -119,6 +119,7 @@ func compareKinds(a, b *big.Float) int {
 	return a.Cmp(b)
 }
 
+// compareNumbers compares two optional numbers. nil sorts before a number.
 func compareNumbers(a, b *big.Float) int {
 	switch {
 	case a == nil && b == nil:

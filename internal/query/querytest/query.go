@@ -55,7 +55,7 @@ func (g *queryGenerator) build(text string) Query {
 		g.t.Fatalf("BUG: querytest wrote the parameters %s: %v", b.String(), err)
 	}
 	if q.Parsed, err = rql.Parse(text); err != nil {
-		g.t.Fatalf("BUG: querytest wrote %s: %v", text, err)
+		g.t.Fatalf("BUG: querytest generated the invalid query %s: %v", text, err)
 	}
 	return q
 }
@@ -154,7 +154,7 @@ func (g *queryGenerator) byID(string) string {
 	return strings.Replace(form, "%", g.literalOrParam(quote(strings.ToUpper(id))), 1)
 }
 
-// rare generates one of the rarely used conditions, or the constant true.
+// rarePredicate generates one of the rarely used conditions, or the constant true.
 func (g *queryGenerator) rare(path string) string {
 	switch rapid.IntRange(0, 4).Draw(g.t, "rare") {
 	case 0:
@@ -175,7 +175,7 @@ func (g *queryGenerator) value(path string, ordered bool) string {
 	var v string
 	existing := g.model.valuesAt(strings.TrimPrefix(path, "t."))
 	if len(existing) > 0 && !chance(g.t, 4, "any value") {
-		v = string(oneOf(g.t, existing, "value there").Raw())
+		v = string(oneOf(g.t, existing, "existing value").Raw())
 	} else {
 		v = oneOf(g.t, oneOf(g.t, [][]string{numbers, texts, instants, others}, "kind"), "value")
 	}

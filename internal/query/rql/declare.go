@@ -47,8 +47,8 @@ func (p *parser) findDeclaration(name string) *Declaration {
 	return nil
 }
 
-// paramNames parses the parameter list of a declaration. If defaults is true, a parameter may have
-// a default value, as in "limit = 5".
+// paramNames parses the parameter list of a declaration. If allowDefaults is true, a parameter may
+// have a default value, as in "limit = 5".
 func (p *parser) paramNames(defaults bool) []string {
 	var names []string
 	p.openParen()

@@ -38,7 +38,7 @@ func wantRoundTrip(t testing.TB, q *rql.Query) {
 		t.Fatalf("the printed query does not parse: %v\nprinted: %s", err, printed)
 	}
 	if diff := diffTrees(q, again); diff != "" {
-		t.Fatalf("parsing the printed query gives another tree (-first +again):\n%s\nprinted: %s", diff, printed)
+		t.Fatalf("parsing the printed query gives another tree (-original +reparsed):\n%s\nprinted: %s", diff, printed)
 	}
 	if second := again.String(); second != printed {
 		t.Fatalf("printing is not stable:\n%s\n%s", printed, second)
@@ -64,7 +64,7 @@ func wantPosition(t testing.TB, text string, err error) {
 	case errors.As(err, &limit):
 		at = limit.Pos
 	default:
-		t.Fatalf("error of type %T: %v", err, err)
+		t.Fatalf("got an error of type %T, want *SyntaxError or *LimitError: %v", err, err)
 	}
 	if at.Off < 0 || at.Off > len(text) || at.Line < 1 || at.Col < 1 {
 		t.Fatalf("position %+v is outside the text of %d bytes", at, len(text))

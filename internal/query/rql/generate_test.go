@@ -43,7 +43,7 @@ func TestParse_IgnoresLayout(t *testing.T) {
 	})
 }
 
-// relayout replaces each space outside quotes with separator.
+// replaceSpaces replaces each space outside quotes with separator.
 func relayout(text, separator string) string {
 	var b strings.Builder
 	quoted := false
@@ -64,7 +64,7 @@ func relayout(text, separator string) string {
 	return b.String()
 }
 
-// Generators of random trees.
+// drawQuery draws a random syntax tree. The other draw functions draw its parts.
 
 func drawQuery(t *rapid.T) *rql.Query {
 	q := &rql.Query{From: drawFrom(t)}
@@ -107,6 +107,8 @@ func drawQuery(t *rapid.T) *rql.Query {
 
 func maybe(t *rapid.T) bool { return rapid.IntRange(0, 2).Draw(t, "maybe") == 0 }
 
+// drawMany draws a list of at least countMin items. If countMin is 0, the list has at most one
+// item, which keeps queries short.
 func drawMany[T any](t *rapid.T, label string, countMin int, draw func(*rapid.T) T) []T {
 	n := rapid.IntRange(0, 3).Draw(t, label)
 	if countMin == 0 && n > 1 {

@@ -134,7 +134,7 @@ func (p *parser) seriesArg() Value {
 	return nil
 }
 
-// seriesName sets the source and the name of t from the arguments that precede the range.
+// setSeriesName sets the source and the name of t from the arguments that precede the range.
 func (p *parser) seriesName(t *IncludeTimeSeries, args []Value) {
 	if p.err != nil {
 		return

@@ -169,7 +169,7 @@ func (l *lexer) number() string {
 	return l.text[start:i]
 }
 
-// digits returns the offset after the run of digits and underscores that starts at i.
+// skipDigits returns the offset after the run of digits and underscores that starts at i.
 func (l *lexer) digits(i int) int {
 	for i < len(l.text) && (isDigit(l.text[i]) || l.text[i] == '_') {
 		i++
@@ -225,7 +225,7 @@ func (l *lexer) punctuation(t *token, c byte) {
 	l.skip(n)
 }
 
-// compareOperator returns the operator that begins with the bytes c and after, and its length. The
+// compareOperator returns the operator that begins with the bytes c and next, and its length. The
 // length is 0 if they begin no operator.
 func compareOperator(c, after byte) (CompareOp, int) {
 	switch {
@@ -256,7 +256,7 @@ func isIdentStart(c byte) bool {
 
 func isIdentByte(c byte) bool { return isIdentStart(c) || isDigit(c) || c == '-' }
 
-// unexpectedCharHint returns a hint for the unexpected character c, followed by after: the RQL
+// unexpectedCharHint returns a hint for the unexpected character c, followed by next: the RQL
 // equivalent of what the user probably meant.
 func unexpectedCharHint(c, after byte) string {
 	switch c {

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// str scans a string literal delimited by the quote q and returns its value. If the literal has no
+// scanString scans a string literal delimited by quote and returns its value. If the literal has no
 // escapes, the value is a substring of the query text.
 func (l *lexer) str(q byte) string {
 	start := l.pos
@@ -31,8 +31,8 @@ func (l *lexer) failUnterminatedString(start Pos, q byte) {
 	l.fail(start, "unterminated string", "close it with "+string(rune(q))+"; inside it, write "+`\`+string(rune(q))+" for the quote itself")
 }
 
-// strEscaped is the slow path of str. It continues at i, the first escape of the literal that
-// begins at start.
+// scanEscapedString is the slow path of scanString. It continues at i, the first escape of the
+// literal that begins at start.
 func (l *lexer) strEscaped(start Pos, i int, q byte) string {
 	b := append(make([]byte, 0, 2*(i-start.Off)+16), l.text[start.Off+1:i]...)
 	for i < len(l.text) {
@@ -113,7 +113,7 @@ func hex4(s string) (rune, bool) {
 	return rune(n), err == nil
 }
 
-// appendQuoted appends s as a single-quoted literal, escaped so that str decodes it to s.
+// appendQuoted appends s as a single-quoted literal, escaped so that scanString decodes it to s.
 func appendQuoted(dst []byte, s string) []byte {
 	dst = append(dst, '\'')
 	for i := range len(s) {

@@ -11,10 +11,10 @@ func TestNumberLit(t *testing.T) {
 		t.Helper()
 		n := &rql.NumberLit{Text: text}
 		if i, ok := n.Int64(); ok != wantIsInt || ok && i != wantInt {
-			t.Errorf("%s: Int64 gives %d, %v", text, i, ok)
+			t.Errorf("Int64(%s) = %d, %v; want the integer and flag of the test case", text, i, ok)
 		}
 		if x, ok := n.Float64(); ok != wantInRange || ok && x != wantFloat {
-			t.Errorf("%s: Float64 gives %g, %v", text, x, ok)
+			t.Errorf("Float64(%s) = %g, %v; want the float and flag of the test case", text, x, ok)
 		}
 	}
 	f("500_000", 500000, true, 500000, true)

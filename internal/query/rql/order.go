@@ -3,7 +3,7 @@ package rql
 // orderTypeWords holds the keywords that may follow "as", indexed by OrderType.
 var orderTypeWords = [...]string{"", "string", "long", "double", "alphaNumeric"}
 
-// String returns the keyword of the type, or "" for OrderUnstated.
+// String returns the keyword of the type, or "" for OrderDefault.
 func (t OrderType) String() string { return orderTypeWords[t] }
 
 // orderItems parses the orderings of the order by clause.

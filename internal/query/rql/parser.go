@@ -117,7 +117,7 @@ func (p *parser) fail(at Pos, msg, hint string) {
 	p.stop(&SyntaxError{Pos: at, Msg: msg, Hint: hint, Query: p.lex.text})
 }
 
-// expected fails with the message "expected <what>, found <tok>".
+// failExpected fails with the message "expected <what>, found <tok>".
 func (p *parser) expected(what string) { p.expectedHint(what, "") }
 
 func (p *parser) expectedHint(what, hint string) {

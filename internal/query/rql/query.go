@@ -56,7 +56,7 @@ var clauseWords = [clauseCount]string{
 	"", "group", "where", "order", "load", "filter", "select", "include", "limit", "offset", "filter_limit", "update",
 }
 
-// clauseOf returns the clause that t begins, or noClause.
+// clauseStartedBy returns the clause that t begins, or noClause.
 func clauseOf(t *token) clauseKind {
 	if t.kind != tokenIdent {
 		return noClause

@@ -53,8 +53,8 @@ func endOfBlock(text string) (end, errOff int, msg string) {
 	}
 }
 
-// invalidTokenMessage returns the error message for the invalid token t. in is the innermost open
-// bracket.
+// invalidTokenMessage returns the error message for the invalid token t. bracket is the innermost
+// open bracket.
 func invalidTokenMessage(t javascript.Token, in javascript.Bracket) string {
 	switch t.Kind {
 	case javascript.End:

@@ -1,6 +1,6 @@
 package rql
 
-// selectClause parses the rest of a select clause. at is the position of the keyword select.
+// selectClause parses the rest of a select clause. pos is the position of the keyword select.
 func (p *parser) selectClause(at Pos) *Select {
 	s := &Select{Pos: at, Distinct: p.acceptWord("distinct")}
 	switch p.tok.kind {

@@ -12,9 +12,9 @@ type ScriptTest struct{ Script }
 
 func (*ScriptTest) condition() {}
 
-// rqlOrScriptPrimary parses an operand of and, or or not in the where clause of a subscription. It
-// first tries RQL. Unless the whole operand parses as RQL, it backtracks and takes the operand as
-// JavaScript.
+// rqlOrScriptPrimary parses an operand of "and", "or" or "not" in the where clause of a
+// subscription. It first tries RQL. Unless the whole operand parses as RQL, it backtracks and takes
+// the operand as JavaScript.
 func (p *parser) rqlOrScriptPrimary() Condition {
 	if p.err != nil {
 		return nil
@@ -93,7 +93,7 @@ func (p *parser) countScript(at Pos) {
 	}
 }
 
-// scriptTest consumes x, which begins at the current token. rqlErr is the error from parsing the
+// scriptTest consumes expr, which begins at the current token. rqlErr is the error from parsing the
 // same text as RQL, if any. It is the more helpful error for some texts that are not valid
 // JavaScript either.
 func (p *parser) scriptTest(x *expression, rqlErr error) Condition {
@@ -139,7 +139,8 @@ type expression struct {
 }
 
 // readExpression scans the expression at the start of text. Outside brackets, the expression ends
-// at a comma, a semicolon, an unmatched closing parenthesis, or a word for which ends returns true.
+// at a comma, a semicolon, an unmatched closing parenthesis, or a word for which isTerminator
+// returns true.
 func readExpression(text string, ends func(javascript.Token) bool) expression {
 	x, s := expression{text: text}, javascript.NewScanner(text)
 	var last javascript.Token

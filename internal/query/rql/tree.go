@@ -55,7 +55,7 @@ type GroupKey struct {
 // OrderType is the sort type of an ordering, given by "as …".
 type OrderType uint8
 
-// The sort types. OrderUnstated sorts numbers by value, and before strings. OrderString sorts
+// The sort types. OrderDefault sorts numbers by value, and before strings. OrderString sorts
 // numbers by their text.
 const (
 	OrderUnstated OrderType = iota
@@ -68,7 +68,7 @@ const (
 // NullsOrder specifies where results without a value are sorted.
 type NullsOrder uint8
 
-// The orders for nulls. NullsUnstated sorts them first in ascending order and last in descending
+// The orders for nulls. NullsDefault sorts them first in ascending order and last in descending
 // order.
 const (
 	NullsUnstated NullsOrder = iota

@@ -100,7 +100,8 @@ type Match struct {
 // SearchOperator joins the terms of a search.
 type SearchOperator uint8
 
-// The operators of Search. SearchUnstated means or.
+// The operators of Search. SearchDefault means that the query names no operator, and acts like
+// SearchOr.
 const (
 	SearchUnstated SearchOperator = iota
 	SearchOr
@@ -109,7 +110,7 @@ const (
 
 var searchOperators = [...]string{"", "or", "and"}
 
-// String returns the keyword of the operator, or "" for SearchUnstated.
+// String returns the keyword of the operator, or "" for SearchDefault.
 func (o SearchOperator) String() string { return searchOperators[o] }
 
 // Search is search(field, terms, operator).

@@ -96,7 +96,7 @@ func (p *parser) path() *Path {
 	return &Path{Pos: at}
 }
 
-// pathFrom parses the rest of a path after the name of its first segment.
+// pathRest parses the rest of a path after the name of its first segment.
 func (p *parser) pathFrom(at Pos, first Segment) *Path {
 	p.checkSegment(at, first)
 	// Most paths have one segment. Allocate it together with the Path.

@@ -33,20 +33,20 @@ func TestKill_CancelsOnlyThatQuery(t *testing.T) {
 		t.Fatal(err)
 	}
 	if ctx.Err() == nil || other.Err() != nil || unblocked != 1 {
-		t.Errorf("after Kill: %v, the other %v, unblocked %d times", ctx.Err(), other.Err(), unblocked)
+		t.Errorf("after Kill: context error %v, other query's context error %v, %d unblock calls; want only the first canceled, and 1 call", ctx.Err(), other.Err(), unblocked)
 	}
 	if err := first.End(nil); err != nil {
 		t.Error(err)
 	}
 	var killed *running.KilledError
 	if err := second.End(ctx.Err()); !errors.As(err, &killed) || killed.ID != 2 {
-		t.Errorf("the killed query ends with %v", err)
+		t.Errorf("End() of the killed query = %v, want a KilledError with ID 2", err)
 	}
 	if list := l.List(""); len(list) != 1 || list[0].Text != "three" || len(l.List("a")) != 0 {
-		t.Errorf("remaining queries: %v", list)
+		t.Errorf("List() = %v, want only the queries that have not ended", list)
 	}
 	if err := third.End(context.Canceled); !errors.Is(err, context.Canceled) {
-		t.Errorf("the query that was not killed ends with %v", err)
+		t.Errorf("End() of the query that was not killed = %v, want context.Canceled", err)
 	}
 }
 
@@ -64,14 +64,14 @@ func TestRegistry_ConcurrentUse(t *testing.T) {
 					_ = l.Kill("a", "", s.ID)
 				}
 				if q.End(context.Canceled) == nil {
-					t.Error("no error")
+					t.Error("End(context.Canceled) = nil, want an error")
 				}
 			}
 		})
 	}
 	wg.Wait()
 	if left := l.List(""); len(left) != 0 {
-		t.Errorf("remaining queries: %v", left)
+		t.Errorf("List() = %v, want only the queries that have not ended", left)
 	}
 }
 

@@ -127,6 +127,8 @@ func (d *describer) walk(f *Field, v jsondoc.Value, depth int) {
 	}
 }
 
+// itemsField returns the field for the items of arrays at f, adding it if necessary. It returns nil
+// if a limit is reached.
 func (d *describer) itemsOf(f *Field) *Field {
 	if f.items == nil {
 		f.items = d.add(f, f.Path+"[]")
@@ -134,7 +136,7 @@ func (d *describer) itemsOf(f *Field) *Field {
 	return f.items
 }
 
-// fieldOf returns the named child of f, adding it if necessary. It returns nil if the field is
+// childField returns the named child of f, adding it if necessary. It returns nil if the field is
 // excluded or a limit is reached.
 func (d *describer) fieldOf(f *Field, name []byte) *Field {
 	if child := f.fields[string(name)]; child != nil {
@@ -202,8 +204,8 @@ func (f *Field) record(v jsondoc.Value, document int) {
 	}
 }
 
-// example returns v as JSON, truncated if it is a long string. It returns nil for a number that is
-// too long, because truncating it would give a different number.
+// exampleJSON returns v as JSON, truncated if it is a long string. It returns nil for a number that
+// is too long, because truncating it would give a different number.
 func example(v jsondoc.Value) []byte {
 	if len(v.Raw()) <= exampleRunesMax {
 		return v.Raw()

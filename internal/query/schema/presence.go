@@ -219,7 +219,7 @@ func (s *scan) probe(c Collection, current collectionState, path string) (found 
 	return false, nil
 }
 
-// check reports whether doc has the field, and if so remembers its etag.
+// hasField reports whether doc has the field, and if so remembers its etag.
 func (s *scan) check(doc docstore.Document, path string) bool {
 	s.documentsRead++
 	if !doc.Data.Root().Has(path) {

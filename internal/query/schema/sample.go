@@ -24,8 +24,8 @@ func (c Collection) stats() (documents, newest int64, err error) {
 	return stats.Documents, stats.LastDocumentEtag, err
 }
 
-// after yields the documents written after etag, oldest first. Each document is valid only until
-// the next one is read.
+// documentsAfter yields the documents written after etag, oldest first. Each document is valid only
+// until the next one is read.
 func (c Collection) after(etag int64) iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
 		for from, more := etag, true; more; {
@@ -63,7 +63,7 @@ func (c Collection) withOwnTx(fn func(Collection) error) error {
 	return fn(c)
 }
 
-// first returns the first of docs, or a document with etag 0 if there is none.
+// firstDocument returns the first of docs, or a document with etag 0 if there is none.
 func first(docs iter.Seq2[docstore.Document, error]) (docstore.Document, error) {
 	for doc, err := range docs {
 		return doc, err

@@ -86,7 +86,7 @@ func TestDescribe_SamplesOldAndNewDocumentsEvenly(t *testing.T) {
 	s.put(800, func(int) (int, string) { return -1, `"Newest":1` })
 	d, fields := s.describe(200)
 	if d.Documents != 801 || d.Sampled != 200 || d.Truncated || fields["Newest"].Count != 1 {
-		t.Errorf("got %+v", d)
+		t.Errorf("Describe() = %+v, want 801 documents, 200 sampled, no truncation, and the newest document included", d)
 	}
 	for path, want := range map[string]int{"Quarter0": 50, "Quarter1": 50, "Quarter2": 50, "Quarter3": 50, "Kind0": 100, "Kind1": 100} {
 		if f := fields[path]; f == nil || f.Count < want*3/4 || f.Count > want*5/4 {
@@ -111,7 +111,7 @@ func TestDescribe_IsBounded(t *testing.T) {
 	})
 	d, fields := s.describe(0)
 	if !d.Truncated || len(d.Fields) != schema.FieldsMax || fields["Deep"+strings.Repeat(".d", schema.DepthMax)] != nil || fields["Deep.d.d"] == nil {
-		t.Errorf("truncated: %t, %d fields", d.Truncated, len(d.Fields))
+		t.Errorf("Describe(): truncated = %t, %d fields; want truncation at FieldsMax fields and DepthMax levels", d.Truncated, len(d.Fields))
 	}
 	if got, want := string(fields["Long"].Samples[0]), `"`+strings.Repeat("ä", 80)+`…"`; got != want {
 		t.Errorf("got %s, want %s", got, want)
@@ -132,7 +132,7 @@ func TestPresence_ReadsEachDocumentOnce(t *testing.T) {
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	if absent, err := s.IsAbsent(canceled, thingsSource, "Late"); absent || !errors.Is(err, context.Canceled) {
-		t.Errorf("with a canceled context: %t, %v", absent, err)
+		t.Errorf("IsAbsent with a canceled context = %t, %v; want false, context.Canceled", absent, err)
 	}
 	f(true, 301)
 	f(true, 0)
@@ -157,11 +157,11 @@ func TestPresence_ReadsMoreThanATransactionMayHold(t *testing.T) {
 	s.env = storagetest.OpenWith(t, o)
 	s.Presence = schema.NewPresence(s.store, s.env.View)
 	if absent, err := s.IsAbsent(t.Context(), thingsSource, "B"); !absent || err != nil {
-		t.Errorf("absent: %t, %v", absent, err)
+		t.Errorf("IsAbsent(B) = %t, %v; want true", absent, err)
 	}
 	for _, size := range []int{1000, 1600} {
 		if d, _ := s.describe(size); d.Sampled != size {
-			t.Errorf("sampled %d of %d", d.Sampled, size)
+			t.Errorf("sampled %d documents, want %d", d.Sampled, size)
 		}
 	}
 }
@@ -183,7 +183,7 @@ func TestHints_CostNothingWithoutMistakes(t *testing.T) {
 	s.put(1, func(i int) (int, string) { return i, `"A":1` })
 	names, now, ctx := schema.QueryFields(fieldPaths{"A"}), time.Now(), t.Context()
 	if allocs := testing.AllocsPerRun(10, func() { _, _ = s.Hints(ctx, thingsSource, names, now) }); allocs > 0 || s.DocumentsRead("Things", "A") != 1 {
-		t.Errorf("%v allocations, %d documents read", allocs, s.DocumentsRead("Things", "A"))
+		t.Errorf("Hints(): %v allocations, %d documents read; want 0 and 1", allocs, s.DocumentsRead("Things", "A"))
 	}
 }
 

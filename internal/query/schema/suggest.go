@@ -48,7 +48,8 @@ func (d *Description) nearest(path string) string {
 		names = append(names, name)
 	}
 	if f := d.root.follow(names); f != nil {
-		// This sample has the field that an earlier one missed.
+		// This sample contains the field, which an earlier sample missed, so there is nothing to
+		// suggest.
 		if strings.ReplaceAll(f.Path, "[]", "") == strings.ReplaceAll(path, "[]", "") {
 			return ""
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// order returns a document of about 1 KB.
+// orderJSON returns a document of about 1 KB.
 func order() string {
 	var lines []string
 	for i := range 6 {
@@ -67,7 +67,7 @@ func BenchmarkRuntime(b *testing.B) {
 	}
 	for b.Loop() {
 		if _, err := e.Run(context.Background(), p, script.Input{Limits: script.Limits{Steps: 1}}); err == nil {
-			b.Fatal("not stopped")
+			b.Fatal("the endless loop ended without an error, want a step limit error")
 		}
 	}
 }

@@ -48,8 +48,8 @@ type chain struct {
 
 func (c *chainScanner) top() *chain { return &c.stack[len(c.stack)-1] }
 
-// end finishes the chain of the innermost bracket. operator is the operator that follows it, if
-// any.
+// endChain finishes the chain of the innermost bracket. operator is the operator that follows it,
+// if any.
 func (c *chainScanner) end(operator string) {
 	t := c.top()
 	if !t.strict && !isAssignment(operator) {
@@ -79,7 +79,7 @@ func (c *chainScanner) token(t javascript.Token) {
 	}
 }
 
-// begin starts a new chain at the current token.
+// beginChain starts a new chain at the current token.
 func (c *chainScanner) begin() {
 	if c.last.EndsValue { // The previous statement ended without a semicolon.
 		c.end("")
@@ -89,7 +89,7 @@ func (c *chainScanner) begin() {
 	}
 }
 
-// name handles an identifier: a variable, a member name or a keyword.
+// handleName handles an identifier: a variable, a member name or a keyword.
 func (c *chainScanner) name(t javascript.Token) {
 	switch {
 	case c.last.Is("."):
@@ -102,8 +102,8 @@ func (c *chainScanner) name(t javascript.Token) {
 	}
 }
 
-// template handles a text part of a template literal. The code between two parts is treated like
-// the inside of a bracket.
+// handleTemplate handles a text part of a template literal. The code between two parts is treated
+// like the inside of a bracket.
 func (c *chainScanner) template(t javascript.Token) {
 	if t.Text[0] == '}' {
 		c.close()
@@ -117,8 +117,8 @@ func (c *chainScanner) template(t javascript.Token) {
 	}
 }
 
-// punctuator handles a bracket or an operator. A dot continues the chain, and so does a bracket
-// after a value. Anything else ends it.
+// handlePunctuator handles a bracket or an operator. A dot continues the chain, and so does a
+// bracket after a value. Anything else ends it.
 func (c *chainScanner) punctuator(t javascript.Token) {
 	switch t.Text {
 	case "(", "[", "{":
@@ -149,7 +149,7 @@ func (c *chainScanner) punctuator(t javascript.Token) {
 	}
 }
 
-// close pops the innermost bracket.
+// closeBracket pops the innermost bracket.
 func (c *chainScanner) close() {
 	c.end("")
 	if len(c.stack) > 1 { // If brackets are unbalanced, the engine reports the error.

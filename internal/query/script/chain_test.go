@@ -88,7 +88,7 @@ func FuzzOptionalChains(f *testing.F) {
 		last := -1
 		for _, x := range script.OptionalChains(source) {
 			if x.Off <= last || x.Off >= len(source) || source[x.Off] != '.' && source[x.Off] != '[' {
-				t.Fatalf("insertion at %d of %q", x.Off, source)
+				t.Fatalf("insertion at offset %d of %q, want ascending offsets, each at a dot or a bracket", x.Off, source)
 			}
 			last = x.Off
 		}

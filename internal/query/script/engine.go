@@ -9,8 +9,8 @@ import (
 
 // Options configures an Engine. The zero value works.
 type Options struct {
-	// RuntimesMax is the number of scripts that can run concurrently; further ones wait. Each needs
-	// a runtime of about 1 MiB. The default is twice GOMAXPROCS, and at least 4.
+	// RuntimesMax is the number of scripts that can run concurrently; further scripts wait. Each
+	// needs a runtime of about 1 MiB. The default is twice GOMAXPROCS, and at least 4.
 	RuntimesMax int
 	// ProgramsMax is the number of compiled programs to cache. The default is 2,048. The cache also
 	// has a fixed memory limit.
@@ -24,8 +24,8 @@ type Engine struct {
 	now         func() time.Time
 	slots       chan struct{} // semaphore with one token for each non-urgent run in progress
 	urgentSlots chan struct{} // a separate semaphore for urgent runs
-	// background holds a token for each background run that has a slot or is waiting for one.
-	// slotFreed wakes the waiting ones.
+	// backgroundSlots holds a token for each background run that has a slot or is waiting for one.
+	// slotFreed wakes the waiting runs.
 	background, slotFreed chan struct{}
 	prelude               []byte // bytecode; set by the first compilation, so before any program can run
 
@@ -50,7 +50,7 @@ type programKey struct {
 // Stats holds the statistics of an Engine.
 type Stats struct {
 	Idle     int // idle runtimes
-	Made     int // runtimes created so far; any beyond the peak concurrency replaced discarded ones
+	Made     int // runtimes created so far, including the replacements of discarded runtimes
 	Programs int // cached programs
 }
 
@@ -129,7 +129,7 @@ func (e *Engine) Compile(source string, kind Kind) (*Program, error) {
 		e.programs[key] = p
 		e.programBytes += p.sizeBytes()
 	}
-	// Evict arbitrary programs. One that is still in use is cached again by its next Compile.
+	// Evict arbitrary programs. A program that is still in use is cached again by its next Compile.
 	for old, other := range e.programs {
 		if len(e.programs) <= e.programsMax && e.programBytes <= programBytesMax {
 			break

@@ -27,7 +27,7 @@ func parse(tb testing.TB, text string) jsondoc.Doc {
 	return d
 }
 
-// patch compiles source as a PatchBody and runs it on e.
+// runPatch compiles source as a PatchBody and runs it on e.
 func patch(tb testing.TB, e *script.Engine, source string, in script.Input) (script.Result, error) {
 	tb.Helper()
 	p, err := e.Compile(source, script.PatchBody)

@@ -40,7 +40,7 @@ func TestRun_ReportsExceptionPosition(t *testing.T) {
 		t.Fatalf("got %v, want a ScriptError", err)
 	}
 	if se.Name != "TypeError" || se.Line != 2 || !strings.Contains(se.Stack, "f (script:2:") || !strings.Contains(se.Stack, "script:5:") {
-		t.Errorf("got %+v", se)
+		t.Errorf("got %+v, want a TypeError on line 2 with stack frames for lines 2 and 5", se)
 	}
 	if diff := cmp.Diff(se.Output, []string{`before {"a":1}`}); diff != "" {
 		t.Error(diff)
@@ -63,7 +63,7 @@ type fakeHost struct {
 	calls []string
 }
 
-var errDisk = errors.New("disk is gone")
+var errDisk = errors.New("disk failure")
 
 func (h *fakeHost) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
 	call := name
@@ -112,7 +112,7 @@ func TestRun_CallsItsHost(t *testing.T) {
 		t.Error(diff)
 	}
 	if len(got.Actions) != 3 || got.Actions[1].Name != "incrementCounter" {
-		t.Errorf("actions: %v", got.Actions)
+		t.Errorf("Actions = %v, want 3, of which the second is incrementCounter", got.Actions)
 	}
 }
 
@@ -136,10 +136,10 @@ func TestRun_IsDeterministic(t *testing.T) {
 	}
 	second, err := patch(t, e, source, in)
 	if err != nil || string(first.Document) != string(second.Document) {
-		t.Errorf("%v: %s, then %s", err, first.Document, second.Document)
+		t.Errorf("error %v, first result %s, second result %s; want equal results", err, first.Document, second.Document)
 	}
 	if !strings.HasSuffix(string(first.Document), `1700000000000,"2023-11-14T22:13:20.000Z","string",0,true]}`) {
-		t.Errorf("got %s", first.Document)
+		t.Errorf("got %s, want the dates that Input.Now determines", first.Document)
 	}
 }
 
@@ -151,9 +151,9 @@ func TestEngine_Closed(t *testing.T) {
 	}
 	e.Close()
 	if _, err := e.Run(context.Background(), p, script.Input{}); !errors.Is(err, script.ErrClosed) {
-		t.Errorf("Run: %v", err)
+		t.Errorf("Run after Close = %v, want ErrClosed", err)
 	}
 	if _, err := e.Compile(`this.x = 2`, script.PatchBody); !errors.Is(err, script.ErrClosed) {
-		t.Errorf("Compile: %v", err)
+		t.Errorf("Compile after Close = %v, want ErrClosed", err)
 	}
 }

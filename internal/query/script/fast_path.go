@@ -18,7 +18,7 @@ import (
 // fastStep is one statement of a fast-path program.
 type fastStep struct {
 	op      fastOp
-	path    []string // path of the field, relative to this
+	path    []string // path of the field, relative to `this`
 	operand fastOperand
 }
 
@@ -63,7 +63,7 @@ var (
 	arithmeticStatement     = regexp.MustCompile(`^` + pathPattern + ` ?= ?` + pathPattern + ` ?([-+*/]) ?` + operandPattern + `$`)
 )
 
-// fastConstants maps the constants that a program declares to their values: this, or a field of
+// fastConstants maps the constants that a program declares to their values: `this`, or a field of
 // args.
 type fastConstants map[string]string
 
@@ -91,7 +91,7 @@ func parseFastSteps(source string) []fastStep {
 	return steps
 }
 
-// withoutBlock removes the braces of a block at the end of source, the form that patches by query
+// unwrapBlock removes the braces of a block at the end of source, the form that patches by query
 // have. If the braces belong to any other construct, the remaining text matches none of the
 // statement forms.
 func withoutBlock(source string) string {

@@ -78,13 +78,13 @@ func FuzzRun(f *testing.F) {
 		switch {
 		case err == nil:
 			if d, err := jsondoc.Parse(got.Document); err != nil || string(d.Text()) != string(got.Document) {
-				t.Errorf("seed %d: %s\nproduced %s: %v", seed, source, got.Document, err)
+				t.Errorf("seed %d: %s\nproduced %s (error %v), want canonical JSON", seed, source, got.Document, err)
 			}
 			if len(got.Document) > 1<<20+1024 {
-				t.Errorf("seed %d: %s\nproduced %d bytes", seed, source, len(got.Document))
+				t.Errorf("seed %d: %s\nproduced %d bytes, want at most the result limit", seed, source, len(got.Document))
 			}
 		case fault.Of(err) == fault.Internal || errors.As(err, new(*script.EngineError)):
-			t.Errorf("seed %d: %s\nended with %v", seed, source, err)
+			t.Errorf("seed %d: %s\nended with %v, want no internal error", seed, source, err)
 		}
 		wantCleanRuntime(t, e)
 	})

@@ -27,7 +27,7 @@ func TestRun_ContainsHostileScripts(t *testing.T) {
 	tiertest.Medium(t)
 	files, err := filepath.Glob("testdata/hostile/*.js")
 	if err != nil || len(files) < 60 {
-		t.Fatalf("%d hostile scripts, %v", len(files), err)
+		t.Fatalf("found %d hostile scripts (error %v), want at least 60", len(files), err)
 	}
 	e := newEngine(t, 1)
 	for _, file := range files {
@@ -50,15 +50,15 @@ func TestRun_ContainsHostileScripts(t *testing.T) {
 				t.Errorf("ended with %s: %v; want %s", got, err, want)
 			}
 			if got := outcome(err); got == "engine" || got == "time" && !strings.Contains(want, "time") && !strings.Contains(want, "any") {
-				t.Errorf("ended with %s: %v", got, err)
+				t.Errorf("ended with %s: %v; want neither an engine failure nor an unexpected timeout", got, err)
 			}
 			wantCleanRuntime(t, e)
 		})
 	}
 }
 
-// outcome classifies the result of a run, in the terms used by the first lines of the hostile
-// scripts.
+// classifyOutcome classifies the result of a run, in the terms used by the first lines of the
+// hostile scripts.
 func outcome(err error) string {
 	limits := map[script.Limit]string{
 		script.Steps: "steps", script.Time: "time", script.Memory: "memory", script.StackDepth: "depth",
@@ -174,8 +174,8 @@ func TestRun_StopsWhenContextIsCanceled(t *testing.T) {
 	cause := errors.New("canceled by the test")
 	ctx, cancel := context.WithCancelCause(context.Background())
 	cancel(cause)
-	// A slot is free, so Run may not notice the cancellation while acquiring it. The run itself
-	// then has to.
+	// A slot is free, so Run may not notice the cancellation while acquiring it. In that case the
+	// running script must be stopped instead.
 	_, err = e.Run(ctx, p, script.Input{Limits: script.Limits{Steps: 1 << 40}})
 	if !errors.Is(err, cause) {
 		t.Errorf("got %v, want %v", err, cause)
@@ -189,7 +189,7 @@ func TestRun_StopsAtTimeLimit(t *testing.T) {
 		start := time.Now()
 		_, err := patch(t, e, source, script.Input{Limits: script.Limits{Steps: 1 << 40, Time: 50 * time.Millisecond}})
 		if outcome(err) != "time" {
-			t.Errorf("%s: got %v", source, err)
+			t.Errorf("%s: got %v, want a time limit error", source, err)
 		}
 		t.Logf("%s: %v", source, time.Since(start))
 	}

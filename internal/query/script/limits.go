@@ -101,7 +101,8 @@ const (
 	elementsMax = 1_000_000
 	// textWorkMax limits the product of the two lengths for built-ins that compare strings naively.
 	textWorkMax = 1 << 28
-	// textEasyMax is the string length up to which the prelude skips that check.
+	// textUncheckedMax is the string length up to which the prelude skips the check against
+	// textWorkMax.
 	textEasyMax = 1 << 12
 )
 

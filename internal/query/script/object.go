@@ -60,8 +60,8 @@ func (r *runtime) defineLazyClass() {
 	lib.XJS_SetClassProto(r.tls, r.ctx, r.classID, lib.XJS_GetClassProto(r.tls, r.ctx, lib.EJS_CLASS_OBJECT))
 }
 
-// lazyOf returns the state of the lazy object v. It returns nil if v is not a lazy object or was
-// created by another run.
+// lookupLazy returns the state of the lazy object v. It returns nil if v is not a lazy object or
+// was created by another run.
 func (r *runtime) lazyOf(v lib.TJSValue) *lazyObject {
 	n := lib.XJS_GetOpaque(r.tls, v, r.classID)
 	i := n - r.objectBase
@@ -142,7 +142,7 @@ func (u *run) readField(i uintptr, field jsondoc.Value) lib.TJSValue {
 	return v
 }
 
-// hold keeps a reference to v until the run ends.
+// retain keeps a reference to v until the run ends.
 func (u *run) hold(v lib.TJSValue) lib.TJSValue {
 	u.held = append(u.held, u.r.dup(v))
 	return v

@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/javascript"
 )
 
-// paramsOf returns the names that a patch uses as $name without declaring them. Each is shorthand
+// findParams returns the names that a patch uses as $name without declaring them. Each is shorthand
 // for args.name.
 func paramsOf(source string) (names []string) {
 	if !strings.Contains(source, "$") {

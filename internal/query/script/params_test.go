@@ -28,7 +28,7 @@ func TestPatch_DollarNamesReferToArgs(t *testing.T) {
 	_, err := patch(t, e, "this.notes = 1;\nthis.notes = $nots", in)
 	thrown := new(script.ScriptError)
 	if !errors.As(err, &thrown) || thrown.Line != 2 || thrown.Col != 14 || thrown.Msg != "$nots is not defined: there is no nots among the values" {
-		t.Errorf("missing argument: %v", err)
+		t.Errorf("missing argument: got %v, want a ScriptError about $nots at line 2, column 14", err)
 	}
 }
 
@@ -41,7 +41,7 @@ func TestPatch_MembersOfMissingValuesAreUndefined(t *testing.T) {
 		`this.items.push(1)`, `this.items.splice(0, 1);`, `if (this.b.c) this.a = 2`, `this.items.filter(x => x > 1).forEach(x => { this.a = x })`,
 	} {
 		if got, err := patch(t, e, source, in); err != nil || string(got.Document) != `{"a":1}` {
-			t.Errorf("%s: got %s, %v", source, got.Document, err)
+			t.Errorf("%s: got %s, %v; want the document unchanged", source, got.Document, err)
 		}
 	}
 	_, err := patch(t, e, `this.a = this.x.y; this.b.c.d = 1`, in)

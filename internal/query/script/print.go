@@ -158,7 +158,7 @@ func (p *printer) object(v lib.TJSValue) (bool, error) {
 	}
 }
 
-// lazyObject appends an object that has not been materialized. Its fields are those of the
+// lazyObject appends an object that has not been materialized. It has the same fields as in the
 // document, and only nested arrays and objects can have changed.
 func (p *printer) lazyObject(o *lazyObject) error {
 	if len(o.children) == 0 {
@@ -250,9 +250,9 @@ func (u *run) properties(v lib.TJSValue) (list []field, free func(), err error) 
 	return list, func() { lib.XJS_FreePropertyEnum(r.tls, r.ctx, tab, n) }, nil
 }
 
-// inOriginalOrder returns list in the field order of origin, followed by the new fields. JavaScript
-// keeps insertion order except that it moves integer keys to the front, so there is work to do only
-// if origin has such keys.
+// sortByOriginalOrder returns list in the field order of origin, followed by the new fields.
+// JavaScript keeps insertion order except that it moves integer keys to the front, so there is work
+// to do only if origin has such keys.
 func inOriginalOrder(list []field, origin jsondoc.Value) []field {
 	hasNumericNames := false
 	for i := range origin.Len() {

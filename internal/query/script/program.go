@@ -13,15 +13,15 @@ import (
 type Kind uint8
 
 const (
-	// PatchBody is the body of a function of args, which is called with the document as this. It
+	// PatchBody is the body of a function of args, which is called with the document as `this`. It
 	// may return a value. Members of missing values are undefined instead of an error, and $name is
 	// shorthand for args.name.
 	PatchBody Kind = iota
-	// Expression is a single expression over this and args, such as a projection or a filter. Its
+	// Expression is a single expression over `this` and args, such as a projection or a filter. Its
 	// value is the result.
 	Expression
 	// Function is a function body like PatchBody, but only its return value is used. Changes to
-	// this are discarded.
+	// `this` are discarded.
 	Function
 	// Factory is a function body that returns a function. Each run calls the returned function as
 	// it would a Function, but the body runs only when a runtime does not have that function yet.
@@ -43,13 +43,14 @@ type Program struct {
 // Source returns the source that was passed to Compile.
 func (p *Program) Source() string { return p.source }
 
-// The source is also part of the cache key.
+// sizeBytes returns the memory that p takes in the cache. The source counts twice, because it is
+// also part of the cache key.
 func (p *Program) sizeBytes() int { return 2*len(p.source) + len(p.bytecode) }
 
 // headLines is the number of lines that a wrapper adds before the source.
 const headLines = 1
 
-// wrappers returns source wrapped in a function, in two ways. run is executed, and check is only
+// wrapSource returns source wrapped in a function, in two ways. run is executed, and check is only
 // compiled. The two use different brackets, so a source that escapes its wrapper by closing
 // brackets and opening new ones can compile in one of them, but not in both.
 func wrappers(source string, kind Kind) (run, check string) {

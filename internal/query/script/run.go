@@ -15,7 +15,7 @@ import (
 
 // Input is the input of one run. Its documents must stay valid until Run returns.
 type Input struct {
-	Document  jsondoc.Doc // the script's this; nil means {}
+	Document  jsondoc.Doc // the script's `this`; nil means {}
 	ID        string      // the ID of Document, for id(this) and other functions that take a document; may be empty
 	Args      jsondoc.Doc // the script's args; nil means {}
 	ExtraArgs []Value     // arguments after args, available as arguments[1] and so on
@@ -40,7 +40,7 @@ type Input struct {
 
 // Result is the result of a run. It owns all of its memory.
 type Result struct {
-	Document []byte      // canonical JSON of this after the run; nil unless the program is a PatchBody
+	Document []byte      // canonical JSON of `this` after the run; nil unless the program is a PatchBody
 	Parsed   jsondoc.Doc // Document in parsed form, if that is already available; otherwise nil
 	Changed  bool        // whether Document differs from the text of the input document
 	Returned []byte      // JSON of the returned value; nil if it has no JSON form (undefined, a function)
@@ -72,7 +72,7 @@ type run struct {
 	// text of long numbers by float64 value, for values without an index; "" if ambiguous
 	exactText map[float64]string
 
-	stopErr     error // why the run is being stopped; takes precedence over the script's exception
+	stopErr     error // the reason why the run is being stopped; takes precedence over the script's exception
 	hostError   error // the host's last error, which the script may have caught
 	output      []string
 	outputBytes int

@@ -198,7 +198,7 @@ func (r *runtime) atom(name string) lib.TJSAtom {
 	return a
 }
 
-// atomOf is like atom for a name in a document. It does not allocate if the name is cached.
+// atomFromBytes is like atom, for a name in a document. It does not allocate if the name is cached.
 func (r *runtime) atomOf(name []byte) lib.TJSAtom {
 	if a, ok := r.atoms[string(name)]; ok {
 		return lib.XJS_DupAtom(r.tls, r.ctx, a)
@@ -218,7 +218,8 @@ func (r *runtime) cacheAtom(a lib.TJSAtom, name string) {
 	r.names[a] = name
 }
 
-// nameOf returns the name of an atom. ok is false for symbols, and if the engine is out of memory.
+// atomName returns the name of an atom. ok is false for symbols, and if the engine is out of
+// memory.
 func (r *runtime) nameOf(a lib.TJSAtom) (name string, ok bool) {
 	if name, ok := r.names[a]; ok {
 		return name, true

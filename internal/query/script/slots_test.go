@@ -25,7 +25,7 @@ func TestBackground_HasHalfOfTheSlots(t *testing.T) {
 		first, second, third := acquireAsync(ctx, e, background), acquireAsync(ctx, e, background), acquireAsync(ctx, e, background)
 		<-time.After(time.Hour)
 		if len(first) != 1 || len(second) != 1 || len(third) != 0 || len(acquireAsync(ctx, e, &Input{})) != 1 {
-			t.Fatalf("%d, %d and %d background runs have slots; %d are taken", len(first), len(second), len(third), len(e.slots))
+			t.Fatalf("the three background runs hold %d, %d and %d slots, and %d are taken; want 1, 1 and 0, with room for a foreground run", len(first), len(second), len(third), len(e.slots))
 		}
 		e.release(background)
 		if err := <-third; err != nil {
@@ -65,7 +65,7 @@ func TestBackground_YieldsForLimitedTime(t *testing.T) {
 		backgroundRun = acquireAsync(ctx, e, background)
 		cancel()
 		if err := <-backgroundRun; !errors.Is(err, context.Canceled) || len(e.background) != 0 {
-			t.Fatalf("%v, with %d background runs counted", err, len(e.background))
+			t.Fatalf("acquire after cancellation = %v, with %d background tokens held; want context.Canceled and 0", err, len(e.background))
 		}
 	})
 }

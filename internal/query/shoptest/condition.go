@@ -102,7 +102,7 @@ func drawComparison[T any](t *rapid.T, f field[T]) condition[T] {
 	}
 }
 
-// equals reports whether the document value v equals the query value wanted.
+// equals reports whether the document value v equals queryValue.
 func equals(v, wanted any) bool {
 	if v == nil || wanted == nil {
 		return v == nil && wanted == nil
@@ -111,8 +111,8 @@ func equals(v, wanted any) bool {
 	return ok && c == 0
 }
 
-// compare compares v according to the type of the query value wanted. If wanted is a number, v must
-// be a number too. Otherwise the string forms are compared.
+// compare compares v according to the type of queryValue. If queryValue is a number, v must be a
+// number too. Otherwise the string forms are compared.
 func compare(v, wanted any) (c int, ok bool) {
 	if n := numberOf(wanted); n != nil {
 		have := numberOf(v)

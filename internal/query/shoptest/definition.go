@@ -20,7 +20,7 @@ type Definition struct {
 	fanOut   bool // one index entry for each line of an order
 	filtered bool // only orders with a positive Size are indexed
 	multiMap bool // a second map indexes the companies
-	keyCount int  // number of leading items that form the group key; 0 for a map index
+	keyCount int  // number of leading indexFields that form the group key; 0 for a map index
 }
 
 // indexField is a field of an index: its expression in each language, and a function that computes
@@ -93,8 +93,8 @@ func numberOr0(v any) *big.Rat {
 // DrawDefinition draws an index definition and adds it to the shop.
 func (s *Shop) DrawDefinition(t *rapid.T) Definition {
 	d := Definition{
-		Name: fmt.Sprintf("Orders/%d", len(s.definitions)+1), fanOut: chance(t, 2, "a row for each line"),
-		filtered: chance(t, 3, "picky"), multiMap: chance(t, 3, "companies"),
+		Name: fmt.Sprintf("Orders/%d", len(s.definitions)+1), fanOut: chance(t, 2, "fan-out"),
+		filtered: chance(t, 3, "filtered"), multiMap: chance(t, 3, "companies"),
 	}
 	grouped, script := chance(t, 2, "groups"), chance(t, 2, "JavaScript")
 	d.items = rapid.Permutation(indexKeyFields).Draw(t, "keys")
@@ -106,9 +106,9 @@ func (s *Shop) DrawDefinition(t *rapid.T) Definition {
 		d.items = d.items[:d.keyCount]
 	} else {
 		others := indexOrderFields
-		// Favor the field that depends on another document: an index can stay wrong there for a
-		// long time.
-		if chance(t, 2, "with what is loaded") {
+		// Favor the field that depends on another document, because a missed update of that
+		// document leaves the index wrong for a long time.
+		if chance(t, 2, "with a loaded document") {
 			d.items, others = append(d.items, others[0]), others[1:]
 		}
 		d.items = append(d.items, rapid.Permutation(others).Draw(t, "fields")[:rapid.IntRange(0, 3).Draw(t, "how many")]...)
@@ -359,7 +359,7 @@ func (s *Shop) drawIndexQuery(t *rapid.T) Query {
 	}
 	by, ranks := orderByClause(t, orders)
 	q := Query{Text: text + by, Size: -1}
-	q.KeepDuplicates = d.fanOut && chance(t, 2, "repeated")
+	q.KeepDuplicates = d.fanOut && chance(t, 2, "keep duplicates")
 	deduplicate := d.fanOut && d.keyCount == 0 && !q.KeepDuplicates
 	if !deduplicate {
 		q.drawPage(t)

@@ -31,7 +31,7 @@ type facetSource struct {
 // drawFacetQuery draws a query with one or two facets.
 func (s *Shop) drawFacetQuery(t *rapid.T) Query {
 	from := facetSource{"from Orders as o", s.orders(), orderFields(), []string{"Freight", "Size"}}
-	if len(s.definitions) > 0 && chance(t, 2, "defined") {
+	if len(s.definitions) > 0 && chance(t, 2, "static index") {
 		d := s.pickDefinition(t)
 		from = facetSource{"from index '" + d.Name + "' as o", s.indexEntries(d), d.fields(), d.numericFields()}
 	}
@@ -66,7 +66,7 @@ func (from *facetSource) drawFacet(t *rapid.T, found []document, i int) (text st
 			arguments = append(arguments, b.text)
 		}
 	default:
-		f := oneOf(t, from.fields, "facet of")
+		f := oneOf(t, from.fields, "facet field")
 		name = strings.TrimPrefix(f.name, "o.")
 		arguments = []string{f.name}
 		buckets = termBuckets(found, f)

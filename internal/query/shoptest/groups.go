@@ -103,8 +103,8 @@ func (s *Shop) drawGroupQuery(t *rapid.T) Query {
 	return q
 }
 
-// groupsOf adds each order to the groups of its keys. If any key refers to lines, it adds each line
-// of the order separately.
+// groupOrders adds each order to the groups of its keys. If any key refers to lines, it adds each
+// line of the order separately.
 func groupsOf(orders []document, keys []groupKey) (all []group) {
 	indexOf := map[string]int{}
 	add := func(keys []any, d document, line any) {
@@ -143,7 +143,7 @@ func groupsOf(orders []document, keys []groupKey) (all []group) {
 	return all
 }
 
-// combinations returns the Cartesian product of the values of the keys.
+// keyCombinations returns the Cartesian product of the values of the keys.
 func combinations(d document, line any, keys []groupKey) [][]any {
 	if len(keys) == 0 {
 		return [][]any{nil}

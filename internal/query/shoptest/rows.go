@@ -35,8 +35,8 @@ func orderColumns() []column {
 	}
 }
 
-// fieldAt returns a function that reads a nested field. The path passes only through objects, not
-// arrays.
+// fieldReader returns a function that reads a nested field. The path passes only through objects,
+// not arrays.
 func fieldAt(names ...string) func(*Shop, document) (any, bool) {
 	return func(_ *Shop, d document) (any, bool) {
 		var v any = d.body
@@ -79,6 +79,7 @@ func (s *Shop) company(d document) object {
 
 const aboutDeclaration = "declare function about(o) { return o.Lines ? o.Lines.length + ' lines' : id(o); }\n"
 
+// evalAbout computes the result of the JavaScript function in aboutDeclaration.
 func about(d document) string {
 	if lines, ok := d.body["Lines"].([]any); ok {
 		return strconv.Itoa(len(lines)) + " lines"
@@ -113,7 +114,7 @@ func (s *Shop) drawDocumentQuery(t *rapid.T) Query {
 		c := drawCondition(t, fields, 1)
 		if chance(t, 3, "by function") {
 			c = condition[document]{"about(o) = '2 lines'", func(d document) bool { return about(d) == "2 lines" }}
-		} else if chance(t, 3, "of what is loaded") {
+		} else if chance(t, 3, "on the loaded document") {
 			c = condition[document]{"c.Rank > 0", func(d document) bool {
 				return slices.ContainsFunc(valuesAt(s.company(d), "Rank"), func(v any) bool { n := numberOf(v); return n != nil && n.Sign() > 0 })
 			}}
@@ -146,7 +147,7 @@ func (s *Shop) drawDocumentQuery(t *rapid.T) Query {
 	return q
 }
 
-// companiesOf returns the sorted IDs of the existing companies that the orders refer to.
+// referencedCompanies returns the sorted IDs of the existing companies that the orders refer to.
 func (s *Shop) companiesOf(orders []document) []string {
 	ids := []string{}
 	for _, d := range orders {

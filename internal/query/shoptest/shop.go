@@ -50,7 +50,7 @@ func oneOf[T any](t *rapid.T, list []T, label string) T {
 	return rapid.SampledFrom(list).Draw(t, label)
 }
 
-// chance draws a boolean that is true about one time in n. It shrinks to false.
+// oneIn draws a boolean that is true about one time in n. It shrinks to false.
 func chance(t *rapid.T, n int, label string) bool {
 	return rapid.IntRange(0, n-1).Draw(t, label) == n-1
 }
@@ -100,7 +100,7 @@ func drawOrder(t *rapid.T) string {
 	m := objectBuilder{t: t}
 	cities := cities
 	// Put a company's value into City. A group key must depend on which field a value is in.
-	if chance(t, 6, "mixed up") {
+	if chance(t, 6, "company ID as city") {
 		cities = companies[:3]
 	} else {
 		m.add("Company", companies)
@@ -164,7 +164,7 @@ func (s *Shop) DrawQuery(t *rapid.T) Query {
 	if len(s.definitions) > 0 {
 		kinds = append(kinds, s.drawIndexQuery, s.drawIndexQuery, s.drawIndexQuery)
 	}
-	q := oneOf(t, kinds, "kind of question")(t)
+	q := oneOf(t, kinds, "kind of query")(t)
 	if q.Params == "" {
 		q.Params = "{}"
 	}

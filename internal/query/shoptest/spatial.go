@@ -99,8 +99,8 @@ func (s shape) samplePoints(other shape) (all []point) {
 }
 
 // crossings returns the positions, as fractions from 0 to 1, at which the segment from a to b must
-// be split for the segment from c to d: where the two lines intersect or, if they are parallel,
-// level with c and d.
+// be split for the segment from c to d. That is where the two lines intersect or, if they are
+// parallel, where the first segment has the same x (or y, if it is vertical) as c and d.
 func crossings(a, b, c, d point) (all []*big.Rat) {
 	along := func(p point) {
 		t := new(big.Rat)
@@ -136,15 +136,15 @@ func (s shape) intersects(other shape) bool {
 	return slices.ContainsFunc(s.samplePoints(other), other.containsPoint) || slices.ContainsFunc(other.samplePoints(s), s.containsPoint)
 }
 
-// distanceKm returns the great-circle distance between two points in kilometres, by the haversine
-// formula.
+// distanceKm returns the great-circle distance between two points in kilometers, by the haversine
+// formula with the Earth's mean radius.
 func distanceKm(a, b point) float64 {
 	radians := func(r *big.Rat) float64 { f, _ := r.Float64(); return f * math.Pi / 180 }
 	sinLat, sinLng := math.Sin((radians(b.y)-radians(a.y))/2), math.Sin((radians(b.x)-radians(a.x))/2)
 	return 2 * 6371.0088 * math.Asin(math.Sqrt(sinLat*sinLat+math.Cos(radians(a.y))*math.Cos(radians(b.y))*sinLng*sinLng))
 }
 
-// locationOf returns the location of an order, from its Lat and Lng.
+// orderLocation returns the location of an order, from its Lat and Lng.
 func locationOf(d document) (shape, bool) {
 	lat, lng := valuesAt(d.body, "Lat"), valuesAt(d.body, "Lng")
 	if len(lat) == 0 || len(lng) == 0 || numberOf(lat[0]) == nil || numberOf(lng[0]) == nil {
@@ -247,7 +247,8 @@ func byDistance(t *rapid.T) ordering[document] {
 	return ordering[document]{text + ")", func(d document) sortKey {
 		at, ok := locationOf(d)
 		if !ok {
-			return sortKey{present: true, number: big.NewRat(1e9, 1)} // Orders without a location sort after all others.
+			// Orders without a location sort after all others.
+			return sortKey{present: true, number: big.NewRat(1e9, 1)}
 		}
 		distance := distanceKm(from, at.path[0])
 		if round > 0 {

@@ -44,7 +44,7 @@ func valuesAt(v any, path string) (all []any) {
 	return nil
 }
 
-// fieldOf returns a field of an object, or the Year or Month of a date string.
+// lookupField returns a field of an object, or the Year or Month of a date string.
 func fieldOf(v any, name string) (any, bool) {
 	text, isString := v.(string)
 	if !isString {
@@ -79,7 +79,7 @@ func existsAt(v any, path string) bool {
 	return ok && existsAt(member, rest)
 }
 
-// numberOf returns the value of a JSON number, or nil if v is not a number.
+// toRat returns the value of a JSON number, or nil if v is not a number.
 func numberOf(v any) *big.Rat {
 	n, ok := v.(json.Number)
 	if !ok {
@@ -89,7 +89,8 @@ func numberOf(v any) *big.Rat {
 	return r
 }
 
-// textOf returns the string form in which v is compared. ok is false for null, arrays and objects.
+// comparableText returns the string form in which v is compared. ok is false for null, arrays and
+// objects.
 func textOf(v any) (text string, ok bool) {
 	switch v := v.(type) {
 	case string:
@@ -103,7 +104,7 @@ func textOf(v any) (text string, ok bool) {
 	return "", false
 }
 
-// canonical formats v so that equal values give the same text: fields are sorted by name, and
+// canonicalText formats v so that equal values give the same text: fields are sorted by name, and
 // numbers are written as fractions.
 func canonical(v any) string {
 	switch v := v.(type) {
@@ -127,7 +128,7 @@ func canonical(v any) string {
 	return fmt.Sprint(v)
 }
 
-// number converts r, which must have a finite decimal expansion, to a JSON number.
+// toJSONNumber converts r, which must have a finite decimal expansion, to a JSON number.
 func number(r *big.Rat) json.Number {
 	digits, _ := r.FloatPrec()
 	return json.Number(r.FloatString(digits))

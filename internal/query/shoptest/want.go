@@ -67,7 +67,7 @@ func (w *Want) rowText(id string, projection any) string {
 	return id + " " + text
 }
 
-// rounded rounds every number in v to 11 digits.
+// roundNumbers rounds every number in v to 11 digits.
 func rounded(v any) any {
 	switch v := v.(type) {
 	case object:

@@ -22,15 +22,15 @@ type Analyzer struct {
 	nextToken  func(text []byte, from int) token
 	lower      bool // convert terms to lower case
 	singleTerm bool // the whole text is one term, with no length limit
-	stop       bool // drop stopWords
+	stop       bool // whether to drop the words in stopWords
 	// gramMin and gramMax are the lengths, in characters, of the n-grams that each token is split
 	// into. If they are 0, tokens are not split.
 	gramMin, gramMax int
 	edgeGrams        bool // produce only the n-grams at the start of a token
 
-	// The remaining fields are set for composed analyzers. filters replaces lower, stop and the
-	// n-gram settings. searchAnalyzer analyzes the words of a search, and wildcardAnalyzer the
-	// words that have a wildcard.
+	// The remaining fields are set for composed analyzers. filters replaces lowercase,
+	// dropStopWords and the n-gram settings. searchAnalyzer analyzes the words of a search, and
+	// wildcardAnalyzer the words that have a wildcard.
 	filters                          []tokenFilter
 	searchAnalyzer, wildcardAnalyzer *Analyzer
 }
@@ -141,7 +141,8 @@ func (a *Analyzer) normalize(buf, w []byte, f tokenForm) (term, newBuf []byte) {
 		buf = lowerInPlace(buf)
 	}
 	if !a.singleTerm {
-		return truncate(buf, TermBytesMax), buf // Some lower-case letters take more bytes than their upper-case forms.
+		// Some lower-case letters take more bytes than their upper-case forms.
+		return truncate(buf, TermBytesMax), buf
 	}
 	return buf, buf
 }

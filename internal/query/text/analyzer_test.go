@@ -17,7 +17,7 @@ func find(t testing.TB, name string) *text.Analyzer {
 	return a
 }
 
-// terms returns the terms of s, joined by "|".
+// joinedTerms returns the terms of s, joined by "|".
 func terms(a *text.Analyzer, s string) string {
 	var all []string
 	for t := range a.Terms([]byte(s)) {
@@ -126,7 +126,7 @@ func TestTerms_AllocatesOneBufferPerText(t *testing.T) {
 			}
 		})
 		if allocs > 4 { // The buffer may grow a few times.
-			t.Errorf("%s: %v allocations", name, allocs)
+			t.Errorf("%s: %v allocations, want at most 4", name, allocs)
 		}
 	}
 }

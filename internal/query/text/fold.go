@@ -15,8 +15,8 @@ var specialFoldings = map[rune]string{
 	'‘': "'", '’': "'", '“': `"`, '”': `"`, '–': "-", '—': "-", '‐': "-",
 }
 
-// fold removes the diacritics from w, like Lucene's ASCIIFoldingFilter: Ärger becomes Arger, and
-// Straße becomes Strasse. Letters of non-Latin scripts are unchanged.
+// foldToASCII removes the diacritics from w, like Lucene's ASCIIFoldingFilter: Ärger becomes Arger,
+// and Straße becomes Strasse. Letters of non-Latin scripts are unchanged.
 func fold(w []byte) []byte {
 	i := 0
 	for i < len(w) && w[i] < utf8.RuneSelf {

@@ -37,8 +37,8 @@ func appendForm(dst, w []byte, f tokenForm) []byte {
 	}
 }
 
-// isLower reports whether s is ASCII without upper-case letters. It returns false for any other
-// text, even if that is in lower case.
+// isLowerASCII reports whether s is ASCII without upper-case letters. It returns false for any
+// other text, even if that is in lower case.
 func isLower(s []byte) bool {
 	for _, b := range s {
 		if b >= utf8.RuneSelf || 'A' <= b && b <= 'Z' {
@@ -62,8 +62,8 @@ func lowerInPlace(s []byte) []byte {
 	return s
 }
 
-// lowerFrom is the slow path of lowerInPlace, starting at offset i. A lower-case letter may take
-// more or fewer bytes than its upper-case form.
+// lowerNonASCII is the slow path of lowerInPlace, starting at offset i. A lower-case letter may
+// take more or fewer bytes than its upper-case form.
 func lowerFrom(s []byte, i int) []byte {
 	read, write := i, i
 	for read < len(s) {

@@ -84,7 +84,7 @@ func ParseRecipe(text []byte) (Recipe, error) {
 func (r Recipe) String() string {
 	text, err := json.Marshal(r)
 	if err != nil {
-		panic("BUG: a recipe has no JSON: " + err.Error())
+		panic("BUG: cannot encode a recipe as JSON: " + err.Error())
 	}
 	return string(text)
 }
@@ -127,7 +127,7 @@ type tokenFilter func(t Term, next func(Term) bool) bool
 type filterKind struct {
 	build func(s Step) tokenFilter
 	// checkArgs returns "" if the arguments of s are valid, and otherwise describes the expected
-	// ones. It is nil for filters without arguments.
+	// arguments. It is nil for filters without arguments.
 	checkArgs func(s Step) string
 	// forWildcards is true if the filter treats part of a word as it does a whole word, so that it
 	// also applies to search words with *.

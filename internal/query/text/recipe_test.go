@@ -77,7 +77,7 @@ func TestRecipe_ComposesEquivalentAnalyzer(t *testing.T) {
 			}
 		})
 		if composed.Recipe().String() != a.Recipe().String() {
-			t.Errorf("%s: recipe %s", name, composed.Recipe())
+			t.Errorf("%s: the composed analyzer has the recipe %s, want the recipe of the built-in analyzer", name, composed.Recipe())
 		}
 	}
 }
@@ -126,7 +126,7 @@ func TestCompose_RejectsInvalidRecipes(t *testing.T) {
 			t.Errorf("%s: got %v, want %s", recipe, err, want)
 		}
 		if _, ok := text.Find(recipe); ok {
-			t.Errorf("%s is found", recipe)
+			t.Errorf("Find(%s) succeeded, want failure", recipe)
 		}
 	}
 	f(`{}`, `no tokenizer ""; there are Keyword, Letter, Standard, Whitespace`)

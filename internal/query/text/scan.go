@@ -10,11 +10,12 @@ import (
 type charClass uint8
 
 const (
-	other     charClass = 1 << iota
-	space               // white space
-	letter              // letters and combining marks
-	digit               // decimal digits
-	ideograph           // characters of scripts without spaces between words; the standard tokenizer makes each a token
+	other  charClass = 1 << iota
+	space            // white space
+	letter           // letters and combining marks
+	digit            // decimal digits
+	// characters of scripts without spaces between words; the standard tokenizer makes each a token
+	ideograph
 )
 
 // asciiClasses holds the classes of the ASCII characters.
@@ -78,7 +79,8 @@ func nextRun(text []byte, from int, classes charClass) token {
 	return token{start: start, end: end}
 }
 
-// skip returns the offset of the first character at or after i that does not belong to classes.
+// skipClasses returns the offset of the first character at or after i that does not belong to
+// classes.
 func skip(text []byte, i int, classes charClass) int {
 	for i < len(text) {
 		if b := text[i]; b < utf8.RuneSelf {

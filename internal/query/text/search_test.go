@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// words formats the words of a search. In a phrase, +n separates terms that are n positions apart,
-// and * marks a wildcard.
+// formatSearchWords formats the words of a search. In a phrase, +n separates terms that are n
+// positions apart, and * marks a wildcard.
 func words(a *text.Analyzer, query string) string {
 	var all []string
 	for _, w := range a.Search(query) {
@@ -61,7 +61,7 @@ func FuzzTerms(f *testing.F) {
 			wantTerms(t, a, s)
 			for _, w := range a.Search(s) {
 				if len(w.Terms) == 0 || w.Terms[0].Position != 0 {
-					t.Fatalf("%s, %q: a word with the terms %v", name, s, w.Terms)
+					t.Fatalf("%s, %q: a word has the terms %v, want at least one, starting at position 0", name, s, w.Terms)
 				}
 			}
 		}
@@ -74,15 +74,15 @@ func wantTerms(t *testing.T, a *text.Analyzer, s string) {
 	for term := range a.Terms([]byte(s)) {
 		sameWord := term.Position == last.Position && term.Start == last.Start && term.End == last.End
 		if !sameWord && (term.Position <= last.Position || term.Start < last.End) || term.End <= term.Start || term.End > len(s) {
-			t.Fatalf("%s, %q: %+v after %+v", a.Name(), s, term, last)
+			t.Fatalf("%s, %q: term %+v follows %+v, want ascending positions and offsets inside the text", a.Name(), s, term, last)
 		}
 		if len(term.Text) == 0 || len(term.Text) > text.TermBytesMax && !strings.Contains(a.Name(), "Keyword") {
-			t.Fatalf("%s, %q: a term of %d bytes", a.Name(), s, len(term.Text))
+			t.Fatalf("%s, %q: got a term of %d bytes, want 1 to TermBytesMax", a.Name(), s, len(term.Text))
 		}
 		// Analyzing a term's source text alone must give the same term, so that a search for it
 		// matches.
 		if alone := terms(a, s[term.Start:term.End]); !strings.Contains("|"+alone+"|", "|"+string(term.Text)+"|") {
-			t.Fatalf("%s, %q: %q gives %s by itself", a.Name(), s, s[term.Start:term.End], alone)
+			t.Fatalf("%s, %q: analyzing %q alone gives %s, want the same term as in context", a.Name(), s, s[term.Start:term.End], alone)
 		}
 		last = term
 	}

@@ -34,7 +34,7 @@ func TestBigramSimilarity(t *testing.T) {
 		}
 	}
 	f("night", "night", 1)
-	f("night", "nacht", 0.4) // shares the initial n, and ht
+	f("night", "nacht", 0.4) // the shared bigrams are the initial n and ht
 	f("aaaa", "aa", 4.0/6)
 	f("", "", 1)
 	f("a", "b", 0)

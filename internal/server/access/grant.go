@@ -62,6 +62,8 @@ const (
 	Admin     Level = "Admin"
 )
 
+// permission returns the highest permission that l grants on its database. An unknown level grants
+// only AnyUser.
 func (l Level) permission() Permission {
 	switch l {
 	case Admin:
@@ -96,7 +98,7 @@ func (g Grant) Level(database string) Level {
 	if level, ok := g.Databases[database]; ok {
 		return level
 	}
-	key := state.Key(database) // names must match exactly when they refer to the same database
+	key := state.Key(database) // compare names as the cluster does, by state.Key
 	for name, level := range g.Databases {
 		if state.Key(name) == key {
 			return level
@@ -112,8 +114,8 @@ func (g Grant) MayManage(other Grant) bool {
 	return g.May(max(Operate, other.Clearance.permission()), "")
 }
 
-// Validate refuses a grant that does not mean what its author thinks, with an error of kind
-// fault.Invalid.
+// Validate returns a fault.Invalid error if g has a clearance that cannot be granted, an invalid or
+// duplicate database name, or an unknown access level.
 func (g Grant) Validate() error {
 	if g.Clearance.permission() == Anyone {
 		return fault.Errorf(fault.Invalid,

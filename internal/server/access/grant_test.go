@@ -15,7 +15,7 @@ func TestMay(t *testing.T) {
 		t.Helper()
 		for p := range access.AdminCluster + 1 {
 			if got, want := g.May(p, "shop"), p != 0 && p <= highest; got != want {
-				t.Errorf("%v has the permission %q: %t, want %t", g, p, got, want)
+				t.Errorf("%v.May(%q) = %t, want %t", g, p, got, want)
 			}
 		}
 	}
@@ -34,7 +34,7 @@ func TestMayManage_RejectsHigherClearance(t *testing.T) {
 	for i, g := range ranks {
 		for j, other := range ranks {
 			if got, want := g.MayManage(other), i > 0 && j <= i; got != want {
-				t.Errorf("%v manages %v: %t, want %t", g, other, got, want)
+				t.Errorf("%v.MayManage(%v) = %t, want %t", g, other, got, want)
 			}
 		}
 	}
@@ -47,7 +47,7 @@ func TestValidate(t *testing.T) {
 		user(map[string]access.Level{"shop": access.Read, "Shop": access.Admin}),
 	} {
 		if g.Validate() == nil {
-			t.Errorf("%v is accepted", g)
+			t.Errorf("%v.Validate() = nil, want an error", g)
 		}
 	}
 	if err := user(map[string]access.Level{"shop": access.Read}).Validate(); err != nil {

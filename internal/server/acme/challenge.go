@@ -18,8 +18,8 @@ const (
 	challengeHTTP       = "http-01"
 )
 
-// solveChallenges has the CA validate all names of an order. It sets all DNS records before it asks
-// for any validation, because a wildcard and its base domain use the same record name.
+// solveChallenges has the CA validate all names of an order. It sets all DNS records before it
+// requests any validation, because a wildcard and its base domain use the same record name.
 func (a *attempt) solveChallenges(ctx context.Context, o protocol.Order) error {
 	var ready []protocol.Challenge
 	var records []record
@@ -62,8 +62,9 @@ func (a *attempt) solveChallenges(ctx context.Context, o protocol.Order) error {
 }
 
 // chooseChallenge returns the first challenge that the client can solve, trying the persistent DNS
-// record, the DNS hook and HTTP in that order. If there is none, unsolved holds the domain name
-// and, if the CA offers that challenge, the persistent record that would satisfy it.
+// record, the DNS hook and HTTP in that order. If there is none, unsolved is text for an error
+// message: the domain name and, if the CA offers the persistent DNS challenge, the record that
+// would satisfy it.
 func (a *attempt) chooseChallenge(ctx context.Context, authz protocol.Authorization) (c protocol.Challenge, unsolved string) {
 	offered := func(kind string) bool {
 		i := slices.IndexFunc(authz.Challenges, func(c protocol.Challenge) bool { return c.Type == kind })

@@ -25,7 +25,7 @@ import (
 func wantErrorCode(t *testing.T, err error, want *errcode.Descriptor) {
 	t.Helper()
 	if got, ok := errors.AsType[*errcode.Error](err); !ok || got.Descriptor != want {
-		t.Fatalf("got %v, want %s", err, want.Code)
+		t.Fatalf("got error %v, want code %s", err, want.Code)
 	}
 }
 

@@ -14,7 +14,7 @@ type resolver struct {
 	*net.Resolver
 }
 
-// resolverAt returns a resolver that queries the DNS server at address. The egress policy does not
+// newResolver returns a resolver that queries the DNS server at address. The egress policy does not
 // apply: resolvers often have loopback or link-local addresses, and they come only from the
 // server's settings.
 func resolverAt(address string) resolver {

@@ -15,7 +15,7 @@ func TestRenewAt_StaysWithinTheLifetime(t *testing.T) {
 		t.Helper()
 		got := (&State{IssuedAt: noon}).renewAt(&x509.Certificate{NotBefore: noon, NotAfter: hour(24 * days)}, start, end)
 		if got.Before(hour(wantFrom)) || got.After(hour(wantTo)) {
-			t.Errorf("%d days: after %v, want %d to %d hours", days, got.Sub(noon), wantFrom, wantTo)
+			t.Errorf("lifetime of %d days: renewal after %v, want after %d to %d hours", days, got.Sub(noon), wantFrom, wantTo)
 		}
 	}
 	var none time.Time
@@ -36,12 +36,12 @@ func FuzzPersistentRecord(f *testing.F) {
 		strings.Replace(p.text(), "n=1", "n=2", 1): false,
 	} {
 		if f.Add(text); p.accepts(text) != want {
-			f.Errorf("%q: want %v", text, want)
+			f.Errorf("accepts(%q) is wrong, want %v", text, want)
 		}
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		if p.accepts(text) && !strings.Contains(text, p.account) {
-			t.Errorf("%q is accepted", text)
+			t.Errorf("accepts(%q) = true, want false for a record without the account", text)
 		}
 	})
 }

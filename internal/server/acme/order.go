@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
-// order resumes or places an order, and drives it from its current status to a saved certificate.
+// runOrder resumes or places an order, and drives it from its current status to a saved
+// certificate.
 func (a *attempt) order(ctx context.Context) error {
 	o, err := a.resumeOrder(ctx)
 	if err == nil && o.Location == "" {
@@ -72,8 +73,8 @@ func (a *attempt) resumeOrder(ctx context.Context) (none protocol.Order, err err
 	return o, err
 }
 
-// isGone reports whether err means that the requested resource is permanently unavailable to this
-// account.
+// isPermanentlyUnavailable reports whether err means that the requested resource does not exist, or
+// that this account may not access it.
 func isGone(err error) bool {
 	p, ok := errors.AsType[protocol.Problem](err)
 	return ok && (p.Status == http.StatusNotFound || p.Type == protocol.ProblemTypeUnauthorized)

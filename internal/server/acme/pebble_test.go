@@ -121,7 +121,7 @@ func (h *harness) wantFailure(want *errcode.Descriptor) string {
 func wantOrders(t *testing.T, p *acmetest.Pebble, want int) {
 	t.Helper()
 	if got := p.Orders(); got != want {
-		t.Fatalf("the authority has %d orders, want %d", got, want)
+		t.Fatalf("the CA has %d orders, want %d", got, want)
 	}
 }
 
@@ -134,7 +134,7 @@ func TestPebble_WildcardByHookIsCached(t *testing.T) {
 	}
 	u.requests, u.settings.Names = 0, []string{"*.DB.test", "db.test"}
 	if _, second := u.obtain(); u.requests > 0 || !second.Equal(first) {
-		t.Errorf("the second run has made %d requests", u.requests)
+		t.Errorf("the second Obtain made %d requests, want 0 and the same certificate", u.requests)
 	}
 }
 
@@ -143,7 +143,7 @@ func TestPebble_HTTPChallenge(t *testing.T) {
 	u := newHarness(t, p, "db.test")
 	u.settings.Hook.Path, u.settings.HTTPAddress = "", p.HTTPAddress
 	if text := u.wantFailure(errcode.ACMERejected); !strings.Contains(text, "connection refused") {
-		t.Errorf("with a closed port: %s", text)
+		t.Errorf("error with a closed port = %s, want connection refused", text)
 	}
 	store := acme.Dir{FS: vfs.OS(), Path: t.TempDir()} // a copy of the store, as another node would have it
 	for name, data := range u.saved {
@@ -176,7 +176,7 @@ func TestPebble_PersistentRecordIsShownAndUsed(t *testing.T) {
 	u.clockOffset, u.settings.Hook = time.Until(state.RenewAt)+time.Minute, p.Hook
 	u.obtain()
 	if wantOrders(t, p, 2); p.HookCalls("Txt") > 0 {
-		t.Error("the hook was preferred to the record")
+		t.Error("the DNS hook was called, want the persistent record to be used")
 	}
 }
 
@@ -208,7 +208,8 @@ func TestPebble_StopAtEachStepLeavesOneOrder(t *testing.T) {
 		}
 		ctx, kill := context.WithCancel(t.Context())
 		seen, at := map[string]int{}, ""
-		u.onStep = func(what string) error { // identify steps by name, because rejected nonces shift their positions
+		// identify steps by name, because rejected nonces shift their positions
+		u.onStep = func(what string) error {
 			what = ids.ReplaceAllString(what, "")
 			seen[what]++
 			if step := fmt.Sprint(what, " #", seen[what]); at == "" && !tried[step] {
@@ -301,7 +302,7 @@ func TestPebble_ObeysARateLimit(t *testing.T) {
 	u.wantFailure(errcode.ACMERateLimit)
 	u.modifyResponse, u.requests, u.clockOffset = func(*http.Response) {}, 0, 110*time.Minute
 	if u.wantFailure(errcode.ACMERateLimit); u.requests > 0 {
-		t.Errorf("%d requests within the limit", u.requests)
+		t.Errorf("sent %d requests while rate limited, want 0", u.requests)
 	}
 	u.clockOffset = 121 * time.Minute
 	u.obtain()

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/cert"
 )
 
-// scheduleRenewal asks the CA for the renewal window (ARI, RFC 9773), and saves the resulting
+// scheduleRenewal fetches the renewal window (ARI, RFC 9773) from the CA, and saves the resulting
 // renewal time. If the CA does not provide a window, the renewal time is unchanged.
 func (a *attempt) scheduleRenewal(ctx context.Context) error {
 	s := &a.state
@@ -36,9 +36,9 @@ func (a *attempt) scheduleRenewal(ctx context.Context) error {
 	return a.save(ctx)
 }
 
-// renewAt picks a renewal time for c between start and end, or at two thirds of c's lifetime if
-// there is no valid window. The time is derived from the certificate's hash, so it differs between
-// certificates but is stable across calls for the same one.
+// pickRenewalTime picks a renewal time for c between start and end, or at two thirds of c's
+// lifetime if there is no valid window. The time is derived from the certificate's hash, so it
+// differs between certificates but is stable across calls for the same one.
 func (s *State) renewAt(c *x509.Certificate, start, end time.Time) time.Time {
 	at, lifetime := cert.RenewAt(c), c.NotAfter.Sub(c.NotBefore)
 	if !start.IsZero() && end.After(start) {

@@ -76,7 +76,7 @@ func TestAccess_EveryRouteWithEveryCaller(t *testing.T) {
 				t.Errorf("%s gets %d from %s %s, which needs %q", c.Name, a.Status, method, route, needs)
 			case !reached && strings.ReplaceAll(n.DoTLS(h, c.Sign, method, strings.Replace(route, "{db}", "Missing9", 1), "").Body,
 				"Missing9", "DB1") != a.Body:
-				t.Errorf("%s learns from %s %s whether a database exists", c.Name, method, route)
+				t.Errorf("%s: the response to %s %s reveals whether the database exists", c.Name, method, route)
 			}
 		}
 		if last := lastAuditEntries(n, 1)[0]; last.Action == method+" "+route && last.Outcome == audit.Succeeded {
@@ -107,7 +107,7 @@ func TestAPIKeys_OnEveryRoute(t *testing.T) {
 		for _, rt := range api.Routes() {
 			allowed := slices.Index(permissionOrder, rt.Permission.String()) <= slices.Index(permissionOrder, highest)
 			if got := v.Do(rt.Method, strings.Replace(rt.Path, "{db}", "db1", 1), "").Status; got != map[bool]int{true: 204, false: 403}[allowed] {
-				t.Errorf("%s: %s %s gets %d", highest, rt.Method, rt.Path, got)
+				t.Errorf("caller with permission %s: %s %s got status %d, want 204 if permitted and 403 otherwise", highest, rt.Method, rt.Path, got)
 			}
 		}
 	}

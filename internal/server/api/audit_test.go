@@ -45,7 +45,7 @@ func TestAudit_RecordsStartBeforeHandlerRuns(t *testing.T) {
 	n.Want(http.StatusInternalServerError, "POST", "/admin/console?serverScript=true", `{"Script":"server.Dispose();"}`)
 	if after := lastAuditEntries(n, 1)[0]; during.Outcome != audit.Started || after.Outcome != audit.Failed ||
 		after.Start != during.Number || after.Via != "unsecured" {
-		t.Errorf("during: %+v\nafter: %+v", during, after)
+		t.Errorf("want a Started entry during the request and a matching Failed entry after it\nduring: %+v\nafter: %+v", during, after)
 	}
 	if err := n.Server.AuditLog().Maintain(t.Context()); err != nil || n.Server.Cluster().State().Secured() {
 		t.Errorf("audit log maintenance failed, or marked an unsecured cluster as secured: %v", err)

@@ -29,7 +29,7 @@ func TestPutDocument_LargeBodyWaitsForMemoryBudget(t *testing.T) {
 	n.Want(http.StatusNotFound, "HEAD", apitest.DocsPath+"?id=large", "")
 	release()
 	if a := <-large; a.Status != http.StatusCreated {
-		t.Errorf("got %d %s", a.Status, a.Body)
+		t.Errorf("large PUT returned %d %s, want 201", a.Status, a.Body)
 	}
 	api.FillParseBudget(n.Handler)() // blocks unless the whole budget was released
 }

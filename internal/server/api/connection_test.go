@@ -82,7 +82,7 @@ func TestConnection_UnusualRequestTargets(t *testing.T) {
 		c.Send("GET " + target + " HTTP/1.1\r\nHost: h\r\n\r\n")
 		a := c.Want(status, "GET")
 		if status >= 400 && status != 400 && !json.Valid([]byte(a.Body)) {
-			t.Errorf("%s: %s", target, a.Body)
+			t.Errorf("GET %s: body = %s, want valid JSON", target, a.Body)
 		}
 	}
 	f(404, apitest.DocsPath+"?&id=")
@@ -113,10 +113,10 @@ func TestResponses_HaveVersionAndAllowHeaders(t *testing.T) {
 	}
 	a := n.Want(http.StatusMethodNotAllowed, "POST", "/databases/db1/stats", "")
 	if allow := a.Header.Get("Allow"); allow != "GET" {
-		t.Errorf("Allow = %q", allow)
+		t.Errorf("Allow = %q, want the methods of the path's routes", allow)
 	}
 	if allow := n.Want(http.StatusMethodNotAllowed, "TRACE", apitest.DocsPath, "").Header.Get("Allow"); allow != "GET, POST, HEAD, PUT, DELETE, PATCH" {
-		t.Errorf("Allow = %q", allow)
+		t.Errorf("Allow = %q, want the methods of the path's routes", allow)
 	}
 	n.Want(http.StatusBadRequest, "POST", "/databases/db1/topology", "")
 }

@@ -67,7 +67,7 @@ func TestBodies_MayBeCompressed(t *testing.T) {
 		send(http.StatusNoContent, "POST", "/databases/db1/bulk_insert", `[{"Type":"PUT","Id":"c","Document":{}}]`)
 		send(http.StatusCreated, "PUT", "/databases/db1/attachments?id=a&name=x", "content")
 		if got := n.Want(http.StatusOK, "GET", "/databases/db1/attachments?id=a&name=x", "").Body; got != "content" {
-			t.Errorf("%s: the attachment is %q", encoding, got)
+			t.Errorf("%s: attachment = %q, want the uncompressed content", encoding, got)
 		}
 		n.Want(http.StatusBadRequest, "PUT", apitest.DocsPath+"?id=a", "{}", header...)
 	}

@@ -66,8 +66,8 @@ var statusByKind = map[fault.Kind]web.ErrorStatus{
 	fault.Corrupt:         {Code: http.StatusInternalServerError, Type: exceptionPrefix + "VoronUnrecoverableErrorException"},
 }
 
-// statusFor returns the HTTP status and exception type for err. It goes by the error's type if
-// clients have an exception class for it, and otherwise by its kind.
+// statusFor returns the HTTP status and exception type for err. It uses the error's Go type if
+// clients have an exception class for that type, and otherwise the error's kind.
 func statusFor(err error) web.ErrorStatus {
 	status, isSubscriptionError := subscriptionStatusFor(err)
 	switch {
@@ -171,8 +171,8 @@ func isScriptError(err error) bool {
 	return web.IsError[*script.ParseError](err) || web.IsError[*script.LimitError](err) || web.IsError[*script.ResultError](err)
 }
 
-// fail replaces the buffered response with the error response for err. It also logs internal errors
-// and corruption, with the stack trace if err came from a panic.
+// writeError replaces the buffered response with the error response for err. It also logs internal
+// errors and corruption, with the stack trace if err came from a panic.
 func (h *Handler) fail(r *web.Request, err error) {
 	status := statusFor(err)
 	header := r.ExtraHeaders

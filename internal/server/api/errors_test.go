@@ -53,7 +53,7 @@ func TestStatusFor_PatchAndDeleteByQueryErrors(t *testing.T) {
 		{&executor.MapReduceError{}, http.StatusBadRequest, "BadRequestException"},
 	} {
 		if status, class := api.StatusFor(x.err); status != x.status || class != "Raven.Client.Exceptions."+x.class {
-			t.Errorf("%T maps to %d %s", x.err, status, class)
+			t.Errorf("StatusFor(%T) = %d, %s; want the status and class in the table", x.err, status, class)
 		}
 	}
 }

@@ -62,7 +62,7 @@ func TestFault_FullDisk(t *testing.T) {
 		}
 		stored--
 		if a.Status != http.StatusInternalServerError {
-			t.Fatalf("status %d: %s", a.Status, a.Body)
+			t.Fatalf("PUT on a full disk returned %d %s, want 500", a.Status, a.Body)
 		}
 		a.WantError(t, "DiskFullException", "disk full")
 		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=doc/0", "")

@@ -70,7 +70,7 @@ func fuzzOnce(t *testing.T, handler http.Handler, method, path, query, condition
 	text := w.Body.Bytes()
 	if method == http.MethodHead || w.Code == http.StatusNoContent || w.Code == http.StatusNotModified {
 		if len(text) > 0 {
-			t.Fatalf("status %d has a body: %q", w.Code, text)
+			t.Fatalf("response with status %d has the body %q, want none", w.Code, text)
 		}
 		return
 	}
@@ -96,7 +96,7 @@ func fuzzOnce(t *testing.T, handler http.Handler, method, path, query, condition
 	case strings.Contains(*e.Error, "DoesNotExistException: "):
 		// 500, because clients do not treat 404 as a failure
 	default:
-		t.Fatalf("status %d: %s", w.Code, text)
+		t.Fatalf("unexpected server error %d: %s", w.Code, text)
 	}
 }
 

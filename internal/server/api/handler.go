@@ -21,7 +21,7 @@ type Options struct {
 	Now    func() time.Time
 	Logger *slog.Logger
 	Logs   *logbuffer.Handler // the buffer that Logger writes to; if nil, the log routes show nothing
-	Stop   func()             // ends the process as an operator would; nil for an embedded node
+	Stop   func()             // shuts the process down gracefully; nil for an embedded node
 
 	FeedTiming web.FeedTiming // zero means web.DefaultFeedTiming
 }

@@ -60,8 +60,8 @@ func TestHosts_StarAllowsAll(t *testing.T) {
 	c.Want(http.StatusOK, "GET")
 }
 
-// A container can be reached by its name, and an embedded node under any name of its program,
-// except over loopback, where the request could come from a web page.
+// A node in a container can be reached by the container's name, and an embedded node by any name.
+// Neither applies to loopback connections, where the request could come from a web page.
 func TestHosts_AllowsContainerAndEmbeddedNames(t *testing.T) {
 	t.Parallel()
 	embeddedConfig, err := config.ParseSettings(map[string]string{"RunInMemory": "true"})

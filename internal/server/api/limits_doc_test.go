@@ -24,7 +24,7 @@ import (
 
 const limitsPage = "../../../docs/limits.md"
 
-// limit is a documented limit, with a request that exceeds it.
+// limitCase is a documented limit, with a request that exceeds it.
 type limit struct {
 	name         string
 	value        int
@@ -115,7 +115,7 @@ func TestLimits_MatchDocumentation(t *testing.T) {
 	for _, l := range limits() {
 		a := n.Do(l.method, l.path, l.body)
 		if a.Status < 400 || a.Status >= 500 && !strings.Contains(a.Body, "JavaScriptException") {
-			t.Errorf("%s: status %d beyond the limit: %.300s", l.name, a.Status, a.Body)
+			t.Errorf("%s: exceeding the limit returned status %d, want a 4xx status or a script error: %.300s", l.name, a.Status, a.Body)
 			continue
 		}
 		fmt.Fprintf(b, "| %s | %s | %s |\n", l.name, formatAmount(l.value, l.unit), errorCells(t, a))

@@ -64,8 +64,8 @@ func missingFeature(path string) string {
 	return ""
 }
 
-// noRoute returns the error for a request that matches no route. allowed lists the methods that the
-// path supports, if any.
+// noRouteError returns the error for a request that matches no route. allowed lists the methods
+// that the path supports, if any.
 func noRoute(method, path, allowed string) error {
 	if feature := missingFeature(path); feature != "" && allowed == "" {
 		return &web.MissingFeatureError{Feature: feature, Method: method, Path: path}

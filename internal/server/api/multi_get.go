@@ -140,8 +140,8 @@ func (h *Handler) serveInner(r *web.Request) error {
 	return rt.Handler(r)
 }
 
-// innerRequest builds the request that v, an element of Requests, describes. It returns a request
-// even on error, so that the caller can write an error response to it.
+// newInnerRequest builds the request that v, an element of Requests, describes. It returns a
+// request even on error, so that the caller can write an error response to it.
 func innerRequest(outer *web.Request, v jsondoc.Value, resp *web.Response) (*web.Request, error) {
 	r := &web.Request{
 		Response: resp, Method: http.MethodGet, HTTP: outer.HTTP, DB: outer.DB, DBName: outer.DBName, Header: http.Header{},

@@ -53,14 +53,14 @@ func TestMultiGet_BrokenElementsFailAlone(t *testing.T) {
 		{"Url":"/databases/db1/queries","Method":"POST","Content":"","Headers":[]},
 		{"Url":"/DATABASES/DB1/docs","Query":"?&id=none"}]}`)
 	if s, _ := a.Get(t, "Results", 0, "Result", "Results", 0, "s").(string); len(s) != 400_000 {
-		t.Errorf("the large document came back with %d bytes", len(s))
+		t.Errorf("the large document's property has %d bytes, want 400000", len(s))
 	}
 	for i, want := range []float64{200, 400, 400, 400, 400, 400, 400, 501, 501, 400, 400, 405, 200, 200, 400, 400, 404} {
 		a.WantField(t, want, "Results", i, "StatusCode")
 		if want >= 400 && want != 404 {
 			for _, property := range []string{"Url", "Type", "Message", "Error"} {
 				if _, ok := a.Get(t, "Results", i, "Result", property).(string); !ok {
-					t.Errorf("result %d has no %s", i, property)
+					t.Errorf("error result %d lacks the property %s", i, property)
 				}
 			}
 		}
@@ -91,8 +91,8 @@ func TestMultiGet_IsOneSnapshot(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 2.0, "Results", 0, "v")
 }
 
-// Inner queries read that snapshot too. They also share one snapshot of each index, which is opened
-// before the snapshot of the documents.
+// Inner queries read the same snapshot as the other inner requests. They also share one snapshot of
+// each index, which is opened before the snapshot of the documents.
 func TestMultiGet_QueriesShareTheSnapshot(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

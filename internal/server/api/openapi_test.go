@@ -45,7 +45,7 @@ func TestContract_DetectsViolations(t *testing.T) {
 		}
 		got := strings.Join(c.Check(&x.RoundTrip), "\n")
 		if (x.want == "") != (got == "") || !strings.Contains(got, x.want) {
-			t.Errorf("%s %s: %q, want %q", x.Target, x.Answer, got, x.want)
+			t.Errorf("Check(%s, response %s) = %q, want it to contain %q", x.Target, x.Answer, got, x.want)
 		}
 	}
 }

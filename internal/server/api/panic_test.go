@@ -25,7 +25,7 @@ func TestServeHTTP_RecoversFromPanic(t *testing.T) {
 	h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), "GET", "/defect?x=1", nil))
 	a := apitest.Response{Status: w.Code, Header: w.Header(), Body: w.Body.String()}
 	if a.Status != http.StatusInternalServerError || a.Header.Get("X-Half") != "" {
-		t.Errorf("status %d, %v", a.Status, a.Header)
+		t.Errorf("status %d with headers %v, want 500 without X-Half", a.Status, a.Header)
 	}
 	a.WantError(t, "RavenException", "test panic")
 	a.WantField(t, "/defect?x=1", "Url")
@@ -44,7 +44,7 @@ func TestMultiGet_PanicFailsOnlyOneRequest(t *testing.T) {
 	h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), "POST", "/databases/db1/multi_get", strings.NewReader(body)))
 	for _, want := range []string{"test panic", `"StatusCode":500`, `"CountOfDocuments":0`, `"StatusCode":200`} {
 		if !strings.Contains(w.Body.String(), want) {
-			t.Errorf("%d, without %s: %s", w.Code, want, w.Body)
+			t.Errorf("response with status %d does not contain %s: %s", w.Code, want, w.Body)
 		}
 	}
 }

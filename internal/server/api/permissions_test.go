@@ -51,7 +51,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 	t.Run("anonymous callers see neither version nor node tag", func(t *testing.T) {
 		for _, path := range []string{"/", "/build/version", "/openapi.json"} {
 			if a := as(t, "unknown", 200, "GET", path, "", "Known-Raft-Index", "999999"); strings.Contains(strings.ReplaceAll(a.Body, " ", ""), `ersion":"test"`) {
-				t.Errorf("%s: %.300s", path, a.Body)
+				t.Errorf("GET %s reveals the version: %.300s", path, a.Body)
 			}
 		}
 		as(t, "none", 200, "GET", "/", "").WantField(t, nil, "NodeTag")
@@ -69,7 +69,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		} {
 			a := as(t, "read", 200, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"`+url+`","Query":"?id=a&name=db3"}]}`)
 			if a.Get(t, "Results", 0, "StatusCode") == 200.0 || strings.Contains(a.Body, "of db3") {
-				t.Errorf("%s: %s", url, a.Body)
+				t.Errorf("the response for %s reveals data that the caller may not see, or lacks the masked form: %s", url, a.Body)
 			}
 		}
 	})
@@ -97,12 +97,12 @@ func TestAccess_InsideRoutes(t *testing.T) {
 				inner := fmt.Sprintf(`{"Requests":[{"Method":%q,"Url":%q,"Query":"?id=a&tag=cats&name=db1","Content":{}}]}`,
 					rt.Method, strings.Replace(rt.Path, "{db}", "db1", 1))
 				if status, _ := as(t, "read", 200, "POST", "/databases/db1/multi_get", inner).Get(t, "Results", 0, "StatusCode").(float64); status < 400 {
-					t.Errorf("%s %s inside multi_get: status %v", rt.Method, rt.Path, status)
+					t.Errorf("%s %s inside multi_get: status %v, want an error status", rt.Method, rt.Path, status)
 				}
 			}
 		}
 		if after := dumpState(); after != before {
-			t.Errorf("before: %s\nafter: %s", before, after)
+			t.Errorf("a reader changed the database\nbefore: %s\nafter: %s", before, after)
 		}
 	})
 
@@ -130,12 +130,12 @@ func TestAccess_InsideRoutes(t *testing.T) {
 			apitest.SubscriptionsPath, apitest.SubscriptionsPath + "/status", "/databases/db1/tasks", "/databases/db1/smuggler/export?compression=none",
 		} {
 			if a := as(t, "read-write", 200, "GET", path, ""); strings.Contains(a.Body, "/canary") || !strings.Contains(a.Body, n.URL+"/***") {
-				t.Errorf("%s: %s", path, a.Body)
+				t.Errorf("the response for %s reveals data that the caller may not see, or lacks the masked form: %s", path, a.Body)
 			}
 		}
 		if log := n.Want(http.StatusOK, "GET", "/admin/audit", "").Body; strings.Contains(log, "/canary") ||
 			!strings.Contains(log, "Webhook="+n.URL) || !strings.Contains(log, "taskName=hook") {
-			t.Errorf("audit log: %s", log)
+			t.Errorf("audit log = %s, want the webhook's host and task name but not its path", log)
 		}
 		as(t, "admin", 204, "DELETE", apitest.SubscriptionsPath+"?taskName=hook", "")
 	})
@@ -148,13 +148,13 @@ func TestAccess_InsideRoutes(t *testing.T) {
 			as(t, allowed, 200, "GET", at+"/state?id="+id, "")
 			as(t, denied, 404, "GET", at+"/state?id="+id, "")
 			if !strings.Contains(as(t, allowed, 200, "GET", at, "").Body, id) || strings.Contains(as(t, denied, 200, "GET", at, "").Body, id) {
-				t.Errorf("operation %s is in the wrong lists", id)
+				t.Errorf("want operation %s to be listed only for the allowed caller", id)
 			}
 			if kill := as(t, denied, 0, "POST", at+"/kill?id="+id, ""); kill.Status != 404 && kill.Status != 403 {
-				t.Errorf("%s kills it: %d", denied, kill.Status)
+				t.Errorf("killing the operation as %s returned status %d, want 403 or 404", denied, kill.Status)
 			}
 			if !feedReportsOperation(n, callers[allowed], id) || feedReportsOperation(n, callers[denied], id) {
-				t.Errorf("operation %s is in the wrong changes feeds", id)
+				t.Errorf("want operation %s to be reported only in the changes feed of the allowed caller", id)
 			}
 			as(t, allowed, 204, "POST", at+"/kill?id="+id, "")
 		}
@@ -187,7 +187,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		for _, value := range []string{"old", "new\x00\xff"} {
 			as(t, "cluster admin", 204, "PUT", at+"?name=etl/orders", value)
 			if got, err := n.Server.Secret("etl/orders"); err != nil || got.Reveal() != value {
-				t.Errorf("got %q, %v", got.Reveal(), err)
+				t.Errorf("Secret() = %q, %v; want the value that was stored", got.Reveal(), err)
 			}
 		}
 		n.Want(200, "GET", at, "").WantField(t, "user", "Results", 0, "UpdatedBy")
@@ -207,7 +207,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		before, _ := count().(float64)
 		n.Handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), "GET", "http://localhost/", nil))
 		if got := count(); got != before+1 {
-			t.Errorf("%v, then %v", before, got)
+			t.Errorf("unsecured request count went from %v to %v, want an increase of 1", before, got)
 		}
 		as(t, "no database", 200, "GET", "/cluster/node-info", "").WantField(t, false, "Production")
 	})
@@ -251,7 +251,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		n.Server.Audit(audit.Entry{Action: "join", Outcome: audit.Succeeded})
 		disk.SetSizeBytesMax(disk.UsedBytes())
 		if err := n.Server.AuditLog().Maintain(t.Context()); !errors.Is(err, vfs.ErrNoSpace) {
-			t.Errorf("got %v", err)
+			t.Errorf("Maintain() on a full disk = %v, want ErrNoSpace", err)
 		}
 		as(t, "operator", 200, "DELETE", "/admin/databases", `{"DatabaseNames":["db2"],"HardDelete":true}`)
 		disk.SetSizeBytesMax(1 << 40)

@@ -20,7 +20,7 @@ func TestResponses_HavePropertiesThatClientsRequire(t *testing.T) {
 		properties, ok := a.Get(t, jsonPath...).(map[string]any)
 		for _, name := range names {
 			if _, has := properties[name]; !ok || !has {
-				t.Errorf("%s %s: no %s in %s", method, path, name, a.Body)
+				t.Errorf("%s %s: the property %s is missing from %s", method, path, name, a.Body)
 			}
 		}
 	}

@@ -16,7 +16,7 @@ func TestMissingDatabase_RespondsAsClientsExpect(t *testing.T) {
 		a := n.Want(http.StatusServiceUnavailable, "GET", path, "")
 		a.WantError(t, "DatabaseDoesNotExistException", "nope")
 		if got := a.Header.Get("Database-Missing"); got != "nope" {
-			t.Errorf("%s: Database-Missing = %q", path, got)
+			t.Errorf("%s: Database-Missing = %q, want nope", path, got)
 		}
 	}
 }

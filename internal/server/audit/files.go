@@ -23,7 +23,7 @@ type logFile struct {
 
 const fileSuffix = ".ndjson"
 
-// fileFor returns the file that starts with e. Its name starts with the entry number rather than
+// newLogFile returns the file that starts with e. Its name starts with the entry number rather than
 // the date, because clocks can go backward.
 func fileFor(e Entry) logFile {
 	return logFile{name: fmt.Sprintf("%012d-%s%s", e.Number, e.Time.Format(time.DateOnly), fileSuffix), first: e.Number, day: dayOf(e.Time)}

@@ -16,7 +16,8 @@ type Outcome string
 
 // The outcomes.
 const (
-	// a later entry has the result, unless the action is still running or the node crashed
+	// Started is followed by an entry with the result, unless the action is still running or the
+	// node crashed.
 	Started   Outcome = "Started"
 	Succeeded Outcome = "Succeeded"
 	Failed    Outcome = "Failed"
@@ -70,7 +71,7 @@ func decode(line []byte) (e Entry, ok bool) {
 	return e, ok && e.Number > 0 && e.Number <= numberMax
 }
 
-// hashOf returns the hex SHA-256 hash of line. The hash covers the trailing newline, so that it
+// hashLine returns the hex SHA-256 hash of line. The hash covers the trailing newline, so that it
 // matches the output of sha256sum.
 func hashOf(line []byte) string {
 	sum := sha256.Sum256(line)

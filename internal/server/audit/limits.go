@@ -21,7 +21,7 @@ const (
 	// When it is reached, Log.Begin refuses new actions.
 	BacklogMax = 1000
 	// Refusals are dropped at a smaller backlog, so that unauthenticated callers cannot stall the
-	// log. Entries for completed and critical actions are only dropped at a larger one.
+	// log. Entries for completed and critical actions are dropped only at a larger backlog.
 	refusalBacklogMax, criticalBacklogMax = BacklogMax / 2, 2 * BacklogMax
 	// PageSizeMax limits the number of entries that one call to Log.List returns.
 	PageSizeMax = 1000
@@ -29,7 +29,7 @@ const (
 	problemsMax = 100
 
 	// maintainInterval is how long an entry may remain unanchored. Each anchor costs a cluster
-	// command; an idle log stores none.
+	// command; an idle log stores no anchors.
 	maintainInterval = 10 * time.Second
 
 	// sourcesMax is the number of refusal sources that are tracked at a time. Authenticated and

@@ -20,8 +20,8 @@ type Log struct {
 
 	deleteMu sync.RWMutex // read-locked by readers of the files, so that Maintain does not delete them
 
-	// Guards the fields below. It is held while a line is written, because each line depends on the
-	// previous one.
+	// writeMu guards the fields below. It is held while a line is written, because each line
+	// depends on the previous line.
 	writeMu  sync.Mutex
 	dirLock  io.Closer // lock on the directory; nil after Close
 	head     Anchor    // newest durable entry
@@ -50,7 +50,7 @@ func (l *Log) Record(e Entry) {
 //
 // If the disk has been unwritable for so long that the backlog is full, Begin returns a
 // *StalledError, and the action must not start. A critical action is allowed regardless, because it
-// may be the one that frees disk space.
+// may be needed to free disk space.
 func (l *Log) Begin(e Entry, critical bool) (start uint64, err error) {
 	e.Time, e.Outcome = l.o.Now().UTC(), Started
 	l.writeMu.Lock()
@@ -80,7 +80,9 @@ func (l *Log) addLocked(e Entry, backlogMax int) (number uint64) {
 	if l.writeErr == nil {
 		l.flushLocked()
 	}
-	if l.writeErr != nil { // a crash would lose the backlog, and the server log may be on another disk
+	// Copy the entry to the server log, which may be on another disk, because a crash would lose
+	// the backlog.
+	if l.writeErr != nil {
 		l.o.Logger.Error("failed to write audit entry", "caller", e.Caller, "credential", e.Credential, "from", e.From,
 			"action", e.Action, "target", e.Target,
 			"outcome", e.Outcome, "kept_in_memory", number != 0, "err", l.writeErr)
@@ -133,8 +135,8 @@ func (l *Log) fitsLocked(e Entry, bytes int) bool {
 	return err == nil && info.SizeBytes == l.size
 }
 
-// state returns the newest durable entry, the length of the backlog, and the error that keeps the
-// backlog from being written.
+// writeState returns the newest durable entry, the length of the backlog, and the error that keeps
+// the backlog from being written.
 func (l *Log) state() (head Anchor, waiting int, writeErr error) {
 	l.writeMu.Lock()
 	defer l.writeMu.Unlock()

@@ -87,8 +87,8 @@ func (f *fixture) maintain() {
 	f.must(f.Maintain(f.t.Context()))
 }
 
-// wantProblem verifies the log, and fails the test unless some problem contains part. An empty part
-// means that there must be no problems.
+// wantProblem verifies the log, and fails the test unless some problem contains substring. An empty
+// substring means that there must be no problems.
 func (f *fixture) wantProblem(part string) audit.Report {
 	f.t.Helper()
 	r, err := f.Verify(f.t.Context())
@@ -148,7 +148,7 @@ func TestLog_SanitizesArbitraryText(t *testing.T) {
 	}
 	data, err := vfs.ReadFile(w.disk, w.files()[0])
 	if w.must(err); w.wantProblem("").Entries != 4 || strings.Contains(string(data), `\u001b`) || strings.Contains(string(data), key[:20]) {
-		t.Errorf("the file is %.2000s", data)
+		t.Errorf("file = %.2000s, want 4 entries without escape characters or the key", data)
 	}
 }
 
@@ -161,7 +161,7 @@ func TestLog_ConcurrentWritersFormOneChain(t *testing.T) {
 	w.maintain()
 	w.wantProblem("")
 	if writers.Wait(); w.wantProblem("").Entries != 200 {
-		t.Error("entries are missing")
+		t.Error("the log does not have the 200 entries that were recorded")
 	}
 	if _, err := audit.Open(w.options()); err == nil {
 		t.Error("a second node opened the log")
@@ -170,7 +170,7 @@ func TestLog_ConcurrentWritersFormOneChain(t *testing.T) {
 
 func TestLog_SurvivesPowerCuts(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	// run writes entries, and returns the number of the last one that was confirmed as durable.
+	// run writes entries, and returns the number of the last entry that was confirmed as durable.
 	run := func(w *fixture) (confirmed uint64) {
 		w.keepBytes = 8 << 10
 		var err error
@@ -200,11 +200,11 @@ func TestLog_SurvivesPowerCuts(t *testing.T) {
 			w.reopen()
 			w.record(1)
 			if got := w.list(0, 1)[0].Number; got <= confirmed {
-				t.Errorf("the next entry is %d, and %d were confirmed", got, confirmed)
+				t.Errorf("the next entry has number %d, want more than the %d confirmed entries", got, confirmed)
 			}
 			w.maintain()
 			if w.wantProblem(""); t.Failed() {
-				t.Fatalf("after a cut at operation %d, %v", i, mode)
+				t.Fatalf("failed after a power cut at operation %d in mode %v", i, mode)
 			}
 		}
 	}
@@ -238,7 +238,7 @@ func TestLog_OnAFullDisk(t *testing.T) {
 	}
 	w.record(audit.BacklogMax / 2)
 	if _, err := w.Begin(audit.Entry{}, false); fault.Of(err) != fault.Unavailable {
-		t.Errorf("with a full backlog: %v", err)
+		t.Errorf("Begin with a full backlog = %v, want an Unavailable error", err)
 	}
 	start, err := w.Begin(audit.Entry{Action: "delete"}, true)
 	w.must(err)
@@ -248,7 +248,7 @@ func TestLog_OnAFullDisk(t *testing.T) {
 	w.maintain()
 	w.wantProblem("entries were lost")
 	if got := w.list(start+1, 1)[0]; got.Action != "delete" {
-		t.Errorf("entry %d is %+v", start, got)
+		t.Errorf("entry %d = %+v, want the critical delete action", start, got)
 	}
 }
 
@@ -261,12 +261,12 @@ func TestRetention_KeepsTheChainValid(t *testing.T) {
 	}
 	w.clusterErr = errors.New("no majority")
 	if err := w.Maintain(t.Context()); err == nil || !strings.Contains(w.files()[0], "001-") {
-		t.Errorf("without a new anchor: %v, %v", err, w.files())
+		t.Errorf("Maintain without the cluster = %v with files %v, want an error and no file deleted", err, w.files())
 	}
 	w.clusterErr = nil
 	w.maintain()
 	if w.wantProblem(""); w.anchor.First != 3 || w.list(0, 1)[0].Target != "entries 1 to 2" || !strings.Contains(w.files()[0], "003-") {
-		t.Errorf("by age: %+v, %v", w.anchor, w.files())
+		t.Errorf("after retention by age: anchor = %+v, files = %v; want entries 1 and 2 deleted", w.anchor, w.files())
 	}
 	version := w.version
 	if w.maintain(); w.version != version {
@@ -278,12 +278,13 @@ func TestRetention_KeepsTheChainValid(t *testing.T) {
 	w.record(500)
 	w.maintain()
 	if r := w.wantProblem(""); r.Entries < 20 || r.Entries > 50 {
-		t.Errorf("by size: %d entries are left", r.Entries)
+		t.Errorf("after retention by size: %d entries are left, want 20 to 50", r.Entries)
 	}
 }
 
 func TestRefusals_AreCountedExactlyInFewEntries(t *testing.T) {
-	// f records refusals for a whole day, and one refusal of an authenticated user halfway through.
+	// checkFlood records refusals for a whole day, and one refusal of an authenticated user halfway
+	// through. The log must count all of them in at most entriesMax entries.
 	f := func(name string, from func(i int) string, entriesMax int) {
 		t.Helper()
 		w := newFixture(t, memfs.New(memfs.WithoutCrashes()))
@@ -306,7 +307,7 @@ func TestRefusals_AreCountedExactlyInFewEntries(t *testing.T) {
 			}
 		}
 		if t.Logf("%s: %d entries", name, entries); entries > entriesMax || counted != sent+1 || known == 0 {
-			t.Errorf("%s: %d entries count %d of %d refusals; known caller: %t", name, entries, counted, sent+1, known > 0)
+			t.Errorf("%s: %d entries count %d of %d refusals, authenticated caller listed: %t; want few entries that count all refusals and list that caller", name, entries, counted, sent+1, known > 0)
 		}
 	}
 	f("one address", func(int) string { return "192.0.2.1" }, 30)

@@ -16,7 +16,7 @@ type Anchors interface {
 	Load() (a Anchor, version uint64)
 	// CatchUp waits until Load reflects every Store that completed before the call.
 	CatchUp(ctx context.Context) error
-	// Store replaces the anchor if its version is still the given one.
+	// Store replaces the anchor if its version still equals version.
 	Store(ctx context.Context, a Anchor, version uint64) error
 }
 
@@ -102,7 +102,7 @@ func (l *Log) countExpired(files []logFile) (count int, err error) {
 	return count, nil
 }
 
-// updateAnchor stores a new anchor, with first as the oldest entry to keep. If the files do not
+// updateAnchor stores a new anchor, with firstKept as the oldest entry to keep. If the files do not
 // match the old anchor, it first appends a Damaged entry; otherwise a restart and the new anchor
 // would hide the tampering.
 func (l *Log) updateAnchor(ctx context.Context, first uint64) error {

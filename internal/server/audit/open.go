@@ -56,14 +56,14 @@ func (l *Log) recoverHead() error {
 		var last Anchor
 		for line := range bytes.Lines(data) {
 			size += len(line)
-			// a forged number must not exhaust the number space
+			// A forged entry number must not exhaust the number space.
 			if e, ok := decode(line); ok && e.Number < f.first+fileBytesMax {
 				validBytes, last = size, Anchor{Number: e.Number, Hash: hashOf(line)}
 			}
 		}
 		switch {
 		case size-validBytes > lineBytesMax || size > fileBytesMax || validBytes > 0 && last.Number < f.first:
-			// a crash cannot cause this, so preserve the file and start a new one
+			// A crash cannot cause this damage, so preserve the file and start a new one.
 			l.head = Anchor{Number: max(last.Number, f.first), Hash: last.Hash}
 			return nil
 		case validBytes == 0:
@@ -75,7 +75,7 @@ func (l *Log) recoverHead() error {
 			l.o.Logger.Warn("removed an incomplete entry from the end of the audit log", "file", f.name, "bytes", size-validBytes)
 		}
 		// A crashed process may have left its last entry unsynced. Sync it now, because new entries
-		// must not be chained to one that could still be lost.
+		// must not be chained to an entry that could still be lost.
 		if err := errors.Join(f.writeAt(l.o.FS, l.o.Dir, nil, int64(validBytes)), l.o.FS.SyncDir(l.o.Dir)); err != nil {
 			return fmt.Errorf("open the audit log: %w", err)
 		}

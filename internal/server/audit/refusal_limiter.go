@@ -8,16 +8,17 @@ import (
 	"time"
 )
 
-// refusalLimiter decides which refusals get their own entry. The first refusal from a source does;
-// later ones are counted and written as summaries. Authenticated and anonymous callers have
-// separate budgets, so that a flood of anonymous requests cannot hide a user's attempts.
+// refusalLimiter decides which refusals get their own entry. The first refusal from a source gets
+// an entry; later refusals are counted and written as summaries. Authenticated and anonymous
+// callers have separate budgets, so that a flood of anonymous requests cannot hide a user's
+// attempts.
 type refusalLimiter struct {
 	mu                       sync.Mutex // guards both budgets
 	authenticated, anonymous sourceBudget
 }
 
 // sourceBudget tracks the sources of refusals for one class of callers. It limits both the number
-// of sources and, like a token bucket, the rate at which new ones are added.
+// of sources and, like a token bucket, the rate at which new sources are added.
 type sourceBudget struct {
 	sources    map[source]*refusalCounter
 	others     refusalCounter // counts refusals from sources that exceed the budget
@@ -96,15 +97,15 @@ func (r *refusalLimiter) summaries(now time.Time, all bool) (list []Entry) {
 	return list
 }
 
-// take returns the last refusal with its Count set, and resets the count.
+// takeSummary returns the last refusal with its Count set, and resets the count.
 func (c *refusalCounter) take() Entry {
 	e := c.last
 	e.Count, c.count = c.count, 0
 	return e
 }
 
-// networkOf returns an IPv4 address as is, and the /64 prefix of an IPv6 address, since a single
-// host usually controls a whole /64.
+// clientNetwork returns an IPv4 address as is, and the /64 prefix of an IPv6 address, since a
+// single host usually controls a whole /64.
 func networkOf(from string) string {
 	addr, err := netip.ParseAddr(from)
 	if addr = addr.Unmap(); err != nil {

@@ -78,6 +78,7 @@ func verify(ctx context.Context, disk vfs.FS, dir string, anchor, head Anchor) (
 	return v.Report, nil
 }
 
+// verifier checks the files of a log in order. last is the last entry that it has seen.
 type verifier struct {
 	Report
 	anchor, head Anchor

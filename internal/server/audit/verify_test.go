@@ -48,7 +48,7 @@ func TestVerify_DamageStaysDetectable(t *testing.T) {
 				damage(w)
 				w.wantProblem(want)
 				if r, err := audit.Verify(t.Context(), w.disk, "audit", audit.Anchor{}); err != nil || len(r.Problems) > 0 != byChain {
-					t.Errorf("without an anchor: %v, %v", r.Problems, err)
+					t.Errorf("Verify without an anchor = %v, %v; want problems only if the damage breaks the chain", r.Problems, err)
 				}
 				for range 2 {
 					if restart {
@@ -87,8 +87,8 @@ func TestVerify_DamageStaysDetectable(t *testing.T) {
 	f("swapped entries", "comes after", true, lines(1, func(l []string) []string { return []string{l[0], l[2], l[1]} }))
 	f("garbage", "is not an entry", true, lines(1, func(l []string) []string { return []string{l[0], "x\n", l[2]} }))
 	f("garbage at the end", "is not an entry", true, lines(2, func(l []string) []string { return append(l, strings.Repeat("x", 10_000)) }))
-	f("cut end", "cut off: entries 8 to 9", false, lines(2, func(l []string) []string { return l[:1] }))
-	f("cut in a line", "cut off: entry 9", false, lines(2, func(l []string) []string { l[2] = l[2][:20]; return l }))
+	f("truncated end", "cut off: entries 8 to 9", false, lines(2, func(l []string) []string { return l[:1] }))
+	f("truncated in a line", "cut off: entry 9", false, lines(2, func(l []string) []string { l[2] = l[2][:20]; return l }))
 	f("emptied first file", "entries 1 to 3 are missing", true, lines(0, func([]string) []string { return nil }))
 	f("removed first file", "entries 1 to 3 are missing", false, remove(0))
 	f("removed middle file", "entries 4 to 6 are missing", true, remove(1))
@@ -117,7 +117,7 @@ func TestVerify_FindsEveryChangedByte(t *testing.T) {
 		changed[i] ^= 1 << (i % 8)
 		w.must(vfs.WriteFileDurable(w.disk, name, changed))
 		if r, err := audit.Verify(t.Context(), w.disk, "audit", w.anchor); err != nil || len(r.Problems) == 0 {
-			t.Fatalf("byte %d: %v", i, err)
+			t.Fatalf("Verify after changing byte %d: error %v, want no error and a reported problem", i, err)
 		}
 	}
 }
@@ -134,7 +134,7 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 	w.must(err)
 	page, err := os.ReadFile("../../../docs/format/audit.md")
 	if w.must(err); !bytes.Contains(page, data) || !bytes.Contains(page, []byte(w.files()[0])) {
-		t.Errorf("the page lacks the example %s:\n%s", w.files()[0], data)
+		t.Errorf("docs/format/audit.md lacks the example %s:\n%s", w.files()[0], data)
 	}
 }
 
@@ -154,7 +154,7 @@ func FuzzOpen(f *testing.F) {
 		w.reopen()
 		w.Record(audit.Entry{Action: "after the damage", Outcome: audit.Succeeded})
 		if list := w.list(0, 1); len(list) != 1 || list[0].Action != "after the damage" {
-			t.Errorf("listed %+v", list)
+			t.Errorf("List = %+v, want the entry recorded after the damage", list)
 		}
 		_, err := w.Verify(t.Context())
 		w.must(err)

@@ -128,7 +128,7 @@ func (s *Service) completeDefinition(
 }
 
 // checkPrivileges prevents the administrator of a database from using the node's files, programs
-// and secrets, beyond what an operator has already allowed in the definition approved.
+// and secrets, beyond what an operator has already allowed in approvedDef.
 func (s *Service) checkPrivileges(def, approved backupdef.Definition, byOperator bool) error {
 	return s.taskConfig.CheckPrivileges(def.Privileges(&approved), def.Settings, byOperator)
 }
@@ -177,7 +177,8 @@ func (s *Service) Delete(ctx context.Context, database string, ref taskconfig.Re
 		return taskconfig.Result{}, err
 	}
 	b, err := ref.FindBackup(d)
-	// Otherwise this may be a retry of a successful request, which the cluster recognizes.
+	// An unknown ID is still proposed, because the request may be a retry of a successful delete,
+	// which the cluster recognizes.
 	if err != nil && (ref.ID == 0 || s.cluster.State().ClusterVersion() < state.BackupsVersion) {
 		return taskconfig.Result{}, err
 	}

@@ -112,7 +112,7 @@ func (s *Service) testTarget(ctx context.Context, to objstore.Destination) error
 	if err != nil {
 		return err
 	}
-	defer func() { _ = t.Close() }() // each call is durable when it returns
+	defer func() { _ = t.Close() }() // the error does not matter: each write is durable when it returns
 	name, content := "connection-test-"+rand.Text()+".txt", []byte("Rookery wrote this file to test a backup target. You can delete it.\n")
 	if err := t.Put(ctx, name, objstore.Bytes(content), time.Time{}); err != nil {
 		return err

@@ -6,8 +6,8 @@ const (
 	// pinWaitMax is how long retention waits for a restore that is still listing its target.
 	pinWaitMax = 5 * time.Second
 
-	// pinAwayMax is how long an unreachable node can postpone retention. Without this limit, a lost
-	// node would cause the targets to fill up.
+	// pinUnreachableMax is how long an unreachable node can postpone retention. Without this limit,
+	// a lost node would cause the targets to fill up.
 	pinAwayMax = time.Hour
 
 	// unprotectedProblemLinger is how long the problem of unprotected writes is still reported
@@ -16,8 +16,8 @@ const (
 	unprotectedProblemLinger = time.Minute
 
 	// unprovenCheckInterval is how often the watcher looks for databases without a proven backup,
-	// that is, one that has passed a restore drill. It is also the delay before the first check.
-	// The warning for the same databases is repeated every unprovenWarnInterval.
+	// that is, a backup that has passed a restore drill. It is also the delay before the first
+	// check. The warning for the same databases is repeated every unprovenWarnInterval.
 	unprovenCheckInterval = time.Hour
 	unprovenWarnInterval  = 24 * time.Hour
 
@@ -33,7 +33,8 @@ const (
 	targetTestTimeout = 20 * time.Second
 	scheduleTestTimes = 5
 
-	// retryInterval is how often a node retries deleting the database of an interrupted restore.
+	// abandonRetryInterval is how often a node retries deleting the database of an interrupted
+	// restore.
 	retryInterval = 2 * time.Second
 
 	// watchInterval is how often the backup tasks of this node are checked for problems.

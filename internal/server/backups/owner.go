@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
 )
 
-// PeerService is the name of the service between nodes with which the owner of a backup task
+// PeerService is the name of the node-to-node service through which the owner of a backup task
 // reports its live status, and starts, delays or cancels backups. It takes a backupRequest and
 // returns a backupResponse.
 const PeerService = "backup task"
@@ -35,7 +35,7 @@ const (
 )
 
 // backupRequest is a request to PeerService. Ask is the request type, which determines the other
-// fields that are used.
+// fields that are used. The field names are sent between nodes.
 type backupRequest struct {
 	Database, DatabaseID, Ask string
 	TaskID, Etag              uint64        `json:",omitempty"`
@@ -62,7 +62,7 @@ type remoteOperation struct {
 	Error            *remoteError
 }
 
-// remoteError is an error that occurred on another node. Of is its kind.
+// remoteError is an error that occurred on another node. The field Of is its fault.Kind.
 type remoteError struct {
 	Of   fault.Kind
 	Text string
@@ -242,8 +242,8 @@ func (s *Service) handleRequest(ctx context.Context, req backupRequest) (resp ba
 }
 
 // handleOperationRequest returns the status of the requested operation, and cancels the operation
-// if the request says so. It returns nil if the operation does not exist or does not belong to a
-// backup.
+// if the request type is requestCancel. It returns nil if the operation does not exist or does not
+// belong to a backup.
 func (s *Service) handleOperationRequest(req backupRequest) *remoteOperation {
 	status, err := s.operations.Status(req.Database, req.OperationID)
 	if err != nil {

@@ -12,9 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// pinnedBackups asks all nodes which backups their restores are reading. It fails if a node does
-// not respond, because that node may be in the middle of a restore, unless the node has been away
-// for longer than pinAwayMax. See ADR 0112.
+// pinnedBackups returns the backups that restores on any node are reading, which retention must not
+// delete. It fails if a node does not respond, because that node may be in the middle of a restore,
+// unless the node has been unreachable for longer than pinUnreachableMax. See ADR 0112.
 func (s *Service) pinnedBackups(ctx context.Context) ([]archive.ID, error) {
 	ctx, cancel := context.WithTimeout(ctx, pinWaitMax+noderpc.StatusTimeout)
 	defer cancel()

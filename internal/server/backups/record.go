@@ -54,7 +54,7 @@ func AddToRecord(d *state.Database) *state.Database {
 	for _, b := range d.Backups {
 		list = append(list, state.MustMarshal(RedactedBackup(d, b)))
 	}
-	// a value that is not an array cannot be merged with the tasks
+	// The error is ignored: a value that is not an array cannot be merged with the tasks.
 	_ = json.Unmarshal(d.Field(state.RecordBackups), &inactive)
 	return d.WithField(state.RecordBackups, state.MustMarshal(append(list, inactive...)))
 }

@@ -74,7 +74,7 @@ func (rep *Replica) definitions(d *state.Database) iter.Seq[job.Definition] {
 	return job.SortedByName(list)
 }
 
-// newRunner returns the runner that makes the backups of a definition. o holds the options that
+// newRunner returns the runner that makes the backups of a definition. opts holds the options that
 // depend on the task, and newRunner fills in the rest. b is zero for a one-time backup.
 func (rep *Replica) newRunner(s *Service, b state.Backup, def backupdef.Definition, o backup.Options) (schedule.Runner, error) {
 	key, err := s.backupKey(rep.Record, def)
@@ -190,7 +190,7 @@ func (o backupOperations) Run(
 }
 
 func (o backupOperations) Cancel(id int64) {
-	// an operation that the registry no longer knows has ended
+	// The error is ignored: an operation that the registry no longer knows has already ended.
 	_ = o.service.operations.Kill(o.database, operation.ID(id))
 }
 

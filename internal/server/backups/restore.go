@@ -72,7 +72,7 @@ func (s *Service) openBackup(ctx context.Context, source restore.Source, pins *r
 }
 
 // StartRestore starts an operation that restores a database on this node. It returns the errors
-// that can be detected before any data is fetched. When it returns, the database exists and refuses
+// that can be detected before any data is fetched. When it returns, the database exists and rejects
 // all requests with *state.RestoringError. If the operation fails or is canceled, the database is
 // deleted.
 func (s *Service) StartRestore(ctx context.Context, request RestoreRequest) (operation.ID, error) {
@@ -118,8 +118,8 @@ type restoration struct {
 	exports []restore.Export // dump files without a manifest
 
 	encrypted bool
-	// key is the key of the new database, or nil if that gets a random key or none. sourceKey is
-	// the key of a snapshot's pages, or nil if they are not encrypted.
+	// key is the key of the new database; it is nil if the database gets a random key or is not
+	// encrypted. sourceKey is the key of a snapshot's pages, or nil if they are not encrypted.
 	key, sourceKey *[archive.KeyBytes]byte
 
 	origin state.Origin

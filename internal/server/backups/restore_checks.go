@@ -101,7 +101,7 @@ func (r *restoration) isSnapshot() bool {
 }
 
 // chooseKeys decides whether the new database is encrypted, and with which key. Data that was
-// encrypted is never written in plaintext unless the request explicitly asks for that.
+// encrypted is never written in plaintext unless the request sets Encrypted to false.
 func (r *restoration) chooseKeys(ctx context.Context) error {
 	wasEncrypted := len(r.exports) == 0 && r.path.Last().DatabaseEncrypted
 	if r.isSnapshot() && r.path.Documents.Identity.Encrypted {

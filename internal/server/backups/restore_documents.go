@@ -143,7 +143,7 @@ func (req *DocumentsRequest) selection() browse.Selection {
 }
 
 // openRestorePoint opens a restore point as a database in a scratch directory. The caller calls
-// done to close and remove it. pagesKey is nil unless the pages of a snapshot are encrypted.
+// cleanup to close and remove it. pagesKey is nil unless the pages of a snapshot are encrypted.
 func (s *Service) openRestorePoint(
 	ctx context.Context, t objstore.Target, key *archive.Key, p plan.Path, pagesKey *[archive.KeyBytes]byte, selection browse.Selection,
 ) (b *browse.Backup, done func(), err error) {
@@ -189,7 +189,7 @@ func (s *Service) scratchEncryption(key *[archive.KeyBytes]byte) (*storage.Encry
 	return &storage.Encryption{Key: sealed, Memory: s.pageMemory, Random: s.random}, err
 }
 
-// PreviewDocuments calls show with the restore point that req selects and with the database
+// PreviewDocuments calls preview with the restore point that req selects and with the database
 // req.Into, which is nil if req names none. It does not check the caller's permissions.
 func (s *Service) PreviewDocuments(
 	ctx context.Context, req DocumentsRequest, show func(backup, current *database.DB, point DocumentsPoint) error,

@@ -21,8 +21,8 @@ type restoreReads struct {
 	done   func()
 }
 
-// enableReads lets ViewRestoring read the documents of a snapshot until the returned function is
-// called. The caller must call it before the backup is released.
+// enableReads lets ViewRestoring read the documents of a snapshot until disable is called. The
+// caller must call disable before the backup is released.
 func (r *restoration) enableReads(ctx context.Context) (disable func()) {
 	if !r.isSnapshot() { // a logical backup has no index to look up a document by ID
 		return func() {}

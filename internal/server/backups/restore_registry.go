@@ -20,6 +20,7 @@ type restoreRegistry struct {
 	running map[string]*runningRestore
 }
 
+// runningRestore lets other goroutines cancel a restore, wait for it, and read from its backup.
 type runningRestore struct {
 	stopped context.Context //nolint:containedctx // ends when the database is deleted
 	stop    context.CancelFunc
@@ -29,7 +30,7 @@ type runningRestore struct {
 }
 
 // begin registers a restore. It must be called before the database is proposed to the cluster, so
-// that WatchRestore does not mistake the restore for an interrupted one.
+// that WatchRestore does not mistake the restore for an interrupted restore.
 func (reg *restoreRegistry) begin(id string) *runningRestore {
 	r := &runningRestore{idle: make(chan struct{}), ended: make(chan struct{})}
 	r.stopped, r.stop = context.WithCancel(context.Background())
@@ -58,7 +59,7 @@ func (reg *restoreRegistry) find(id string) *runningRestore {
 }
 
 // StopRestore cancels the restore of the database with this ID, if there is one, and returns when
-// it no longer writes to the database's files.
+// the restore no longer writes to the database's files.
 func (s *Service) StopRestore(id string) {
 	if r := s.restores.find(id); r != nil {
 		r.stop()

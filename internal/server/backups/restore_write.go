@@ -28,8 +28,9 @@ import (
 // converted to a different encryption.
 const convertDirName = "restore"
 
-// write restores the files of the database and its part of the cluster state. The restore has
-// exclusive access to the database meanwhile, and write closes it before it returns.
+// writeDatabase restores the files of the database and its part of the cluster state. The restore
+// has exclusive access to the database meanwhile, and writeDatabase closes the database before it
+// returns.
 func (r *restoration) write(ctx context.Context) (err error) {
 	defer close(r.running.idle)
 	defer r.release()
@@ -137,8 +138,8 @@ func (r *restoration) setOrigin() {
 	r.result.Kind, r.result.LastFileName = last.Kind, last.FileName()
 }
 
-// convert copies the snapshot at from into the new database at to, changing its encryption, and
-// then removes the snapshot.
+// convert copies the snapshot that from describes into the new database that to describes, changing
+// its encryption, and then removes the snapshot.
 func (r *restoration) convert(ctx context.Context, from, to database.Options) error {
 	r.reportStage("Converting")
 	if r.sourceKey != nil {
@@ -164,7 +165,7 @@ func (r *restoration) convert(ctx context.Context, from, to database.Options) er
 }
 
 // explainKeyError replaces a *storage.KeyError, which names only a directory, with an error that
-// says which key was wrong. It returns other errors unchanged.
+// explains which key was wrong. It returns other errors unchanged.
 func explainKeyError(err error) error {
 	if _, wrong := errors.AsType[*storage.KeyError](err); wrong {
 		return restore.Invalidf("wrong key: the snapshot can only be read with the key of the original database. Give that as BackupEncryptionSettings.Key")

@@ -45,7 +45,7 @@ type Node interface {
 	DatabaseOptions(ctx context.Context, record *state.Database) (database.Options, error)
 	// CheckEncryption returns an error if the request of ctx cannot create an encrypted database.
 	CheckEncryption(ctx context.Context, name string) error
-	// AwaitRemoval waits until a deleted database is gone from this node.
+	// AwaitRemoval waits until the files of a deleted database have been removed from this node.
 	AwaitRemoval(ctx context.Context, name string) error
 	// Tasks returns the status of all tasks of a database. It needs no open replica.
 	Tasks(st *state.State, d *state.Database) []job.TaskStatus
@@ -55,7 +55,7 @@ type Node interface {
 	Context() context.Context
 }
 
-// Options holds the dependencies of a Service. All are required unless their comment says
+// Options holds the dependencies of a Service. All are required unless their comment states
 // otherwise.
 type Options struct {
 	Node         Node

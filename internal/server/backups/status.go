@@ -30,11 +30,11 @@ type Task struct {
 	state.Backup
 	Task   job.TaskStatus
 	Status schedule.Status
-	Live   bool // Status is the owner's current status, not the last saved one
+	Live   bool // whether Status is the owner's current status rather than the last saved status
 }
 
-// SavedStatus returns the status of a database's backups from what this node knows. It never waits,
-// and needs no replica on this node.
+// SavedStatus returns the status of a database's backups from the information on this node. It
+// never waits, and needs no replica on this node.
 func (s *Service) SavedStatus(st *state.State, d *state.Database) Status {
 	status, rep := Status{Record: d}, s.replicas.Find(d.Name, d.ID)
 	var jobs *job.Set

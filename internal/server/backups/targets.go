@@ -67,7 +67,7 @@ func (s *Service) taskSource(ctx context.Context, database string, taskID uint64
 		kind, def.TargetKinds())
 }
 
-// destinationsOf returns the enabled targets of a backup task. For a server-wide task, each
+// taskDestinations returns the enabled targets of a backup task. For a server-wide task, each
 // database gets its own folder in each target.
 func destinationsOf(d *state.Database, b state.Backup, def backupdef.Definition) []objstore.Destination {
 	list := def.Enabled()

@@ -20,7 +20,7 @@ var backupProblemNames = map[gossip.ProblemKind]string{
 	problemKindOf(schedule.Unprotected):  "unprotected writes", problemKindOf(schedule.Gap): "a gap in the backup log",
 }
 
-// problemKindOf returns the kind of node problem that corresponds to a backup warning. The monitor
+// toProblemKind returns the kind of node problem that corresponds to a backup warning. The monitor
 // of each node turns these problems into events.
 func problemKindOf(kind schedule.WarningKind) gossip.ProblemKind {
 	return gossip.BackupKindPrefix + gossip.ProblemKind(kind)
@@ -91,7 +91,7 @@ func (w *backupWatcher) check() {
 }
 
 // checkDatabase releases the journals and tombstones that are retained for tasks that no longer run
-// on this node, and records the warnings of the tasks that do.
+// on this node, and records the warnings of the tasks that still run here.
 func (w *backupWatcher) checkDatabase(st *state.State, d *state.Database, rep *Replica, now time.Time) {
 	s := w.service
 	var keep []uint64

@@ -188,7 +188,8 @@ func (r *Reader) fill() error {
 func (r *Reader) prepareBuffer() {
 	rest := r.buf[r.next:]
 	switch {
-	case len(rest) <= bufferBytes/2 && cap(r.buf) > retainedBufferBytesMax: // release the buffer of a very large command
+	case len(rest) <= bufferBytes/2 && cap(r.buf) > retainedBufferBytesMax:
+		// release the buffer of a very large command
 		r.buf = append(make([]byte, 0, bufferBytes), rest...)
 	case len(rest) == 0 || cap(r.buf)-len(r.buf) < bufferBytes/4 && len(rest) <= cap(r.buf)/2:
 		r.buf = r.buf[:copy(r.buf[:cap(r.buf)], rest)]

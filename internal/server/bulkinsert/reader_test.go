@@ -172,7 +172,7 @@ func TestReader_ErrorsReportPosition(t *testing.T) {
 func TestReader_StopsAtClosingBracket(t *testing.T) {
 	in := io.MultiReader(strings.NewReader(`[{}]`), iotest.ErrReader(errors.New("read past the end")))
 	if p := split(t, in); !p.Complete {
-		t.Errorf("got %+v", p)
+		t.Errorf("split = %+v, want a complete stream", p)
 	}
 }
 
@@ -184,7 +184,7 @@ func TestReader_PropagatesReadErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := r.Next(); !errors.Is(err, broken) {
-		t.Errorf("got %v", err)
+		t.Errorf("Next() = %v, want the error of the underlying reader", err)
 	}
 }
 
@@ -204,7 +204,7 @@ func TestReader_LongCommands(t *testing.T) {
 	stream.WriteString("]")
 	p := split(t, &slowReader{in: &stream})
 	if !p.Complete || !cmp.Equal(p.Texts, want) {
-		t.Errorf("%d commands, whole: %v", len(p.Texts), p.Complete)
+		t.Errorf("got %d commands, complete = %v; want all 7 commands unchanged and a complete stream", len(p.Texts), p.Complete)
 	}
 }
 

@@ -49,7 +49,7 @@ func NewAuthority(now time.Time) (*Pair, error) {
 		Subject:   pkix.Name{CommonName: "Rookery cluster CA " + hash(public)[:12]},
 		NotBefore: now.Add(-backdating), NotAfter: now.Add(AuthorityLifetime),
 		KeyUsage: x509.KeyUsageCertSign, IsCA: true, BasicConstraintsValid: true,
-		MaxPathLen: -1, // a CA signs its successor, which signs the next one, and so on
+		MaxPathLen: -1, // no limit, because each CA signs its successor, so the chain keeps growing
 	}
 	self, err := (&Pair{Key: key, Leaf: template}).Sign(template, key.Public())
 	if err != nil {
@@ -100,8 +100,8 @@ func (n Node) URI() *url.URL {
 	return u
 }
 
-// NodeOf returns the node identity in c, without Hosts, and whether c is a node certificate. It
-// does not verify c.
+// NodeIdentity returns the node identity in c, without Hosts, and whether c is a node certificate.
+// It does not verify c.
 func NodeOf(c *x509.Certificate) (n Node, ok bool) {
 	if len(c.URIs) != 1 || c.URIs[0].Scheme != "rookery" {
 		return n, false

@@ -66,7 +66,7 @@ func KeyPEM(key crypto.Signer) ([]byte, error) {
 }
 
 // ParsePair parses a certificate chain and its private key from PEM or PFX data, in which they may
-// be in any order. Errors are of type *errcode.Error, and refer to the data as source.
+// be in any order. Errors are of type *errcode.Error. source describes the data in their messages.
 func ParsePair(data []byte, password, source string) (*Pair, error) {
 	key, all, err := decode(data, password)
 	signer, hasKey := key.(crypto.Signer)
@@ -89,7 +89,8 @@ func ParsePair(data []byte, password, source string) (*Pair, error) {
 }
 
 // Parse parses a certificate from DER, PEM or PFX data, which may also contain a key. If the data
-// holds a chain, Parse returns the first certificate that is not a CA, or else the first one.
+// holds a chain, Parse returns the first certificate that is not a CA, or else the first
+// certificate.
 func Parse(data []byte, password, source string) (*x509.Certificate, error) {
 	if c, err := x509.ParseCertificate(data); err == nil {
 		return c, nil

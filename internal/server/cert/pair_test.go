@@ -29,12 +29,12 @@ func TestParsePair_HandlesRealWorldFiles(t *testing.T) {
 			return
 		}
 		if err != nil || want != nil || !p.Leaf.Equal(ada.Leaf) || len(p.Issuers) != 1 || !p.Issuers[0].Equal(ca.Leaf) {
-			t.Errorf("got %v, want %v", err, want)
+			t.Errorf("ParsePair: error %v, want error %v (nil means the leaf with its CA as the only issuer)", err, want)
 		}
 	}
 	text := must(ada.PEM())
 	f(text, "", nil)
-	// as saved by Notepad
+	// The file has a byte order mark and CRLF line endings, as saved by Notepad.
 	f(append([]byte("\xef\xbb\xbf"), bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))...), "", nil)
 	f(slices.Concat(must(cert.KeyPEM(ada.Key)), cert.PEM(ca.Leaf, ada.Leaf)), "", nil)
 	f(must(ada.PFX("")), "", nil)

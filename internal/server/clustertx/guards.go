@@ -68,7 +68,7 @@ func (g *Guards) Vector(id, changeVector string) string {
 	v, err := changevector.Parse(changeVector)
 	guard := int64(g.indexByKey[values.GuardKey(id)])
 	written := v.Etag(docstore.ClusterTxTag, g.clusterTxID)
-	// In the last case, the document was written after the guard was read.
+	// If written > g.Index, the document was written after the guard was read.
 	if err != nil || written == guard || written > int64(g.Index) {
 		return changeVector
 	}
@@ -93,9 +93,9 @@ func (g *Guards) ForMissing(id string) (index uint64, changeVector string, ok bo
 	return index, changevector.Vector{}.With(docstore.ClusterTxTag, int64(index), g.clusterTxID).String(), true
 }
 
-// setGuards sets the guard that each document write in cmd expects, based on the change vectors in
-// seen. It returns a *StaleDocumentError if an ordinary write has changed a document since the
-// caller read it.
+// setGuards sets the guard that each document write in cmd expects, based on loadedVectors, the
+// change vectors with which the caller loaded the documents. It returns a *StaleDocumentError if an
+// ordinary write has changed a document since the caller read it.
 //
 // This check runs on this node before the transaction is committed. An ordinary write that happens
 // between the check and the commit is overwritten.
@@ -195,22 +195,22 @@ func (g *Guards) isOutdated(id string, v changevector.Vector) bool {
 	return guard < written && written < g.epochStart
 }
 
-// indexIn returns the index of this database's last transaction in v, or 0 if there is none.
+// clusterTxIndex returns the index of this database's last transaction in v, or 0 if there is none.
 func (g *Guards) indexIn(v changevector.Vector) uint64 {
 	return uint64(v.Etag(docstore.ClusterTxTag, g.clusterTxID))
 }
 
-// isInherited reports whether v has an entry for a cluster-wide transaction of a database that this
-// one was restored from.
+// isInherited reports whether v has an entry for a cluster-wide transaction of a database from
+// which this database was restored.
 func (g *Guards) isInherited(v changevector.Vector) bool {
 	return slices.ContainsFunc(v, func(e changevector.Entry) bool {
 		return e.Tag == docstore.ClusterTxTag && e.DatabaseID != g.clusterTxID
 	})
 }
 
-// expectedGuard returns the guard that corresponds to seen, the change vector with which the caller
-// loaded a document. It returns a *StaleDocumentError if the document has changed in a way that the
-// guard would not reveal.
+// expectedGuard returns the guard that corresponds to loadedVector, the change vector with which
+// the caller loaded a document. It returns a *StaleDocumentError if the document has changed in a
+// way that the guard would not reveal.
 func (g *Guards) expectedGuard(id, seen string, stored storedVersion) (uint64, error) {
 	stale := &StaleDocumentError{ID: id, Seen: seen}
 	known, err := changevector.Parse(seen)
@@ -224,15 +224,15 @@ func (g *Guards) expectedGuard(id, seen string, stored storedVersion) (uint64, e
 	order := changevector.Compare(g.withoutClusterTx(stored.vector), g.withoutClusterTx(known))
 	if !stored.exists {
 		// A transaction that deletes a document also removes its guard. If the caller expects no
-		// guard either, comparing guards cannot detect the delete. Only the tombstone reveals it
-		// or, for a restored document, the fact that it is missing.
+		// guard either, comparing guards cannot detect the delete. The delete then shows only in
+		// the tombstone or, for a restored document, in the absence of the document.
 		deleted := g.indexIn(stored.vector) != 0 && (order == changevector.Equal || order == changevector.After)
 		if index == 0 && (deleted || len(stored.vector) == 0 && g.isInherited(known)) {
 			return 0, stale
 		}
 		return index, nil
 	}
-	// Before is accepted: the caller has read from a node that is ahead of this one.
+	// The order Before is accepted: the caller has read from a node that is ahead of this node.
 	if order == changevector.After || order == changevector.Conflict {
 		return 0, stale
 	}

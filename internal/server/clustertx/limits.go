@@ -4,8 +4,8 @@ import "time"
 
 const (
 	// applyInterval is how often the node checks for stored cluster-wide transactions. It applies
-	// the ones that no request is waiting for, and confirms the applied ones, so that the cluster
-	// can delete them.
+	// the transactions that no request is waiting for, and confirms the applied transactions, so
+	// that the cluster can delete them.
 	applyInterval = 2 * time.Second
 
 	// applyBatchBytesMax and applyBatchTransactionsMax limit the total size and the number of

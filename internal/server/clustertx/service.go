@@ -23,8 +23,7 @@ type Node interface {
 	ProposeValues(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
 }
 
-// Options holds the dependencies of a Service. All are required unless their comment says
-// otherwise.
+// Options holds the dependencies of a Service. All are required.
 type Options struct {
 	Node     Node
 	Replicas replica.Source[*Replica]

@@ -24,8 +24,8 @@ type Snapshot struct {
 
 // View performs a linearizable read of the documents with the given IDs. It calls read once, with a
 // snapshot that has every cluster-wide transaction committed before the call, and in which these
-// documents show each transaction either completely or not at all. holding has the same meaning as
-// in database.DB.ViewHeld.
+// documents show each transaction either completely or not at all. hold has the same meaning as in
+// database.DB.ViewHeld.
 //
 // View returns the errors of cluster.Cluster.Barrier, Node.Database and read, or an
 // *IncompleteReplicaError.
@@ -66,8 +66,8 @@ func (s *Service) View(ctx context.Context, name string, ids []string, holding *
 	}
 }
 
-// aheadOfLog returns the index of the newest transaction that has written one of the documents and
-// that the snapshot may contain only in part. It returns 0 if there is none.
+// indexAheadOfLog returns the index of the newest transaction that has written one of the documents
+// and that the snapshot may contain only in part. It returns 0 if there is none.
 func (s *Snapshot) aheadOfLog(ids []string) (ahead uint64, err error) {
 	if len(ids) < 2 {
 		return 0, nil
@@ -90,7 +90,7 @@ func (s *Snapshot) aheadOfLog(ids []string) (ahead uint64, err error) {
 	return ahead, nil
 }
 
-// writtenAt returns the index of the last cluster-wide transaction that has put or deleted a
+// lastWriteIndex returns the index of the last cluster-wide transaction that has put or deleted a
 // document, or 0 if there is none.
 func (g *Guards) writtenAt(tx *storage.ReadTx, store *docstore.Store, id string) (uint64, error) {
 	if id == "" {

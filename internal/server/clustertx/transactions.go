@@ -21,15 +21,16 @@ import (
 // A committed cluster-wide transaction is stored as a row in the cluster's storage environment. Its
 // documents are written to the database by the first goroutine that needs them: the request that
 // proposed the transaction, a request that knows its index, or the replica when it opens the
-// database. RunApplier writes the transactions that no request has needed. These goroutines run one
-// at a time, and the database records the last transaction that it has applied.
+// database. RunApplier writes the transactions that no request has needed. Only one of these
+// goroutines applies transactions at a time, and the database records the last transaction that it
+// has applied.
 
 // Transact commits a cluster-wide transaction, waits until this node has applied its documents, and
-// returns the database. If seen[i] is not empty, it is the change vector with which the caller
-// loaded cmd.Documents[i].
+// returns the database. If loadedVectors[i] is not empty, it is the change vector with which the
+// caller loaded cmd.Documents[i].
 //
-// Errors: those of values.Transaction and Node.Database, *StaleDocumentError, *LogBehindError and
-// *PendingError.
+// It returns *StaleDocumentError, *LogBehindError, *PendingError, or an error from
+// values.Transaction or Node.Database.
 func (s *Service) Transact(
 	ctx context.Context, requestID string, cmd values.Transaction, seen []string,
 ) (cluster.Result, *database.DB, error) {
@@ -69,9 +70,9 @@ func (s *Service) Transact(
 	return result, db, err
 }
 
-// checkLogIsCurrent rejects a transaction if the database has seen higher indexes than the Raft log
-// contains, as happens when the System directory is replaced by an older copy. The database would
-// mistake the transaction for one that it has applied already, and skip it.
+// checkLogIsCurrent rejects a transaction if the database has applied a higher Raft index than the
+// log contains, as happens when the System directory is replaced by an older copy. The database
+// would mistake the new transaction for one that it has already applied, and skip it.
 func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction) error {
 	d, ok := s.cluster.State().Database(cmd.Name)
 	if !ok || len(cmd.Documents) == 0 {
@@ -106,8 +107,8 @@ func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction
 	return nil
 }
 
-// recordBases sets the Base of each write to the merged change vector of the versions that this
-// node and the caller have seen.
+// setBaseVectors sets the Base of each write to the merge of two change vectors: the document's
+// current one on this node, and the one with which the caller loaded it.
 func recordBases(db *database.DB, writes []values.DocumentWrite, seen []string) error {
 	return db.View(func(tx *storage.ReadTx) error {
 		for i := range writes {
@@ -252,8 +253,8 @@ func (s *Service) RunApplier(ctx context.Context) {
 	}
 }
 
-// ApplyPending applies the committed transactions that no request has applied, and confirms to the
-// cluster which ones this node no longer needs.
+// ApplyPending applies the committed transactions that no request has applied, and reports this
+// node's progress to the cluster, so that their rows can be deleted.
 func (s *Service) ApplyPending(ctx context.Context) {
 	defer s.announceAppliedTransactions()
 	oldest, err := s.cluster.DatabasesWithTransactions()
@@ -275,10 +276,10 @@ func (s *Service) ApplyPending(ctx context.Context) {
 	}
 }
 
-// applyAndConfirm applies the pending transactions of d if its database is open, and confirms them
-// to the cluster. oldest is the index of the oldest transaction that still has a row. Nothing is
-// confirmed until the database has applied that transaction, or while this node holds the rows for
-// a backup.
+// applyAndConfirm applies the pending transactions of a database if it is open, and confirms them
+// to the cluster. The parameter oldest is the index of the oldest transaction that still has a row.
+// Nothing is confirmed until the database has applied that transaction, or while this node retains
+// the rows for a backup.
 func (s *Service) applyAndConfirm(ctx context.Context, d *state.Database, oldest uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
@@ -301,8 +302,8 @@ func (s *Service) applyAndConfirm(ctx context.Context, d *state.Database, oldest
 }
 
 // announceAppliedTransactions passes the index of the last transaction that all replicas have
-// applied to the replication of each open database. The tombstones of a transaction are purged only
-// after that.
+// applied to the replication links of each open database. The tombstones of a transaction are
+// purged only after that.
 func (s *Service) announceAppliedTransactions() {
 	st := s.cluster.State()
 	if st.ClusterVersion() < state.DurabilityVersion {

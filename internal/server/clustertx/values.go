@@ -20,7 +20,8 @@ func (s *Service) RunExpiration(ctx context.Context) {
 	for {
 		select {
 		case <-ticker.C:
-			// one node is enough, and the clocks of several would disagree
+			// Only the leader does this: one node is enough, and the clocks of several would
+			// disagree.
 			if s.cluster.Leadership().Role == raft.Leader {
 				s.ExpireValues(ctx)
 			}

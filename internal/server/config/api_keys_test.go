@@ -23,7 +23,7 @@ func TestPlainAddress_IsNeverOpenByAccident(t *testing.T) {
 			got = "refused: " + err.Error()
 		}
 		if !strings.HasPrefix(got, want) {
-			t.Errorf("%v: %s, want %s", settings, got, want)
+			t.Errorf("http address with settings %v: got %s, want %s", settings, got, want)
 		}
 	}
 	f("is open")

@@ -190,18 +190,20 @@ func (c *Config) completeCipherSuites() error {
 			}
 			return c.invalidError(key, "some of "+strings.Join(names, ";"))
 		}
-		// crypto/tls ignores TLS 1.3 suites here
+		// crypto/tls ignores any TLS 1.3 suites in this list.
 		c.Certificates.CipherSuites = append(c.Certificates.CipherSuites, known[i].ID)
 	}
 	return nil
 }
 
+// rawValue returns the unparsed value of a setting. Secrets are masked.
 func (c *Config) rawValue(key string) string { return c.byKey[strings.ToLower(key)].Value }
 
 func (c *Config) invalidError(key, want string) error {
 	return &InvalidSettingError{Key: key, Value: c.rawValue(key), Origin: c.Origin(key), Want: want}
 }
 
+// splitList splits text at semicolons, trims white space, and drops empty elements.
 func splitList(text string) (list []string) {
 	for part := range strings.SplitSeq(text, ";") {
 		if part = strings.TrimSpace(part); part != "" {

@@ -12,8 +12,8 @@ type Class uint8
 const (
 	Local Class = iota + 1 // affects only that node
 	Loud                   // other nodes or clients get errors that reveal the problem
-	// Nothing fails immediately, so nodes compare their values. Because the value is sent to other
-	// nodes, it must not be free text, which could hold a secret.
+	// Silent means that nothing fails immediately, so nodes compare their values. Because the value
+	// is sent to other nodes, it must not be free text, which could hold a secret.
 	Silent
 )
 

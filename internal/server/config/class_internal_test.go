@@ -12,9 +12,9 @@ func TestTable_EveryKeyHasAClass(t *testing.T) {
 		case s.class() == 0:
 			t.Errorf("%s has no class: add Class: Local, Loud or Silent to its row (timeouts and limits are Silent)", s.Key)
 		case s.class() == Silent && !slices.Contains([]Type{Int, Bool, Choice}, s.Type):
-			t.Errorf("%s is Silent, so its value goes to other nodes, and it is text, which may hold a secret", s.Key)
+			t.Errorf("%s is Silent but has a text type: its value is sent to other nodes, and could hold a secret", s.Key)
 		case s.mustMatchOnJoin && s.class() != Silent:
-			t.Errorf("%s must be equal at a join, but only Silent settings are compared", s.Key)
+			t.Errorf("%s has mustMatchOnJoin but is not Silent: only Silent settings are compared", s.Key)
 		}
 	}
 }
@@ -27,9 +27,9 @@ func TestComparedSettings_NormalizesValues(t *testing.T) {
 	got, mustMatchOnJoin := c.ComparedSettings()
 	want, _ := Defaults().ComparedSettings()
 	if !maps.Equal(got, want) || got["Cluster.OperationTimeoutInSec"] != "15" {
-		t.Errorf("got %v, want %v", got, want)
+		t.Errorf("ComparedSettings() = %v, want %v", got, want)
 	}
 	if !slices.Contains(mustMatchOnJoin, "Cluster.ElectionTimeoutInMs") {
-		t.Errorf("only %v must be equal at a join", mustMatchOnJoin)
+		t.Errorf("mustMatchOnJoin = %v, want it to contain Cluster.ElectionTimeoutInMs", mustMatchOnJoin)
 	}
 }

@@ -18,13 +18,14 @@ type Config struct {
 	RunInMemory     bool
 	UnsecuredAccess Access
 	AllowedHosts    []string // host names of the server besides the ones in its URLs; "*" allows any name
-	// the node is embedded in a program, and only that program knows its addresses
+	// Embedded means that the node runs inside another program, and only that program knows its
+	// addresses.
 	Embedded                 bool
 	ConcurrentLoads          int           // at least 1
 	TombstoneCleanupInterval time.Duration // positive
 	HeldTombstonesMax        int64         // tombstones kept for a disconnected replica; at least 0
 	ParentProcessID          int           // 0 means that no parent process is watched
-	WorkersMax               int           // subscription workers per database
+	WorkersMax               int           // maximum number of subscription workers per database
 	StalledClientTimeout     time.Duration // positive
 	Storage                  Storage
 	Encryption               Encryption

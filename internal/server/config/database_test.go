@@ -14,20 +14,20 @@ func TestForDatabase_AppliesOverrides(t *testing.T) {
 		"storage.slowioinms": "7", "Patching.MaxTimeForScriptInMs": "soon", "Patching.MaxStepsForScript": "", "DataDir": "x", "Unheard.Of": "y",
 	})
 	if db.Storage.SlowIOThreshold != 7*time.Millisecond || db.Origin("Storage.SlowIoInMs").Source != config.DatabaseRecord {
-		t.Errorf("got %s from %s, want 7ms from the record", db.Storage.SlowIOThreshold, db.Origin("Storage.SlowIoInMs"))
+		t.Errorf("SlowIOThreshold = %s from %s, want 7ms from the database record", db.Storage.SlowIOThreshold, db.Origin("Storage.SlowIoInMs"))
 	}
 	if invalid, ok := errors.AsType[*config.InvalidSettingError](err); !ok || invalid.Key != "Patching.MaxTimeForScriptInMs" {
-		t.Errorf("got error %v, want one about the time", err)
+		t.Errorf("ForDatabase() error = %v, want InvalidSettingError for Patching.MaxTimeForScriptInMs", err)
 	}
 	if db.Patching != node.Patching || db.DataDir != node.DataDir {
-		t.Errorf("got %+v and %q, want what the node has", db.Patching, db.DataDir)
+		t.Errorf("Patching = %+v, DataDir = %q, want the node's values", db.Patching, db.DataDir)
 	}
 	if node.Storage.SlowIOThreshold != time.Second || node.Origin("Storage.SlowIoInMs").Source != config.Default {
-		t.Error("the settings of the node have changed")
+		t.Error("ForDatabase modified the node's settings")
 	}
 	for e := range db.Entries() {
 		if e.Key == "Storage.SlowIoInMs" && (e.Value != "7" || e.Default != "1000" || !e.PerDatabase) {
-			t.Errorf("listed as %+v", e)
+			t.Errorf("entry = %+v, want Value 7, Default 1000 and PerDatabase", e)
 		}
 	}
 }

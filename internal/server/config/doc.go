@@ -1,19 +1,21 @@
-// Package config declares every setting once and reads them from the environment, a file and the
-// command line.
+// Package config declares the server's settings, and reads them from the environment, a settings
+// file and the command line.
 //
-// Start at settings (settings.go), the table: key, type, unit, default, what it does, and where its
-// value goes. Parse (parse.go) fills a Config from the three sources; the later one wins:
-// environment, file, command line. A Config is a plain value; nothing changes it afterwards, and
-// each value knows where it came from (Origin).
+// Start at the function settings in settings.go. It returns the table that gives each setting's
+// key, type, unit, default and description, and the field of Config that receives its value. Parse
+// (parse.go) builds a Config from the three sources. The command line overrides the file, which
+// overrides the environment. A Config is a plain value that is not modified after Parse, and it
+// records the Origin of each setting.
 //
-// A key that nobody knows is an error with a suggestion, except in the environment, where it is a
-// warning: others put their variables there too. Keys that other versions of this protocol know and
-// this one does not need are accepted, so that existing start scripts go on working; those whose
-// absence somebody could notice come with a warning.
+// An unknown key is an error that suggests the closest known key. In the environment it only causes
+// a warning, because other programs may set variables with the same prefix. Keys that other servers
+// of this protocol use, and that this one does not need, are accepted so that existing start
+// scripts keep working. Such a key causes a warning if users could notice that it has no effect.
 //
-// CheckExposure (exposure.go) refuses to serve strangers without authentication unless somebody
-// asked for it twice. A test (markdown_test.go) prints the table as docs/settings.md.
+// CheckExposure (exposure.go) refuses to serve other machines without authentication unless two
+// settings ask for it: the listen address and Security.UnsecuredAccessAllowed. A test
+// (markdown_test.go) generates docs/settings.md from the table.
 //
-// The package reads no file, variable or flag itself: the binary hands them in. It starts no
-// goroutine.
+// The package does not access files, environment variables or flags itself: the caller passes them
+// in. It starts no goroutines.
 package config

@@ -15,7 +15,7 @@ func TestEncryption_Settings(t *testing.T) {
 		t.Helper()
 		c, warnings := mustParse(t, args, env, "")
 		if diff := cmp.Diff(want, c.Encryption); diff != "" || len(warnings) > 0 {
-			t.Errorf("%q %q: %v (-want +got):\n%s", args, env, warnings, diff)
+			t.Errorf("Parse(%q, %q): warnings %v, want none; Encryption (-want +got):\n%s", args, env, warnings, diff)
 		}
 	}
 	f(config.Encryption{MasterKeyTimeout: 30 * time.Second, MustLock: true}, nil)
@@ -35,7 +35,7 @@ func TestEncryption_OneMasterKey(t *testing.T) {
 		t.Helper()
 		_, _, err := config.Parse(args, env, oneFile(`{"Master":{"Key":"c2VjcmV0"}}`))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "c2VjcmV0") {
-			t.Errorf("%q %q: got %v, want %s", args, env, err, want)
+			t.Errorf("Parse(%q, %q) = %v, want an error that contains %s and not the key", args, env, err, want)
 		}
 	}
 	f("Security.MasterKey.Path is set too", nil, "--Security.MasterKey.Path=k", "--Security.MasterKey.Exec=p")
@@ -46,7 +46,7 @@ func TestEncryption_OneMasterKey(t *testing.T) {
 	c, _ := mustParse(t, nil, []string{"ROOKERY_MASTER_KEY=c2VjcmV0"}, "")
 	for e := range c.Entries() {
 		if strings.Contains(e.Value, "c2VjcmV0") {
-			t.Errorf("%s shows %q", e.Key, e.Value)
+			t.Errorf("entry %s = %q, want the master key masked", e.Key, e.Value)
 		}
 	}
 }

@@ -24,7 +24,7 @@ func TestStart_WithTLSAndProductionMode(t *testing.T) {
 	f := func(args, want string) {
 		t.Helper()
 		if got := startupError(strings.ReplaceAll(args, "--allow=", "--Security.UnsecuredAccessAllowed=")); (got == "") != (want == "") || !strings.Contains(got, want) {
-			t.Errorf("%s: got %q, want %q", args, got, want)
+			t.Errorf("arguments %s: got message %q, want %q", args, got, want)
 		}
 	}
 	// An address with TLS needs no permission, and neither does the TCP port of a secured node.
@@ -80,7 +80,7 @@ func TestParse_WarnsAboutSecretsInArguments(t *testing.T) {
 			got += err.Error()
 		}
 		if strings.Contains(got, "canary") || !strings.Contains(got, want) || strings.Contains(got, "is a secret") != strings.HasPrefix(want, "ROOKERY") {
-			t.Errorf("%s: got %q, want %q", args, got, want)
+			t.Errorf("arguments %s: got message %q, want %q", args, got, want)
 		}
 	}
 	f("--Security.Certificate.Password=canary", "", "ROOKERY_Security_Certificate_Password), or in a settings file")

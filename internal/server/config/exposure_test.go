@@ -32,8 +32,8 @@ func fakeLookup(host string) ([]netip.Addr, error) {
 
 func TestCheckExposure_EachLevelPermitsExactlyItsRanges(t *testing.T) {
 	levels := []string{"None", "Local", "PrivateNetwork", "PublicNetwork"}
-	// In f, first is the lowest level that permits host. Every lower level must reject host and
-	// name that level.
+	// check verifies that levels[lowest] is the lowest level that permits host. Every lower level
+	// must reject host with an error that names the required level.
 	f := func(host string, first int) {
 		t.Helper()
 		for i, level := range levels {
@@ -59,7 +59,7 @@ func TestCheckExposure_EachLevelPermitsExactlyItsRanges(t *testing.T) {
 					continue
 				}
 				if i > 0 && (e.Needed.String() != levels[first] || e.Key != key) {
-					t.Errorf("%s=%s with %s: names %s and %s, want %s", key, host, level, e.Key, e.Needed, levels[first])
+					t.Errorf("%s=%s with %s: error has Key %s and Needed %s, want that key and %s", key, host, level, e.Key, e.Needed, levels[first])
 				}
 				if !strings.Contains(err.Error(), "Security.UnsecuredAccessAllowed") {
 					t.Errorf("%v does not say which setting to change", err)
@@ -109,6 +109,6 @@ func TestCheckExposure_ErrorExplainsRemedy(t *testing.T) {
 
 func TestCheckExposure_AcceptsDefaults(t *testing.T) {
 	if err := config.CheckExposure(config.Defaults(), fakeLookup); err != nil {
-		t.Errorf("the default is refused: %v", err)
+		t.Errorf("CheckExposure(Defaults()) = %v, want nil", err)
 	}
 }

@@ -42,6 +42,6 @@ func TestTable_KeysAreUniqueAndHaveNoUnderscore(t *testing.T) {
 		}
 	}
 	if len(seen) < 80 {
-		t.Errorf("the table has %d settings; some are missing", len(seen))
+		t.Errorf("the table has %d settings, want at least 80", len(seen))
 	}
 }

@@ -15,12 +15,13 @@ type rawSetting struct {
 	origin Origin
 }
 
-// Parse reads the settings from the environment (lines NAME=value), the file that args name with
-// --config-path, and args themselves (without the program's name); the later source wins, and so
-// does the later mention in one source. An empty value means "as if it were not set".
+// Parse builds a Config from three sources, in increasing order of precedence: env, whose elements
+// have the form NAME=value; the settings file that args names with --config-path; and args, the
+// command-line arguments without the program name. Within one source, the last occurrence of a key
+// wins. An empty value selects the default.
 //
-// readFile is called only when args name a file. Errors: *UnknownSettingError,
-// *InvalidSettingError, fault.Invalid, *ArgumentError, *FileError.
+// Parse calls readFile only if args names a file. It returns *UnknownSettingError,
+// *InvalidSettingError, *ArgumentError, *FileError, or another error of kind fault.Invalid.
 func Parse(args, env []string, readFile func(string) ([]byte, error)) (Config, []Warning, error) {
 	t := newTable()
 	p := parser{table: t, values: map[string]rawSetting{}}
@@ -169,7 +170,7 @@ func (s *Setting) entry(g rawSetting) Entry {
 	}
 }
 
-// unsupportedReason returns why this version rejects g, or "" if it accepts g.
+// unsupportedReason returns the reason that this version rejects raw, or "" if it accepts raw.
 func (s *Setting) unsupportedReason(c *Config, g rawSetting) string {
 	if s.environmentOnly && g.text != "" && (g.origin.Source == File || g.origin.Source == CommandLine) {
 		return "other users could read it there: set it in the environment only"

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// oneFile returns a readFile function for which only "s.json" exists, with the content text.
+// fakeReadFile returns a readFile function for which only "s.json" exists, with the content text.
 func oneFile(text string) func(string) ([]byte, error) {
 	return func(name string) ([]byte, error) {
 		if name != "s.json" {
@@ -41,7 +41,7 @@ func TestParse_DefaultsAreSafeAndLocal(t *testing.T) {
 		t.Errorf("TCPURLs = %v, want %v", got, want)
 	}
 	if c.UnsecuredAccess != config.AccessLocal || c.RunInMemory || c.DataDir == "" || c.ConcurrentLoads != 8 {
-		t.Errorf("defaults = %+v", c)
+		t.Errorf("Defaults() = %+v, want local access, a data directory on disk and 8 concurrent loads", c)
 	}
 	want := config.Storage{CompressAboveBytes: 4096, SyncInterval: 30 * time.Second, SlowIOThreshold: time.Second, RetainedBytesMax: 512 << 20}
 	if c.Storage != want {
@@ -117,7 +117,7 @@ func TestParse_Values(t *testing.T) {
 	}
 	if !c.RunInMemory || c.ParentProcessID != 77 || c.Cluster.ElectionTimeout != 3*time.Second || c.Storage.CompressAboveBytes != 512<<10 ||
 		c.UnsecuredAccess != config.AccessPrivateNetwork || c.PublicURL != "http://db.example:80" || c.Logs.Mode != config.LogNone {
-		t.Errorf("got %+v", c)
+		t.Errorf("Parse() = %+v, want the values of the arguments", c)
 	}
 }
 
@@ -125,7 +125,7 @@ func TestParse_AcceptsTestDriverArguments(t *testing.T) {
 	f := func(args ...string) {
 		t.Helper()
 		if _, warnings := mustParse(t, args, []string{`RAVEN_License={"Id":"x","Keys":[1,2]} any = text`}, `{}`); len(warnings) > 0 {
-			t.Errorf("%q warns: %v", args, warnings)
+			t.Errorf("Parse(%q) warnings = %v, want none", args, warnings)
 		}
 	}
 	common := []string{"--RunInMemory=true", "--License.Eula.Accepted=true", "--Setup.Mode=None", "--Testing.ParentProcessId=1"}
@@ -216,7 +216,7 @@ func TestParse_MasksSecrets(t *testing.T) {
 	n := 0
 	for e := range c.Entries() {
 		if strings.Contains(e.Value, "hunter2") || strings.Contains(e.Value, "abc") {
-			t.Errorf("%s shows %q", e.Key, e.Value)
+			t.Errorf("entry %s = %q, want the secret masked", e.Key, e.Value)
 		}
 		if e.Value == "***" {
 			n++
@@ -271,11 +271,11 @@ func TestParse_AllowedHosts(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, want := c.HostNames(), []string{"db.example", "proxy", "here.example", "here.example", "there.example"}; !cmp.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("HostNames() = %q, want %q", got, want)
 	}
 	for _, bad := range []string{"http://db.example", "db.example:80", "*.example", "a b"} {
 		if _, _, err := config.Parse([]string{"--Security.AllowedHosts=" + bad}, nil, nil); err == nil {
-			t.Errorf("%q was accepted", bad)
+			t.Errorf("Security.AllowedHosts=%q was accepted, want an error", bad)
 		}
 	}
 }

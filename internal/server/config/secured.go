@@ -31,7 +31,7 @@ func (c Config) HasPlainURL() bool {
 func (c *Config) completeSecurity() error {
 	joinsSecured := strings.HasPrefix(c.Cluster.Join, "https:")
 	if c.Security.Required = c.Security.Required || joinsSecured; c.Security.Required && c.Origin("ServerUrl").Source == Default {
-		// a secured node is meant to be reached from other machines
+		// A secured node is meant to be reached from other machines.
 		c.ServerURLs = []Endpoint{{Scheme: "https", Host: "0.0.0.0", Port: 8080}}
 	}
 	slices.SortStableFunc(c.ServerURLs, func(a, b Endpoint) int { return strings.Compare(b.Scheme, a.Scheme) })
@@ -50,10 +50,10 @@ func (c *Config) completeSecurity() error {
 	return c.checkKeysOverHTTP()
 }
 
-// CheckPlainHTTPAllowed is for secured nodes. It rejects an http address, which grants full access
-// without authentication, unless Security.UnsecuredAccessAllowed is set explicitly or the address
-// requires API keys. An embedded node is exempt, because the embedding program can read its files
-// anyway.
+// CheckPlainHTTPAllowed rejects an http address on a secured node, because it grants full access
+// without authentication. The address is allowed if Security.UnsecuredAccessAllowed is set
+// explicitly, or if it requires API keys. An embedded node is exempt, because the embedding program
+// can read its files anyway.
 func (c Config) CheckPlainHTTPAllowed() error {
 	if !c.HasPlainURL() || c.Embedded || c.plainHTTPNeedsKey() || c.Origin("Security.UnsecuredAccessAllowed").Source != Default {
 		return nil

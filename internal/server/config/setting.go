@@ -91,9 +91,10 @@ type Setting struct {
 	// on the machine can read, or from the settings file, which tends to be copied and shared.
 	environmentOnly bool
 
-	// stores the value in the Config; nil if no field takes it directly
+	// store writes the value to the Config. It is nil if no field receives the value directly.
 	store func(c *Config, v value)
-	// returns why this version does not support a well-formed text, or ""
+	// reject returns the reason that this version does not support a well-formed value, or "" if
+	// the value is supported. It may be nil.
 	reject func(c *Config, text string) (reason string)
 }
 

@@ -90,8 +90,8 @@ func acceptedPrefixes() []string {
 	}
 }
 
-// ignoredFlags returns the flags in other products' start scripts that are not settings, each with
-// whether it takes a value.
+// ignoredFlags returns the flags in other products' start scripts that are not settings. A flag
+// maps to true if it takes a value.
 func ignoredFlags() map[string]bool {
 	return map[string]bool{
 		"-n": false, "--non-interactive": false, "--browser": false, "--run-as-service": false, "--print-id": false,

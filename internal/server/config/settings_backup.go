@@ -11,9 +11,11 @@ type Backup struct {
 	LocalRoot       string   // if empty, operators may choose any local folder, and other users none
 	Programs        []string // programs that backup definitions may run
 	BytesPerSecond  int64    // upload rate of each task; 0 means no limit
-	HeldLogBytesMax int64    // per database
+	HeldLogBytesMax int64    // limit of the journals that a database retains for an unreachable backup target
 	ConcurrentMax   int      // at least 1
-	WarnAfter       time.Duration
+	// WarnAfter is the time without a successful restore drill that causes a warning; 0 disables
+	// it.
+	WarnAfter time.Duration
 }
 
 func backupSettings() []Setting {

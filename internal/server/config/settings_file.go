@@ -28,7 +28,7 @@ func readSettingsFile(path string, readFile func(string) ([]byte, error)) ([]raw
 	return list, nil
 }
 
-// decodeSettings returns the settings in text, in order of appearance. On error, off is the byte
+// decodeSettings returns the settings in text, in order of appearance. On error, offset is the byte
 // offset of the error.
 func decodeSettings(text []byte, origin Origin) (list []rawSetting, off int64, err error) {
 	text = bytes.TrimPrefix(text, []byte("\uFEFF")) // some editors start every file with a byte order mark
@@ -67,8 +67,8 @@ func (d *fileDecoder) file() error {
 	return nil
 }
 
-// object reads the properties of an object whose opening brace has been consumed. The prefix is
-// empty or ends with a dot.
+// decodeObject reads the properties of an object whose opening brace has been consumed. The prefix
+// is empty or ends with a dot.
 func (d *fileDecoder) object(prefix string, depth int) error {
 	if depth > nestingMax {
 		return fmt.Errorf("objects are nested more than %d deep", nestingMax)
@@ -110,7 +110,7 @@ func (d *fileDecoder) property(key string, depth int) error {
 	}
 }
 
-// array reads an array of scalars, and joins them with ";".
+// decodeArray reads an array of scalars, and joins them with ";".
 func (d *fileDecoder) array() (string, error) {
 	var parts []string
 	for {

@@ -46,7 +46,7 @@ type Result struct {
 type UnsupportedError struct {
 	Property string
 	Feature  string
-	Remedy   string // empty: remove the property
+	Remedy   string // what the user should do; empty means "remove the property"
 }
 
 func (e *UnsupportedError) Kind() fault.Kind { return fault.Invalid }
@@ -59,8 +59,8 @@ func (e *UnsupportedError) Error() string {
 // Check rejects a record that has a new part that would be ignored. It accepts parts that are empty
 // or disabled, since client libraries send them by default, and parts that are already stored.
 //
-// The error is an *UnsupportedError, a *state.InvalidCommandError, a *config.InvalidSettingError,
-// or comes from CheckPolicy. Check leaves it to the cluster to reject a malformed record.
+// The error is an *UnsupportedError, a *state.InvalidCommandError or a *config.InvalidSettingError,
+// or it comes from CheckPolicy. Malformed records are not rejected here, but by the cluster.
 func Check(r Request) (Result, error) {
 	c := checker{Request: r, result: Result{ReplicationFactor: r.ReplicationFactor}}
 	var properties map[string]json.RawMessage
@@ -186,8 +186,9 @@ func (c *checker) checkUnsupported(name, feature string, value, stored any) erro
 	return &UnsupportedError{Property: name, Feature: feature}
 }
 
-// checkTasks rejects new tasks, because a task only runs if it is created through its own route.
-// For tasks that already run, the server compares them with their entries in the record.
+// checkTasks rejects new tasks, because a task only runs if it is created through its own route. It
+// ignores tasks that already run: the server compares those with their entries in the record
+// separately.
 func (c *checker) checkTasks(name string, value any) error {
 	tasks, isList := value.([]any)
 	if !isList {

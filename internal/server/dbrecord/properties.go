@@ -77,11 +77,11 @@ func canonicalName(name string) (string, bool) {
 func isActive(name string, value any) bool {
 	object, _ := value.(map[string]any)
 	switch name {
-	case "Sharding": // a shard with an empty topology is placed by the server
+	case "Sharding": // a shard counts even if its topology is empty, which asks the server to place it
 		if shards, _ := lookup(object, "Shards").(map[string]any); len(shards) > 0 {
 			return true
 		}
-	case "DataArchival": // archival is enabled without any other property
+	case "DataArchival": // "Disabled": false alone enables archival
 		if lookup(object, "Disabled") == false {
 			return true
 		}
@@ -98,7 +98,7 @@ func isActive(name string, value any) bool {
 func isDefaultStatus(value any) bool {
 	if byNode, ok := value.(map[string]any); ok {
 		for _, status := range byNode {
-			if status != "No" && !isEmpty(status) { // DeletionInProgress has "No" for a node that stays
+			if status != "No" && !isEmpty(status) { // DeletionInProgress has "No" for a node that keeps its replica
 				return false
 			}
 		}

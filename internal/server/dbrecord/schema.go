@@ -68,8 +68,8 @@ func (c *checker) checkNested(path string, value any, s schema) {
 }
 
 // warnUnknown warns about a property that is not in known. An empty value may be the default of a
-// newer client, so it is only reported if the name looks misspelled; even an empty value can
-// matter, as in "Default":{}.
+// newer client, so it is only reported if the name looks misspelled. A misspelling matters even
+// then, because an empty value such as "Default":{} can have an effect.
 func (c *checker) warnUnknown(prefix, name string, value any, known []string) {
 	const editsMax = 2
 	const message = "property %s%s of the database record is unknown to this version: it is stored, and has no effect"

@@ -46,7 +46,7 @@ func isEmpty(value any) bool {
 	return value == nil || value == false || value == "" || value == 0.0
 }
 
-// addsNothing reports whether everything in sent is also in stored. Clients with typed records drop
+// isSubset reports whether everything in sent is also in stored. Clients with typed records drop
 // the properties that they do not know and add zero values, so equality would be too strict.
 func addsNothing(sent, stored any) bool {
 	switch sent := sent.(type) {
@@ -76,7 +76,7 @@ func taskName(task any) string {
 	return name
 }
 
-// isSameTask reports whether two entries of a list describe one task.
+// isSameTask reports whether two entries of a task list describe the same task.
 func isSameTask(a, b any) bool {
 	objectA, _ := a.(map[string]any)
 	objectB, _ := b.(map[string]any)

@@ -38,7 +38,7 @@ func Of(err error) *Descriptor {
 	return nil
 }
 
-// Errorf returns an *Error with m's code. The formatted text should say what happened; the error's
+// Errorf returns an *Error with d's code. The formatted text should say what happened; the error's
 // message appends the fix and the code.
 func (d *Descriptor) Errorf(format string, args ...any) error {
 	return &Error{Descriptor: d, What: fmt.Sprintf(format, args...)}
@@ -47,7 +47,8 @@ func (d *Descriptor) Errorf(format string, args ...any) error {
 // Error is an error with a code from the catalog.
 type Error struct {
 	Descriptor *Descriptor
-	What       string
+	// What describes what happened, without the fix and the code.
+	What string
 }
 
 func (e *Error) Kind() fault.Kind { return e.Descriptor.Kind }

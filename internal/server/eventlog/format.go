@@ -28,7 +28,7 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// slotOf returns the index of the slot for the event with the given number.
+// slotIndex returns the index of the slot for the event with the given number.
 func slotOf(number uint64) int { return int((number - 1) % EventsMax) }
 
 // appendSlot appends the encoded slot for e, which must have been sanitized.
@@ -86,7 +86,7 @@ func decodeFile(file []byte) (ring []Event, last uint64) {
 	return ring, last
 }
 
-// put stores e in its slot and returns the ring, which grows on demand.
+// storeInRing stores e in its slot and returns the ring, which grows on demand.
 func put(ring []Event, e Event) []Event {
 	i := slotOf(e.Number)
 	if i >= len(ring) {

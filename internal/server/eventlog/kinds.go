@@ -3,13 +3,13 @@ package eventlog
 // The severities of events.
 const (
 	Info    Severity = "Info"
-	Good    Severity = "Good" // something works again
+	Good    Severity = "Good" // recovery from an earlier problem
 	Warning Severity = "Warning"
 )
 
 // The kinds of events.
 const (
-	NodeEvent       Kind = "Node" // a node started, stopped, is away, draining, unhealthy or cut off
+	NodeEvent       Kind = "Node" // a node started or stopped, or is unreachable, draining, unhealthy or isolated
 	ElectionEvent   Kind = "Election"
 	MembershipEvent Kind = "Membership"
 	RefusalEvent    Kind = "Refusal" // a join or a connection was refused

@@ -16,13 +16,13 @@ const (
 	retryInterval = 5 * time.Second
 	// closeTimeout is how long Close waits for a stalled disk.
 	closeTimeout = 2 * time.Second
-	// repeatPeriodFirst is how long repeats of an event are counted before their count is logged.
-	// While the repeats continue, the period doubles up to repeatPeriodMax, so a full day of them
-	// takes 30 slots.
+	// initialRepeatPeriod is how long repeats of an event are counted before their count is logged.
+	// While the repeats continue, the period doubles up to repeatPeriodMax, so a full day of
+	// repeats takes 30 slots.
 	repeatPeriodFirst = time.Minute
 	repeatPeriodMax   = time.Hour
-	// repeatCountersMax is the number of distinct repeating events that are counted separately.
-	// Further ones are counted by kind, so that an unauthenticated peer cannot push the history out
-	// of the log.
+	// repeatCountersMax is the number of distinct repeating events that are counted separately. Any
+	// further events are counted together by kind, so that an unauthenticated peer cannot push the
+	// history out of the log.
 	repeatCountersMax = 16
 )

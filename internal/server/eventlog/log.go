@@ -41,7 +41,7 @@ type Log struct {
 type Status struct {
 	Last  uint64 // number of the newest event
 	Saved uint64 // number of the newest durable event
-	Err   error  // why events are only kept in memory; nil while writes succeed
+	Err   error  // the reason that events are only kept in memory; nil while writes succeed
 }
 
 // Open loads the log from its file, or starts a new one. If the file exists but cannot be read, the
@@ -136,7 +136,7 @@ func (l *Log) List(q Query) ([]Event, Status) {
 		if q.OldestFirst {
 			number = after + i + 1
 		}
-		// an event with a different number means that this one was lost in a crash
+		// If the slot holds an event with a different number, the wanted event was lost in a crash.
 		if e := &l.ring[min(slotOf(number), len(l.ring)-1)]; e.Number == number && q.matches(e) {
 			list = append(list, *e)
 		}

@@ -27,7 +27,7 @@ func open(t *testing.T, disk vfs.FS) *Log {
 	return l
 }
 
-// add logs n events, each with its number as its text, and waits until the writer is idle or
+// addEvents logs n events, each with its number as its text, and waits until the writer is idle or
 // blocked.
 func add(l *Log, n int) {
 	for range n {
@@ -55,10 +55,10 @@ func TestLog_KeepsNewestEventsInFixedSizeFile(t *testing.T) {
 			want, status := l.List(Query{})
 			got, _ := open(t, disk).List(Query{})
 			if !slices.Equal(got, want) || len(got) != int(min(status.Last, EventsMax)) {
-				t.Fatalf("after %d events: read %d, had %d", status.Last, len(got), len(want))
+				t.Fatalf("after %d events: reopened log has %d events, want the same %d as before Close", status.Last, len(got), len(want))
 			}
 			if info, err := disk.Stat("events"); err != nil || info.SizeBytes != 1<<20 {
-				t.Fatalf("the file has %d bytes: %v", info.SizeBytes, err)
+				t.Fatalf("file size = %d, %v, want 1 MiB", info.SizeBytes, err)
 			}
 		}
 	})
@@ -87,11 +87,11 @@ func TestLog_SurvivesPowerCuts(t *testing.T) {
 					reopened.Close()
 					for n := saved; n > 0 && n+5 > saved; n-- {
 						if !slices.ContainsFunc(list, func(e Event) bool { return e.Number == n }) {
-							t.Fatalf("cut at operation %d, %v: event %d was saved, and is gone", op, mode, n)
+							t.Fatalf("power cut at operation %d, %v: saved event %d was lost", op, mode, n)
 						}
 					}
 					if i := slices.IndexFunc(list, func(e Event) bool { return e.Text != fmt.Sprint(e.Number) }); i >= 0 {
-						t.Fatalf("cut at operation %d, %v: %+v", op, mode, list[i])
+						t.Fatalf("power cut at operation %d, %v: got event %+v, want its text to equal its number", op, mode, list[i])
 					}
 				}
 			}
@@ -110,7 +110,7 @@ func TestLog_DropsOnlyCorruptSlots(t *testing.T) {
 		l := open(t, disk)
 		add(l, 2)
 		if got := numbers(open(t, disk), Query{}); !slices.Equal(got, []uint64{5, 4, 3, 1}) {
-			t.Errorf("got %v", got)
+			t.Errorf("event numbers = %v, want [5 4 3 1]", got)
 		}
 	})
 }
@@ -119,7 +119,7 @@ func TestLog_ToleratesDiskFailures(t *testing.T) {
 	want := func(t *testing.T, l *Log, last, saved uint64, fails bool) {
 		t.Helper()
 		if s := l.Status(); s.Last != last || s.Saved != saved || (s.Err != nil) != fails {
-			t.Fatalf("got %+v, want last %d, saved %d, an error: %v", s, last, saved, fails)
+			t.Fatalf("Status() = %+v, want Last %d, Saved %d, error: %v", s, last, saved, fails)
 		}
 	}
 	synctest.Test(t, func(t *testing.T) {
@@ -161,7 +161,7 @@ func TestLog_ListFilters(t *testing.T) {
 		f := func(q Query, want ...uint64) {
 			t.Helper()
 			if got := numbers(l, q); !slices.Equal(got, want) {
-				t.Errorf("%+v: got %v, want %v", q, got, want)
+				t.Errorf("List(%+v) = events %v, want %v", q, got, want)
 			}
 		}
 		f(Query{Limit: 2}, 5, 4)
@@ -198,7 +198,7 @@ func TestLog_CoalescesRepeats(t *testing.T) {
 			sum += max(1, int(e.Count))
 		}
 		if sum != 2*times+1000 || len(list) > 31+repeatCountersMax+1 {
-			t.Errorf("%d events summarize %d occurrences", len(list), sum)
+			t.Errorf("%d events summarize %d occurrences, want at most 48 events for 3880 occurrences", len(list), sum)
 		}
 	})
 }
@@ -213,7 +213,7 @@ func TestFormat_IsAsDocumented(t *testing.T) {
 		"term": termOffset, "count": countOffset, "texts": textsOffset,
 	} {
 		if row := fmt.Sprintf("| %d | %s |", at, name); !strings.Contains(string(page), row) {
-			t.Errorf("the page lacks %q", row)
+			t.Errorf("docs/format/events.md lacks the row %q", row)
 		}
 	}
 }
@@ -232,10 +232,10 @@ func FuzzDecodeSlot(f *testing.F) {
 		}
 		if all := string(e.Kind) + string(e.Severity) + e.Node + e.Database + e.Text; !utf8.ValidString(all) ||
 			strings.ContainsAny(all, "\x00\n\r\x1b\u009b\u202e") {
-			t.Errorf("not printable: %q", all)
+			t.Errorf("decoded strings = %q, want valid UTF-8 without control characters", all)
 		}
 		if again, ok := decodeSlot(appendSlot(nil, &e)); !ok || again != e {
-			t.Errorf("got %+v, want %+v", again, e)
+			t.Errorf("round trip = %+v, want %+v", again, e)
 		}
 	})
 }

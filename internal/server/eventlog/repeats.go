@@ -14,7 +14,7 @@ type repeatCounter struct {
 }
 
 // AddRepeated is like Add, for events that may recur frequently. It logs the first occurrence
-// immediately, and only counts identical ones. Tick later logs their count as one event.
+// immediately, and only counts later identical events. Tick then logs their count as one event.
 func (l *Log) AddRepeated(e Event) {
 	now := l.o.Now()
 	e = e.sanitized()

@@ -41,6 +41,7 @@ func (l *Log) writeLoop() {
 	}
 }
 
+// fail records err in the status. It logs only the first of consecutive failures.
 func (l *Log) fail(err error) {
 	l.mu.Lock()
 	isNew := l.status.Err == nil

@@ -20,20 +20,20 @@ func TestToken_ToleratesWhitespaceAndCase(t *testing.T) {
 	token := join.NewToken(authority)
 	for _, text := range []string{token.Text(), " " + token.Text() + "\r\n", strings.ToUpper(token.Text())} {
 		if got, err := join.ParseToken(text); err != nil || got != token || !got.MatchesAuthority(authority) {
-			t.Errorf("%q: got %v, %v", text, got, err)
+			t.Errorf("ParseToken(%q) = %v, %v, want the original token", text, got, err)
 		}
 	}
 	if token.MatchesAuthority(&x509.Certificate{}) || token.Hash() == join.NewToken(authority).Hash() {
 		t.Error("the token matches another CA, or two tokens have the same hash")
 	}
 	if got := fmt.Sprint(token); got != "rkj1-***" {
-		t.Errorf("a token prints as %s", got)
+		t.Errorf("Sprint(token) = %s, want rkj1-***", got)
 	}
 }
 
 func TestToken_DetectsTypos(t *testing.T) {
 	if token, err := join.ParseToken(validToken); err != nil || !token.MatchesAuthority(authority) {
-		t.Fatalf("got %v", err)
+		t.Fatalf("ParseToken(validToken) error = %v, want a token that matches the CA", err)
 	}
 	for i := range validToken {
 		other := "a"
@@ -42,7 +42,7 @@ func TestToken_DetectsTypos(t *testing.T) {
 		}
 		for _, text := range []string{validToken[:i], validToken[:i] + other + validToken[i+1:]} {
 			if _, err := join.ParseToken(text); errcode.Of(err) != errcode.TokenMalformed {
-				t.Errorf("%q: got %v", text, err)
+				t.Errorf("ParseToken(%q) error = %v, want TokenMalformed", text, err)
 			}
 		}
 	}

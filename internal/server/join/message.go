@@ -53,11 +53,13 @@ type Ready struct{}
 // Joined is the last message of the exchange.
 type Joined struct{ Tag string }
 
+// envelope is the wire form of a message: either a body or a refusal.
 type envelope struct {
 	Body    any      `json:",omitempty"`
 	Refused *refusal `json:",omitempty"`
 }
 
+// refusal is the reason that a peer aborts the exchange. Code is an errcode code, or empty.
 type refusal struct{ Code, Message string }
 
 // Send writes a message as JSON with a 4-byte big-endian length prefix.

@@ -70,7 +70,7 @@ func FuzzDecodeKeyFile(f *testing.F) {
 		}
 		clear(b[11:16]) // reserved bytes
 		if !bytes.Equal(again, b) {
-			t.Fatalf("got %x, want %x", again, b)
+			t.Fatalf("round trip = %x, want %x", again, b)
 		}
 	})
 }

@@ -40,7 +40,7 @@ type clock struct{ now time.Time }
 
 func newClock() *clock { return &clock{now: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)} }
 
-// options returns the options of a server whose master key is in its data directory.
+// fileOptions returns the options of a server whose master key is a file in its data directory.
 func options(fsys vfs.FS) keyring.Options {
 	return keyring.Options{
 		FS: fsys, Databases: "data/Databases", Random: rand.NewChaCha8([32]byte{1}), Now: func() time.Time { return newClock().now },
@@ -64,14 +64,14 @@ func open(t *testing.T, o keyring.Options) *keyring.Keyring {
 	return k
 }
 
-// withText is like options, but passes the given master key as text.
+// textOptions is like fileOptions, but passes the given master key as text.
 func withText(fsys vfs.FS, master *[32]byte) keyring.Options {
 	o := options(fsys)
 	o.Master = keyring.MasterSource{Text: encoded(master)}
 	return o
 }
 
-// create creates a key and returns it in plaintext.
+// createKey creates a key and returns it in plaintext.
 func create(t *testing.T, k *keyring.Keyring, db keyring.Database) [32]byte {
 	t.Helper()
 	sealed, err := k.Create(t.Context(), db)
@@ -83,7 +83,7 @@ func create(t *testing.T, k *keyring.Keyring, db keyring.Database) [32]byte {
 	return *sealed.Open()
 }
 
-// load loads a key and returns it in plaintext.
+// loadKey loads a key and returns it in plaintext.
 func load(t *testing.T, k *keyring.Keyring, db keyring.Database) ([32]byte, error) {
 	t.Helper()
 	sealed, err := k.Load(t.Context(), db)
@@ -99,7 +99,7 @@ func wantKey(t *testing.T, k *keyring.Keyring, db keyring.Database, want [32]byt
 	t.Helper()
 	got, err := load(t, k, db)
 	if err != nil || got != want {
-		t.Errorf("database %q: got %x, %v, want %x", db.Name, got, err, want)
+		t.Errorf("Load(%q) = %x, %v, want %x", db.Name, got, err, want)
 	}
 }
 

@@ -20,7 +20,8 @@ type Keyring struct {
 	options Options
 
 	// sem is a lock on the master key. It holds one element while it is unlocked: receive to lock,
-	// send to unlock. Unlike with a mutex, a caller can stop waiting when its context is canceled.
+	// send to unlock. It is a channel rather than a mutex so that a caller can stop waiting when
+	// its context is canceled.
 	sem chan struct{}
 	// The following fields are guarded by sem.
 	master        *masterKey // nil until first use

@@ -20,7 +20,7 @@ func TestCreate_KeySurvivesRestart(t *testing.T) {
 	k := open(t, options(disk))
 	a, b := create(t, k, database("a", idA)), create(t, k, database("b", idB))
 	if a == b || a == [32]byte{} {
-		t.Errorf("keys %x and %x", a, b)
+		t.Errorf("created keys %x and %x, want two distinct nonzero keys", a, b)
 	}
 	again := open(t, options(disk))
 	wantKey(t, again, database("a", idA), a)
@@ -55,7 +55,7 @@ func TestStore_BindsKeyOnFirstLoad(t *testing.T) {
 	wantError[*keyring.OtherDatabaseError](t, err, fault.Conflict)
 	other, _ := errors.AsType[*keyring.OtherDatabaseError](err)
 	if other.Found != idA || other.Want != idB {
-		t.Errorf("%+v", other)
+		t.Errorf("error = %+v, want it to describe the key file as it is on disk", other)
 	}
 	wantKey(t, k, database("a", idA), *sequentialKey(7))
 	// An operator can unbind the key by replacing it.
@@ -70,11 +70,11 @@ func TestLoad_WithoutAKey(t *testing.T) {
 	_, err := load(t, k, database("a", idA))
 	wantError[*keyring.KeyMissingError](t, err, fault.Unavailable)
 	if has, err := k.Has(database("a", idA)); has || err != nil {
-		t.Errorf("Has: %v, %v", has, err)
+		t.Errorf("Has() = %v, %v, want false before Create and true after", has, err)
 	}
 	create(t, k, database("a", idA))
 	if has, err := k.Has(database("a", idA)); !has || err != nil {
-		t.Errorf("Has: %v, %v", has, err)
+		t.Errorf("Has() = %v, %v, want false before Create and true after", has, err)
 	}
 }
 
@@ -89,11 +89,11 @@ func TestLoad_WithTheWrongMasterKey(t *testing.T) {
 	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
 	refused, _ := errors.AsType[*keyring.WrongMasterError](err)
 	if len(refused.Want) != 1 || refused.Have == refused.Want[0] || !strings.Contains(err.Error(), `"a"`) {
-		t.Errorf("%v", err)
+		t.Errorf("error = %v, want it to name database a and one other master key", err)
 	}
 	create(t, k, database("b", idB)) // other databases are not affected
 	if after := readFile(t, disk, "data/Databases/a/key"); string(before) != string(after) {
-		t.Error("a refused key file was changed")
+		t.Error("a failed Load modified the key file")
 	}
 	wantKey(t, open(t, withText(disk, right)), database("a", idA), key)
 }
@@ -106,14 +106,14 @@ func TestLoad_DetectsEveryFlippedBit(t *testing.T) {
 	const name = "data/Databases/a/key"
 	whole := readFile(t, disk, name)
 	if len(whole) != 112 {
-		t.Errorf("%d bytes, want 112", len(whole))
+		t.Errorf("key file has %d bytes, want 112", len(whole))
 	}
 	for bit := range len(whole) * 8 {
 		disk.Corrupt(name, func(b []byte) []byte { b[bit/8] ^= 1 << (bit % 8); return b })
 		got, err := load(t, k, database("a", idA))
 		if bit/8 >= 11 && bit/8 < 16 { // the five reserved bytes
 			if err != nil || got != key {
-				t.Errorf("bit %d: %v", bit, err)
+				t.Errorf("flipped reserved bit %d: Load error = %v, want the original key", bit, err)
 			}
 		} else if err == nil {
 			t.Errorf("flipped bit %d was not detected", bit)
@@ -138,12 +138,12 @@ func TestLoad_RejectsCopiedOrNewerKeyFile(t *testing.T) {
 	writeFile(t, disk, "data/Databases/b/key", readFile(t, disk, "data/Databases/a/key"))
 	_, err := load(t, k, database("b", idA))
 	wantError[*keyring.KeyFileError](t, err, fault.Corrupt)
-	// So is a newer format version.
+	// A key file with a newer format version is rejected too.
 	disk.Corrupt("data/Databases/a/key", func(b []byte) []byte { b[8] = 2; return b })
 	_, err = load(t, k, database("a", idA))
 	wantError[*keyring.NewerFormatError](t, err, fault.Invalid)
 	if newer, _ := errors.AsType[*keyring.NewerFormatError](err); newer.Found != 2 {
-		t.Errorf("%+v", newer)
+		t.Errorf("error = %+v, want it to describe the key file as it is on disk", newer)
 	}
 }
 
@@ -169,7 +169,7 @@ func TestCreate_AnyStepMayFail(t *testing.T) {
 		k := open(t, options(disk))
 		if has, _ := k.Has(database("a", idA)); has { // the write took effect even though it reported an error
 			if _, err := load(t, k, database("a", idA)); err != nil {
-				t.Fatalf("operation %d: %v", n, err)
+				t.Fatalf("failure at operation %d: key file exists, but Load fails: %v", n, err)
 			}
 			continue
 		}
@@ -237,7 +237,7 @@ func TestKeyring_HonorsCanceledContext(t *testing.T) {
 	// return an ordinary error.
 	for range 20 {
 		if _, err := k.Load(ctx, database("a", idA)); err == nil || fault.Of(err) == fault.Internal {
-			t.Errorf("got %v", err)
+			t.Errorf("Load with a canceled context = %v, want an error that is not fault.Internal", err)
 		}
 	}
 }

@@ -6,9 +6,9 @@ const (
 	// masterTextBytesMax limits how much is read from a master key file or program. It covers 44
 	// characters and a newline, with enough slack to detect that the content is something else.
 	masterTextBytesMax = 1024
-	// timeoutDefault is how long the master key program may run by default.
+	// defaultProgramTimeout is how long the master key program may run by default.
 	timeoutDefault = 30 * time.Second
-	// retryAfter is how long a failure to fetch the master key is cached, so that the program is
-	// not started once for each of a hundred databases.
+	// fetchRetryDelay is how long a failure to fetch the master key is cached, so that a failing
+	// program is not started again for every database.
 	retryAfter = 10 * time.Second
 )

@@ -37,8 +37,8 @@ func (k *Keyring) withMaster(ctx context.Context, fn func(m *masterKey) error) e
 	return fn(k.master)
 }
 
-// fetchMaster reads the master key from its source. If the last attempt failed less than retryAfter
-// ago, it returns that error instead.
+// fetchMaster reads the master key from its source. If the last attempt failed less than
+// fetchRetryDelay ago, it returns that error instead.
 func (k *Keyring) fetchMaster(ctx context.Context) error {
 	if k.fetchErr != nil && k.options.Now().Before(k.fetchErrUntil) {
 		return k.fetchErr
@@ -48,7 +48,7 @@ func (k *Keyring) fetchMaster(ctx context.Context) error {
 	k.fetchErr = k.readMaster(ctx, key)
 	if k.fetchErr != nil {
 		err := k.fetchErr
-		// do not cache a cancellation, which says nothing about the source
+		// Do not cache a cancellation, which says nothing about the source.
 		if k.fetchErrUntil = k.options.Now().Add(retryAfter); ctx.Err() != nil {
 			k.fetchErr = nil
 		}

@@ -24,7 +24,7 @@ func TestMasterFile_IsCreatedOnce(t *testing.T) {
 	}
 	text := readFile(t, disk, "data/master.key")
 	if len(text) != 45 || text[44] != '\n' {
-		t.Errorf("%q", text)
+		t.Errorf("master key file = %q, want 44 characters and a newline", text)
 	}
 	key := create(t, k, database("a", idA))
 	wantKey(t, open(t, options(disk)), database("a", idA), key)
@@ -56,7 +56,7 @@ func wantReason(t *testing.T, err error, reason keyring.Reason, kind fault.Kind,
 	}
 	for _, word := range words {
 		if !strings.Contains(err.Error(), word) {
-			t.Errorf("%v: does not say %q", err, word)
+			t.Errorf("error = %v, want it to contain %q", err, word)
 		}
 	}
 }
@@ -102,7 +102,7 @@ func TestMasterText(t *testing.T) {
 	err := open(t, o).Ready(t.Context())
 	wantReason(t, err, keyring.TooShort, fault.Invalid, "Master.Key")
 	if strings.Contains(err.Error(), "secret but short") {
-		t.Errorf("the message shows what was given: %v", err)
+		t.Errorf("the error reveals the configured key: %v", err)
 	}
 }
 
@@ -113,11 +113,11 @@ func TestMasterFile_ReturnsIOErrors(t *testing.T) {
 		disk.Fail(errorfs.Nth(n, syscall.EIO))
 		err := open(t, options(disk)).Ready(t.Context())
 		if err == nil {
-			continue // reading has fewer operations that can fail
+			continue // reading the file takes fewer than n+1 operations, so none failed
 		}
 		wantReason(t, err, keyring.Unreadable, fault.Unavailable)
 		if !errors.Is(err, syscall.EIO) {
-			t.Errorf("operation %d: %v", n, err)
+			t.Errorf("failure at operation %d: Ready() = %v, want EIO", n, err)
 		}
 	}
 }
@@ -126,15 +126,15 @@ func TestKeyring_FailsWithoutEntropy(t *testing.T) {
 	o := options(newDisk(t))
 	o.Random = strings.NewReader("")
 	if err := open(t, o).Ready(t.Context()); !errors.Is(err, io.EOF) {
-		t.Errorf("master key: got %v", err)
+		t.Errorf("Ready() = %v, want io.EOF", err)
 	}
 	if _, err := open(t, o).Create(t.Context(), database("a", idA)); !errors.Is(err, io.EOF) {
-		t.Errorf("key: got %v", err)
+		t.Errorf("Create() = %v, want io.EOF", err)
 	}
 }
 
 func TestMasterID_DiffersBetweenKeys(t *testing.T) {
 	if crypt.MasterID(sequentialKey(1)) == crypt.MasterID(sequentialKey(2)) {
-		t.Error("two keys have one id")
+		t.Error("two different master keys have the same ID")
 	}
 }

@@ -22,7 +22,7 @@ func TestMasterFile_RejectsGroupOrOtherAccess(t *testing.T) {
 	}
 	info, err := os.Stat(o.Master.Path)
 	if err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("made with %v, %v", info.Mode(), err)
+		t.Errorf("new master key file has mode %v, %v, want 0600", info.Mode(), err)
 	}
 	for mode, refused := range map[os.FileMode]bool{0o600: false, 0o400: false, 0o644: true, 0o640: true, 0o604: true, 0o660: true} {
 		if err := os.Chmod(o.Master.Path, mode); err != nil {
@@ -32,7 +32,7 @@ func TestMasterFile_RejectsGroupOrOtherAccess(t *testing.T) {
 		if refused {
 			wantReason(t, err, keyring.Shared, fault.Invalid, "chmod 600", "master.key")
 		} else if err != nil {
-			t.Errorf("%v: %v", mode, err)
+			t.Errorf("mode %v: Ready() = %v, want nil", mode, err)
 		}
 	}
 }

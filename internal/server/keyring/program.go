@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// run runs the master key program, and parses its output into key.
+// runProgram runs the master key program, and parses its output into key.
 func (m *MasterSource) run(ctx context.Context, key *[crypt.KeyBytes]byte) error {
 	provider := subprocess.Program{Path: m.Program, Arguments: m.Arguments, Timeout: m.Timeout}
 	out, err := provider.Call(ctx, subprocess.Request{Operation: "LoadMasterKey"}, masterTextBytesMax)

@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 func fakeKeyProgram(args []string) int {
 	request, _ := io.ReadAll(os.Stdin)
 	key := sequentialKey(9)
-	// any other value names a file in which the test counts the runs
+	// Any value other than "yes" names a file in which the test counts the runs.
 	if file := os.Getenv("ROOKERY_TEST_KEEPER"); file != "yes" {
 		f, _ := os.OpenFile(file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 		fmt.Fprintln(f, "ran")
@@ -66,7 +66,7 @@ func fakeKeyProgram(args []string) int {
 	return 0
 }
 
-// withProgram is like options, but gets the master key from fakeKeyProgram with the given
+// programOptions is like fileOptions, but gets the master key from fakeKeyProgram with the given
 // arguments.
 func withProgram(t *testing.T, arguments string) keyring.Options {
 	t.Helper()
@@ -95,10 +95,10 @@ func TestProgram_ReportsFailureOrInvalidOutput(t *testing.T) {
 		err := open(t, o).Ready(t.Context())
 		wantReason(t, err, reason, kind, append(words, "program")...)
 		if strings.Contains(err.Error(), encoded(sequentialKey(9))) || strings.ContainsAny(err.Error(), "\n\x1b") {
-			t.Errorf("the message shows what it must not: %q", err)
+			t.Errorf("error = %q, want no key and no control characters in it", err)
 		}
 		if len(err.Error()) > 2000 {
-			t.Errorf("a message of %d bytes", len(err.Error()))
+			t.Errorf("error message has %d bytes, want at most 2000", len(err.Error()))
 		}
 	}
 	f("failing", keyring.Failed, fault.Unavailable, "exit status 3", "it said: ", "vault is sealed")
@@ -139,7 +139,7 @@ func TestProgram_RunsOnce(t *testing.T) {
 		wantKey(t, k, database(name, idA), key)
 	}
 	if got := runs(file); got != 1 {
-		t.Errorf("ran %d times for three databases", got)
+		t.Errorf("program ran %d times for three databases, want 1", got)
 	}
 
 	o = withProgram(t, "failing")
@@ -152,11 +152,11 @@ func TestProgram_RunsOnce(t *testing.T) {
 		wantReason(t, k.Ready(t.Context()), keyring.Failed, fault.Unavailable)
 	}
 	if got := runs(file); got != 1 {
-		t.Errorf("ran %d times after a failure", got)
+		t.Errorf("failing program ran %d times for five calls, want 1", got)
 	}
 	c.now = c.now.Add(10 * time.Second)
 	wantReason(t, k.Ready(t.Context()), keyring.Failed, fault.Unavailable)
 	if got := runs(file); got != 2 {
-		t.Errorf("ran %d times, ten seconds later", got)
+		t.Errorf("failing program ran %d times after the retry delay, want 2", got)
 	}
 }

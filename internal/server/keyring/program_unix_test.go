@@ -37,7 +37,7 @@ func TestProgram_IsStoppedWithItsChildren(t *testing.T) {
 		select {
 		case <-ticker.C:
 		case <-deadline:
-			t.Fatalf("process %d still runs", child)
+			t.Fatalf("child process %d is still running after the timeout", child)
 		}
 	}
 }

@@ -31,8 +31,8 @@ func (k *Keyring) Rotate(ctx context.Context) error {
 	if _, err := io.ReadFull(k.options.Random, next[:]); err != nil {
 		return fmt.Errorf("draw a master key: %w", err)
 	}
-	// hold the lock for all passes, or a key created in between would only be wrapped under the old
-	// master key
+	// Hold the lock across all three passes. Otherwise a key created between them would only be
+	// wrapped under the old master key.
 	return k.withMaster(ctx, func(current *masterKey) error {
 		if _, err := k.addMasterKey(ctx, current, next); err != nil {
 			return err

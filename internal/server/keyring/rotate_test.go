@@ -46,7 +46,7 @@ func TestRotate_ChangesOnlyTheMasterKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(readFile(t, disk, "data/master.key")) == string(old) {
-		t.Error("the master key is the old one")
+		t.Error("Rotate did not change the master key")
 	}
 	wantKeys(t, k, keys) // the open keyring still works
 	again := open(t, options(disk))
@@ -58,7 +58,7 @@ func TestRotate_ChangesOnlyTheMasterKey(t *testing.T) {
 	_, err := load(t, open(t, o), database("a", idA))
 	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
 	if n := len(readFile(t, disk, "data/Databases/a/key")); n != 112 {
-		t.Errorf("a key file of %d bytes is left, want one slot", n)
+		t.Errorf("key file has %d bytes after Rotate, want 112 (one slot)", n)
 	}
 }
 
@@ -88,7 +88,7 @@ func TestRotate_SurvivesPowerCut(t *testing.T) {
 			}
 			wantKeys(t, open(t, options(after)), keys)
 			if t.Failed() {
-				t.Fatalf("op %d, %v", op, mode)
+				t.Fatalf("checks failed after a power cut at operation %d, %v", op, mode)
 			}
 		}
 		if err == nil {
@@ -108,7 +108,7 @@ func TestRotate_AnyStepMayFail(t *testing.T) {
 		disk.Fail(nil)
 		wantKeys(t, open(t, options(disk)), keys)
 		if t.Failed() {
-			t.Fatalf("operation %d: %v", n, err)
+			t.Fatalf("keys are unusable after a failure at operation %d; Rotate() = %v", n, err)
 		}
 		if done {
 			return
@@ -133,14 +133,14 @@ func TestAddAndDropMasterKeys(t *testing.T) {
 	}
 	for range 2 { // AddMasterKey is idempotent
 		if n, err := k.AddMasterKey(t.Context(), next); n != 3 || err != nil {
-			t.Fatalf("%d, %v", n, err)
+			t.Fatalf("rewrapped %d keys, %v, want 3, nil", n, err)
 		}
 		wantKeys(t, open(t, withText(disk, old)), keys)
 		wantKeys(t, open(t, withText(disk, next)), keys)
 	}
 	// Calling DropOtherMasterKeys before the source has changed removes the new master key again.
 	if n, err := k.DropOtherMasterKeys(t.Context()); n != 3 || err != nil {
-		t.Fatalf("%d, %v", n, err)
+		t.Fatalf("rewrapped %d keys, %v, want 3, nil", n, err)
 	}
 	_, err := load(t, open(t, withText(disk, next)), database("a", idA))
 	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
@@ -150,7 +150,7 @@ func TestAddAndDropMasterKeys(t *testing.T) {
 	}
 	changed := open(t, withText(disk, next))
 	if n, err := changed.DropOtherMasterKeys(t.Context()); n != 3 || err != nil {
-		t.Fatalf("%d, %v", n, err)
+		t.Fatalf("rewrapped %d keys, %v, want 3, nil", n, err)
 	}
 	wantKeys(t, changed, keys)
 	for _, gone := range []*[32]byte{old, third} {
@@ -173,7 +173,7 @@ func TestDropOtherMasterKeys_RequiresAllKeysToUnwrap(t *testing.T) {
 	_, err := open(t, withText(disk, next)).DropOtherMasterKeys(t.Context())
 	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
 	if wrong, _ := errors.AsType[*keyring.WrongMasterError](err); wrong.Name != "b" {
-		t.Errorf("%+v", wrong)
+		t.Errorf("error = %+v, want Name b", wrong)
 	}
 	wantKeys(t, open(t, withText(disk, old)), keys)
 }
@@ -188,6 +188,6 @@ func TestRotate_WithoutDatabases(t *testing.T) {
 	}
 	text, err := vfs.ReadFile(disk, "data/master.key")
 	if _, decodeErr := base64.StdEncoding.DecodeString(strings.TrimSpace(string(text))); err != nil || decodeErr != nil {
-		t.Errorf("%q, %v", text, err)
+		t.Errorf("master key file = %q, %v, want valid base64", text, err)
 	}
 }

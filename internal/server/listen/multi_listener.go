@@ -10,7 +10,8 @@ import (
 // callers set socket options on them.
 type multiListener struct {
 	listeners []net.Listener
-	// unbuffered, so that no listener accepts faster than the caller, even if it keeps failing
+	// accepted is unbuffered, so that no listener runs ahead of the caller, even if its Accept
+	// keeps failing.
 	accepted chan acceptResult
 	closed   chan struct{}
 	running  sync.WaitGroup
@@ -31,8 +32,8 @@ func newMultiListener(listeners ...net.Listener) *multiListener {
 	return m
 }
 
-// forward passes the results of l.Accept to Accept. That includes errors, because the caller knows
-// which ones are temporary.
+// forward passes the results of l.Accept to m.Accept. It passes on errors too, because the caller
+// decides which of them are temporary.
 func (m *multiListener) forward(l net.Listener) {
 	for {
 		conn, err := l.Accept()

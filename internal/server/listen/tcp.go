@@ -69,5 +69,5 @@ func (bind binder) withIPv6(v4 net.Listener) (net.Listener, error) {
 	return v4, nil // systems and sandboxes report missing IPv6 with many different errors
 }
 
-// IsAddrInUse reports whether err means that another socket has the port.
+// IsAddrInUse reports whether err means that another socket is bound to the port.
 func IsAddrInUse(err error) bool { return errors.Is(err, errAddrInUse) }

@@ -51,7 +51,8 @@ func wantAccepts(t *testing.T, l net.Listener, hosts ...string) {
 	}
 }
 
-// failingBinder returns a binder whose first times attempts to bind host fail with err.
+// failingBinder returns a binder that fails with err on its first attempts to bind host. The
+// parameter failures is the number of attempts that fail.
 func failingBinder(host string, times int, err error) binder {
 	return func(address string) (net.Listener, error) {
 		if strings.Contains(address, host) && times > 0 {
@@ -79,7 +80,7 @@ func TestTCP_LocalhostListensOnBothAddresses(t *testing.T) {
 func TestTCP_IPAddressBindsOneSocket(t *testing.T) {
 	l, _ := open(t, systemBind, "127.0.0.1:0")
 	if _, ok := l.(*net.TCPListener); !ok {
-		t.Errorf("got a %T, want one socket", l)
+		t.Errorf("listener is a %T, want *net.TCPListener", l)
 	}
 }
 
@@ -99,10 +100,10 @@ func TestTCP_NeedsThePortOnBothAddresses(t *testing.T) {
 	wantAccepts(t, l, loopback4, loopback6)
 
 	if _, err := failingBinder(loopback6, freePortAttemptsMax, errAddrInUse).tcp("localhost:0"); !IsAddrInUse(err) {
-		t.Errorf("no port is free: got %v", err)
+		t.Errorf("no port is free: got %v, want an address-in-use error", err)
 	}
 	_, port := open(t, systemBind, "[::1]:0")
 	if _, err := TCP("localhost:" + port); !IsAddrInUse(err) {
-		t.Errorf("another program has the port on ::1: got %v", err)
+		t.Errorf("port is taken on ::1: got %v, want an address-in-use error", err)
 	}
 }

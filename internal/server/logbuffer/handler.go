@@ -130,8 +130,8 @@ func Modes() [3]Mode {
 	return [...]Mode{{"None", slog.LevelError}, {"Operations", slog.LevelWarn}, {"Information", slog.LevelInfo}}
 }
 
-// LevelOf returns the level of a mode, matching its name case-insensitively. For an unknown mode it
-// returns slog.LevelWarn and false.
+// ParseMode returns the level of a mode, matching its name case-insensitively. For an unknown mode
+// it returns slog.LevelWarn and false.
 func LevelOf(mode string) (slog.Level, bool) {
 	for _, m := range Modes() {
 		if strings.EqualFold(m.Name, mode) {

@@ -9,8 +9,9 @@ import (
 )
 
 const (
-	// repeatsLoggedMax is the number of similar warnings that are logged in each repeatsWindow.
-	// Further ones are only counted; otherwise a full disk would flood the log with the same line.
+	// repeatsLoggedMax is the number of similar warnings that are logged in each window of
+	// repeatWindowDuration. Further warnings are only counted; otherwise a full disk would flood
+	// the log with the same line.
 	repeatsLoggedMax = 3
 	repeatsWindow    = 30 * time.Second
 )
@@ -64,7 +65,7 @@ func (r *repeatLimiter) endWindow(key uint64) {
 	}
 }
 
-// keyOf returns the hash of text without its digits.
+// hashWithoutDigits returns the hash of text, ignoring its digits.
 func (r *repeatLimiter) keyOf(text []byte) uint64 {
 	var h maphash.Hash
 	h.SetSeed(r.seed)

@@ -26,7 +26,7 @@ func TestHandler_CountsRepeatedWarnings(t *testing.T) {
 		synctest.Wait()
 		text := out.String()
 		if n := strings.Count(text, "make journal"); n != 4 || !strings.Contains(text, `make journal 999: no space left" repeated=997`) {
-			t.Errorf("%d lines, want 3 and one that says how many there were:\n%s", n, text[max(0, len(text)-1000):])
+			t.Errorf("logged %d lines, want 3 and a summary with repeated=997:\n%s", n, text[max(0, len(text)-1000):])
 		}
 		if !strings.Contains(text, "on fire") || strings.Count(text, "msg=step") != 1000 {
 			t.Error("other lines were suppressed too")

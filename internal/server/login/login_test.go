@@ -50,20 +50,20 @@ func TestLogin_MatchesTestVectors(t *testing.T) {
 	v := loadVectors()
 	key, ok := ParseKey(v.Key)
 	if !ok || !bytes.Equal(key.Public(), v.Public) || !bytes.Equal(key.Proof(), v.Proof) {
-		t.Fatal("the key differs")
+		t.Fatal("the parsed key does not match the test vectors")
 	}
 	token, ok := ParseToken(v.Token)
 	if !ok || token.Key() != key.ID || !token.Expires().Equal(now.Add(30*time.Minute)) || !token.Verify(Bearer, v.TokenSecret) {
-		t.Fatal("the token differs")
+		t.Fatal("the parsed token does not match the test vectors")
 	}
 	r := must(v.server().Open(now, v.Request, v.Origin))
 	if r.Key != key.ID || !r.Accept(v.Public) {
-		t.Fatal("the request is refused")
+		t.Fatal("the request from the test vectors was rejected")
 	}
 	response := must(r.Respond(token, 30*time.Minute, v.Proof))
 	got := must(hpke.Open(must(kem.NewPrivateKey(v.ClientPrivate)), hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), response))
 	if !bytes.Equal(got, v.ResponseContent) {
-		t.Errorf("the response has %x, want %x", got, v.ResponseContent)
+		t.Errorf("decrypted response = %x, want %x", got, v.ResponseContent)
 	}
 }
 
@@ -79,7 +79,7 @@ func TestLogin_MessagesHaveFixedSizeAndLeakNoSecret(t *testing.T) {
 		token := NewToken(Bearer, key.ID, now, key.Proof())
 		response := must(must(s.Open(now, request, origin)).Respond(token, time.Duration(i)*time.Hour, key.Proof()))
 		if len(request) != 168 || len(response) != 160 || ResponseBytes != 160 || open(response) != token.Text() {
-			t.Fatalf("the messages have %d and %d bytes", len(request), len(response))
+			t.Fatalf("request has %d bytes and response %d, want 168 and 160, and the token in the response", len(request), len(response))
 		}
 		for _, secret := range [][]byte{key.ID[:], key.seed[:], key.Proof(), token.Nonce()} {
 			if bytes.Contains(request, secret) || bytes.Contains(response, secret) {
@@ -96,20 +96,20 @@ func TestLogin_RejectsReplaysAndTampering(t *testing.T) {
 	for i := range v.Request {
 		changed := bytes.Clone(v.Request)
 		if changed[i] ^= 1; v.accepts(s, changed, v.Origin) {
-			t.Errorf("accepted with byte %d changed", i)
+			t.Errorf("request was accepted with byte %d changed", i)
 		}
 	}
 	if v.accepts(s, v.Request, "https://relay.example") {
-		t.Error("accepted for another origin")
+		t.Error("request was accepted for another origin")
 	}
 	if must(s.Open(now, v.Request, v.Origin)).Accept(NewKey().Public()) {
-		t.Error("accepted for another key")
+		t.Error("request was accepted for another API key")
 	}
 	if !v.accepts(s, v.Request, v.Origin) {
 		t.Error("rejected requests invalidated the genuine one")
 	}
 	if v.accepts(s, v.Request, v.Origin) || v.accepts(s, logintest.Seal(t, v.ServerPublic, v.RequestContent), v.Origin) {
-		t.Error("accepted twice")
+		t.Error("a replayed request was accepted")
 	}
 }
 
@@ -131,7 +131,7 @@ func TestLogin_CannotBeRelayedByImpostor(t *testing.T) {
 func TestServer_ForgetsLoginsOnlyWithItsKey(t *testing.T) {
 	v := loadVectors()
 	if _, err := v.server().Open(now.Add(keyPairLifetime), v.Request, v.Origin); !errors.Is(err, ErrStale) {
-		t.Errorf("after a day: %v", err)
+		t.Errorf("Open after keyPairLifetime = %v, want ErrStale", err)
 	}
 	s := v.server()
 	for i := range uint64(loginsMax) {
@@ -140,7 +140,7 @@ func TestServer_ForgetsLoginsOnlyWithItsKey(t *testing.T) {
 		s.pair.logins[nonce] = struct{}{}
 	}
 	if _, err := s.Open(now, v.Request, v.Origin); !errors.Is(err, ErrStale) || len(s.pair.logins) > 0 {
-		t.Errorf("when full: %v, %d logins", err, len(s.pair.logins))
+		t.Errorf("Open after loginsMax logins = %v with %d logins recorded, want ErrStale and 0", err, len(s.pair.logins))
 	}
 }
 
@@ -148,12 +148,12 @@ func TestToken_RejectsTamperingAndOtherUses(t *testing.T) {
 	v := loadVectors()
 	token, _ := ParseToken(v.Token)
 	if token.Verify(Session, v.TokenSecret) || token.Verify(Bearer, v.Proof) {
-		t.Error("valid for another use or secret")
+		t.Error("token is valid for another use or secret")
 	}
 	for i := range token {
 		changed := token
 		if changed[i] ^= 1; changed.Verify(Bearer, v.TokenSecret) {
-			t.Errorf("valid with byte %d changed", i)
+			t.Errorf("token is valid with byte %d changed", i)
 		}
 	}
 }
@@ -167,7 +167,7 @@ func TestKey_DetectsTyposAndMasksSecret(t *testing.T) {
 	}
 	a, b := NewKey(), NewKey()
 	if a.ID == b.ID || a.seed == b.seed || strings.Contains(fmt.Sprintf("%v %+v", a, &a), strings.Split(a.Text(), "-")[2]) {
-		t.Error("keys repeat, or print their secret")
+		t.Error("two new keys share an ID or seed, or formatting a key reveals its secret")
 	}
 }
 
@@ -177,13 +177,13 @@ func FuzzParse(f *testing.F) {
 	f.Add(tokenPrefix + strings.Repeat("\n", 96))
 	f.Fuzz(func(t *testing.T, text string) {
 		if key, ok := ParseKey(text); ok && key.Text() != text {
-			t.Errorf("read as %s", key.Text())
+			t.Errorf("input was parsed as %s, want it to round-trip", key.Text())
 		}
 		if token, ok := ParseToken(text); ok && token.Text() != text {
-			t.Errorf("read as %s", token.Text())
+			t.Errorf("input was parsed as %s, want it to round-trip", token.Text())
 		}
 		if id, ok := ParseID(text); ok && !strings.EqualFold(id.String(), text) {
-			t.Errorf("read as %s", id)
+			t.Errorf("input was parsed as %s, want it to round-trip", id)
 		}
 	})
 }
@@ -202,7 +202,7 @@ func FuzzOpen(f *testing.F) {
 				continue
 			}
 			if r.Accept(v.Public) && !bytes.Equal(input, v.Request) && !bytes.Equal(input, v.RequestContent) {
-				t.Error("accepted")
+				t.Error("a forged request was accepted")
 			}
 			_, _ = r.Respond(Token{}, 0, v.Proof)
 		}

@@ -29,8 +29,8 @@ const (
 
 	// The server replaces its key pair after keyPairLifetime, or when it has recorded loginsMax
 	// logins (about 2 MiB) for replay detection. Requests for the old pair can then no longer be
-	// decrypted, so the server can forget those logins. This is why replay protection needs no
-	// clock on the client.
+	// decrypted, so the server can forget its logins. As a result, replay protection does not
+	// depend on the client's clock.
 	keyPairLifetime = 24 * time.Hour
 	loginsMax       = 1 << 16
 )

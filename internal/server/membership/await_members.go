@@ -10,7 +10,7 @@ import (
 )
 
 // OtherMembers returns how many nodes besides this one are members or rehabs of a database group.
-// Errors are those of replica.Source.Await.
+// Any error comes from replica.Source.Await.
 func (s *Service) OtherMembers(ctx context.Context, name string) (int, error) {
 	rep, err := s.replicas.Await(ctx, name)
 	if err != nil {
@@ -20,8 +20,8 @@ func (s *Service) OtherMembers(ctx context.Context, name string) (int, error) {
 }
 
 // AwaitMembers waits until this replica and n other members or rehabs have durably stored the
-// writes up to the position at. The zero position means all writes to this replica before the call.
-// If ctx ends first, have is the number of other replicas that have stored the writes.
+// writes up to position. The zero position means all writes to this replica before the call. If ctx
+// ends first, confirmed is the number of other replicas that have stored the writes.
 func (s *Service) AwaitMembers(ctx context.Context, name string, at changevector.Entry, n int) (have int, err error) {
 	rep, err := s.replicas.Await(ctx, name)
 	if err != nil {

@@ -23,8 +23,8 @@ func (s *Service) RunComparison(ctx context.Context) {
 	}
 }
 
-// reportDifferences returns the settings that currently differ between nodes. It reports the
-// differences that have appeared or disappeared since the previous result, before.
+// reportDifferences returns the settings that currently differ between nodes. It logs and records
+// the differences that have appeared or disappeared since previous, the result of the last call.
 func (s *Service) reportDifferences(before []cluster.Difference) []cluster.Difference {
 	current := s.cluster.Differences()
 	for _, d := range current {
@@ -49,8 +49,8 @@ func (s *Service) reportDifferences(before []cluster.Difference) []cluster.Diffe
 }
 
 // reportUpgrade returns a description of what an unfinished upgrade is waiting for, or the empty
-// string if the upgrade is finished. It reports the description if it differs from the previous
-// result, before.
+// string if the upgrade is finished. It logs and records the description if it differs from
+// previous, the result of the last call.
 func (s *Service) reportUpgrade(before string) string {
 	u := s.cluster.Upgrade()
 	if u.State == cluster.UpgradeDone {
@@ -59,7 +59,8 @@ func (s *Service) reportUpgrade(before string) string {
 		}
 		return ""
 	}
-	// after a start, the other nodes take a moment to connect
+	// Report nothing while a node's version is unknown: after a start, the other nodes take a
+	// moment to connect.
 	if u.Text == before || slices.ContainsFunc(u.Nodes, func(b cluster.NodeBuild) bool { return b.NewestVersion == 0 }) {
 		return before
 	}
@@ -68,7 +69,7 @@ func (s *Service) reportUpgrade(before string) string {
 	return u.Text
 }
 
-// FinishUpgrade raises the cluster version. Errors are those of cluster.FinishUpgrade.
+// FinishUpgrade raises the cluster version. Any error comes from cluster.FinishUpgrade.
 func (s *Service) FinishUpgrade(ctx context.Context, requestID string) (cluster.Upgrade, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()

@@ -16,9 +16,9 @@ import (
 // see. The node does the rest itself in RunDrain, so a drain outlives the request that started it.
 // The node also reports its own progress; see drain_progress.go.
 
-// Drain takes a node out of service, and with moveReplicas also moves its replicas to other nodes.
-// It returns when the drain has begun. Errors: *state.NodeMissingError, *state.VersionError,
-// *MaintenanceError, and those of Node.Propose.
+// Drain takes a node out of service. If moveReplicas is set, it also moves the node's replicas to
+// other nodes. It returns when the drain has begun. The error is a *state.NodeMissingError, a
+// *state.VersionError or a *MaintenanceError, or comes from Node.Propose.
 func (s *Service) Drain(ctx context.Context, requestID, tag string, moveReplicas bool) error {
 	st := s.cluster.State()
 	if _, ok := st.Node(tag); ok && !slices.ContainsFunc(st.Nodes, func(n state.Node) bool { return n.Tag != tag && !n.Draining }) {
@@ -31,7 +31,7 @@ func (s *Service) Drain(ctx context.Context, requestID, tag string, moveReplicas
 }
 
 // Resume puts a drained node back into service. Replicas that were added or moved stay where they
-// are. Errors: *state.NodeMissingError, *state.VersionError, and those of Node.Propose.
+// are. The error is a *state.NodeMissingError or a *state.VersionError, or comes from Node.Propose.
 func (s *Service) Resume(ctx context.Context, requestID, tag string) error {
 	_, err := s.node.Propose(ctx, requestID, state.SetDraining{Tag: tag})
 	return err
@@ -54,7 +54,7 @@ func (s *Service) RunDrain(ctx context.Context) {
 		if s.cluster.Leadership().Role == raft.Leader &&
 			s.now().Sub(lastOffer) >= offerRetryElectionTimeouts*s.config.Cluster.ElectionTimeout {
 			lastOffer = s.now()
-			// fails only when the node is stopping
+			// OfferLeadership fails only when the node is stopping.
 			_ = s.cluster.OfferLeadership(ctx, func(tag string) bool { return available[tag] })
 		}
 		if self.MovesReplicas {
@@ -77,7 +77,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 }
 
 // availableNodes returns the tags of the other nodes that can take over from this one: they are
-// reachable, and neither away nor draining.
+// reachable, not marked as away, and not draining.
 func (s *Service) availableNodes(ctx context.Context, st *state.State) map[string]bool {
 	unreachable, available := s.Unreachable(ctx), map[string]bool{}
 	for _, n := range st.Nodes {
@@ -118,7 +118,7 @@ type moveStep struct {
 	target       string // the node that gets a new replica, if any
 	drop         bool   // the replica on the draining node can be deleted
 	losesReplica bool   // with drop: no node is left to hold a replacement
-	reason       string // why the replica is still on the node; shown to users
+	reason       string // the reason that the replica is still on the node; shown to users
 }
 
 // planMove returns the next step for the replica of d on the node with this tag. A move adds a

@@ -15,8 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// DrainService is the name of the service between nodes that returns a DrainProgress. The request
-// is a log index, which the node applies before it responds.
+// DrainService is the name of the node-to-node service that returns a DrainProgress. The request is
+// a log index; the node waits until it has applied that index before it responds.
 const DrainService = "drain"
 
 // DrainProgress describes the progress of a node's drain.
@@ -142,8 +142,8 @@ func (p *DrainProgress) checkQuorum(st *state.State, self state.Node, available 
 	}
 }
 
-// checkReplica records in p whether the available members have all writes to this node's replica of
-// d, and whether tasks still have to move. It waits for lagging members until ctx ends.
+// checkReplica records in progress whether the available members have all writes to this node's
+// replica of d, and whether tasks still have to move. It waits for lagging members until ctx ends.
 func (s *Service) checkReplica(ctx context.Context, p *DrainProgress, d *state.Database, available map[string]bool) {
 	others := slices.DeleteFunc(slices.Clone(d.Topology.Members), func(tag string) bool { return tag == p.NodeTag })
 	switch {
@@ -173,7 +173,7 @@ func (s *Service) checkReplica(ctx context.Context, p *DrainProgress, d *state.D
 	}
 	st, jobs := s.cluster.State(), rep.Jobs.States()
 	for _, t := range d.Tasks {
-		// a disabled task keeps its holder
+		// A disabled task does not move, so do not wait for it.
 		runs := t.Kind == state.SubscriptionKind ||
 			slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == t.Name && j.Enabled })
 		if next := st.TaskOwner(d, *t).Tag; runs && t.Holder == p.NodeTag && next != p.NodeTag && next != "" {

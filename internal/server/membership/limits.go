@@ -22,7 +22,7 @@ const (
 	// nodeInfoBytesMax bounds the NodeInfo that is read from another node.
 	nodeInfoBytesMax = 64 << 10
 
-	// announceRetryInterval is how often a node retries to announce its address.
+	// announceRetryInterval is the time between a node's attempts to announce its address.
 	announceRetryInterval = 2 * time.Second
 
 	// peerPollInterval is how often a caller that waits for other nodes checks whether they are

@@ -39,8 +39,8 @@ type NodeInfo struct {
 	ServerID    string `json:"ServerId"`
 }
 
-// AddNode adds the node whose HTTP API is at nodeURL to the cluster. Errors: *cluster.JoinError,
-// *state.NodeExistsError, and those of cluster.ChangeMembers.
+// AddNode adds the node whose HTTP API is at nodeURL to the cluster. The error is a
+// *cluster.JoinError or a *state.NodeExistsError, or comes from cluster.ChangeMembers.
 func (s *Service) AddNode(ctx context.Context, requestID, nodeURL, tag string, watcher bool) (cluster.MemberResult, error) {
 	if security.HasAuthority(s.cluster.State()) || s.security != nil {
 		return cluster.MemberResult{}, errcode.TokenMissing.Errorf("a node cannot be added to a secured cluster by its URL")
@@ -75,7 +75,8 @@ func (s *Service) ServeJoins(l net.Listener) {
 }
 
 func (s *Service) addNode(ctx context.Context, requestID string, n cluster.NewNode) (cluster.MemberResult, error) {
-	// not checked in state.Apply, because older builds would reach a different result
+	// Reserved tags are rejected here and not in state.Apply, because older builds would apply the
+	// same command with a different result.
 	if tag := strings.ToUpper(n.Tag); changevector.IsExternalTag(tag) || tag == changevector.RaftTag || tag == changevector.TransactionTag {
 		return cluster.MemberResult{}, &state.InvalidCommandError{
 			Field: "Tag", Why: tag + " has a meaning of its own in change vectors: choose another",
@@ -87,9 +88,9 @@ func (s *Service) addNode(ctx context.Context, requestID string, n cluster.NewNo
 	return s.ChangeMembers(ctx, cluster.MemberChange{Request: requestID, Add: &n})
 }
 
-// MoveNode records that the HTTP API of the node with this tag is now at nodeURL. Errors:
-// *AddressError, *cluster.JoinError if no node responds there, *state.InvalidCommandError if
-// another node does, and those of cluster.SetAddress.
+// MoveNode records that the HTTP API of the node with this tag is now at nodeURL. It returns an
+// *AddressError for an invalid URL, a *cluster.JoinError if no node responds there, a
+// *state.InvalidCommandError if a different node responds, or an error from cluster.SetAddress.
 func (s *Service) MoveNode(ctx context.Context, requestID, tag, nodeURL string) (cluster.MemberResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
@@ -108,8 +109,8 @@ func (s *Service) MoveNode(ctx context.Context, requestID, tag, nodeURL string) 
 }
 
 // Discover learns the current addresses of the cluster's nodes from the node whose HTTP API is at
-// nodeURL. isBehind reports that the cluster was recovered without this node, which must join
-// again.
+// nodeURL. The result isBehind is true if the cluster was recovered without this node, which must
+// then join again.
 func (s *Service) Discover(ctx context.Context, nodeURL string) (isBehind bool, err error) {
 	info, err := s.fetchNodeInfo(ctx, strings.TrimRight(nodeURL, "/"))
 	if err == nil && s.security == nil { // on a secured node, fetchNodeInfo has done the handshake already
@@ -119,15 +120,15 @@ func (s *Service) Discover(ctx context.Context, nodeURL string) (isBehind bool, 
 	return ok && refused.Behind, err
 }
 
-// ChangeMembers changes the members of the cluster. Errors are those of cluster.ChangeMembers.
+// ChangeMembers changes the members of the cluster. Any error comes from cluster.ChangeMembers.
 func (s *Service) ChangeMembers(ctx context.Context, change cluster.MemberChange) (cluster.MemberResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
 	return s.cluster.ChangeMembers(ctx, change)
 }
 
-// Reelect makes the leader hand over to another voter, if there is one. Errors are those of
-// ChangeMembers.
+// Reelect makes the leader transfer leadership to another voter, if there is one. It returns the
+// same errors as ChangeMembers.
 func (s *Service) Reelect(ctx context.Context) error {
 	if s.cluster.State().Voters() == 1 {
 		return nil
@@ -167,7 +168,7 @@ func (s *Service) fetchNodeInfo(ctx context.Context, nodeURL string) (NodeInfo, 
 	return NodeInfo{NodeAddress: address, NodeTag: peer.Tag, ServerID: peer.Instance}, err
 }
 
-// TLSAddressOf returns the host and port of a secured node, which serves other nodes on its https
+// TLSAddress returns the host and port of a secured node, which serves other nodes on its https
 // port. The error is an *AddressError.
 func TLSAddressOf(nodeURL string) (string, error) {
 	u, err := url.Parse(nodeURL)
@@ -240,7 +241,8 @@ func (s *Service) TransferLeadership(ctx context.Context) {
 	}
 }
 
-// RecordFailedJoin records why this node cannot join the cluster of the node at seed.
+// RecordFailedJoin adds an event with the reason that this node cannot join the cluster of the node
+// at seed.
 func (s *Service) RecordFailedJoin(seed string, cause error) {
 	s.events.AddRepeated(eventlog.Event{
 		Kind: eventlog.RefusalEvent, Severity: eventlog.Warning,
@@ -255,7 +257,7 @@ func (s *Service) recordRefusedJoin(from, reason string) {
 	})
 }
 
-// redactPassword returns text with the password masked wherever text contains the URL address.
+// redactPassword returns text with the password masked in every occurrence of rawURL.
 func redactPassword(address, text string) string {
 	if u, err := url.Parse(address); err == nil && u.User != nil {
 		return strings.ReplaceAll(text, address, u.Redacted())

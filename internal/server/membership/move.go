@@ -13,7 +13,7 @@ import (
 //
 // Calling it again with the same nodes performs the remaining steps. A *LastMemberError means that
 // the new replicas were added, and that the old ones can be removed once a new one is a member.
-// Other errors are those of state.AddReplica, state.DeleteDatabases and state.ReorderMembers.
+// Other errors come from state.AddReplica, state.DeleteDatabases and state.ReorderMembers.
 func (s *Service) MoveDatabase(ctx context.Context, requestID, name string, nodes []string) (index uint64, err error) {
 	step := func(stepID string, cmd state.Command) error {
 		if requestID != "" {

@@ -19,11 +19,11 @@ type Removal struct {
 	Force     bool   // remove the node even if the cluster loses its majority
 }
 
-// RemoveNode removes a node from the cluster. A reachable node first hands over the writes that
-// only it has. An unreachable node is removed at once, and warnings describes what may be lost. If
-// ReplaceNode has reserved the tag, the reservation is canceled.
+// RemoveNode removes a node from the cluster. A reachable node first hands over the writes that no
+// other node has. An unreachable node is removed at once, and warnings describes what may be lost.
+// If ReplaceNode has reserved the tag, the reservation is canceled.
 //
-// Errors: *DrainError, *LastMemberError, and those of ChangeMembers.
+// The error is a *DrainError or a *LastMemberError, or comes from ChangeMembers.
 func (s *Service) RemoveNode(ctx context.Context, removal Removal) (result cluster.MemberResult, warnings []string, err error) {
 	tag := removal.Tag
 	if err := s.checkRemoval(ctx, removal); err != nil {
@@ -38,8 +38,9 @@ func (s *Service) RemoveNode(ctx context.Context, removal Removal) (result clust
 	return s.removeNode(ctx, removal)
 }
 
-// checkRemoval rejects a removal after which the cluster would have no majority. The leader checks
-// that again when it removes the node, but by then the node has given up its replicas.
+// checkRemoval rejects a removal after which the cluster would have no majority. The leader repeats
+// this check when it removes the node, but that is too late: by then the node has given up its
+// replicas.
 func (s *Service) checkRemoval(ctx context.Context, removal Removal) error {
 	if removal.Force {
 		return nil

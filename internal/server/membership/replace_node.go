@@ -15,8 +15,8 @@ import (
 // nodeURL, or from the old URL if nodeURL is empty. The new node gets new Raft and replica IDs,
 // because it knows neither the votes nor the writes of the old one. The call is idempotent.
 //
-// Errors: *AddressError, *MaintenanceError, *state.NodeMissingError, *state.VersionError, and those
-// of RemoveNode.
+// It returns *AddressError, *MaintenanceError, *state.NodeMissingError, *state.VersionError, or any
+// error that RemoveNode returns.
 func (s *Service) ReplaceNode(ctx context.Context, removal Removal, nodeURL string) (result cluster.MemberResult, warnings []string, err error) {
 	tag := removal.Tag
 	if u, err := url.Parse(nodeURL); nodeURL != "" && (err != nil || u.Host == "" || u.User != nil || u.Scheme != s.scheme()) {

@@ -26,8 +26,7 @@ type Node interface {
 	Go(work func(ctx context.Context))
 }
 
-// Options holds the dependencies of a Service. All are required unless their comment says
-// otherwise.
+// Options holds the dependencies of a Service. All are required.
 type Options struct {
 	Node                 Node
 	Replicas             replica.Source[*replica.Replica]

@@ -20,8 +20,8 @@ func (s *Service) CPUTimes() (t CPUTimes, ok bool) {
 	return readCPUTimes(os.DirFS("/"))
 }
 
-// SharesSince returns the shares of all CPUs that this process and the whole machine have used
-// since an earlier reading. They are nil if the system does not provide CPU times.
+// SharesSince returns the fractions of total CPU capacity that this process and the whole machine
+// have used since the earlier reading prev. They are nil if the system does not provide CPU times.
 func (t CPUTimes) SharesSince(prev CPUTimes) (process, machine *float64) {
 	total := t.Machine - prev.Machine
 	if total <= 0 {
@@ -44,7 +44,7 @@ func readCPUTimes(root fs.FS) (t CPUTimes, ok bool) {
 	first, _, _ := strings.Cut(string(machine), "\n")
 	fields := strings.Fields(first)
 	const user, idle, ioWait, steal = 1, 4, 5, 8
-	// the command name may contain any character, even ')'
+	// Skip to the last ')', because the command name may contain any character, even ')'.
 	processFields := strings.Fields(string(process[strings.LastIndexByte(string(process), ')')+1:]))
 	const userTime, systemTime = 11, 12
 	if len(fields) <= steal || fields[0] != "cpu" || len(processFields) <= systemTime {

@@ -11,7 +11,7 @@ func TestReadCPUTimes(t *testing.T) {
 		t.Helper()
 		root := fstest.MapFS{"proc/stat": {Data: []byte(stat)}, "proc/self/stat": {Data: []byte(self)}}
 		if got, ok := readCPUTimes(root); ok != wantOK || ok && got != want {
-			t.Errorf("%q, %q: got %v, %v, want %v, %v", stat, self, got, ok, want, wantOK)
+			t.Errorf("readCPUTimes(stat %q, self %q) = %v, %v, want %v, %v", stat, self, got, ok, want, wantOK)
 		}
 	}
 	const self = "7 (a ) b) S 1 7 7 0 -1 4194304 100 0 0 0 250 50 0 0 20 0 9 0 100"
@@ -20,6 +20,6 @@ func TestReadCPUTimes(t *testing.T) {
 	f("", self, CPUTimes{}, false)
 	f("cpu  100 0 50 800 50 0 0 0", "7 (a", CPUTimes{}, false)
 	if _, ok := readCPUTimes(fstest.MapFS{}); ok {
-		t.Error("got CPU times from an empty file system")
+		t.Error("readCPUTimes succeeded on an empty file system, want failure")
 	}
 }

@@ -21,7 +21,8 @@ const (
 	stallCooldown = 5 * time.Second
 )
 
-// DiskStalledError reports that a durable write of this node is overdue, or was a moment ago.
+// DiskStalledError reports that a durable write on this node is overdue, or was overdue within the
+// last stallCooldown.
 type DiskStalledError struct{ After time.Duration }
 
 func (e *DiskStalledError) Kind() fault.Kind { return fault.Unavailable }

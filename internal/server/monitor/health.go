@@ -141,7 +141,8 @@ func (hs *healthSampler) sample() gossip.Record {
 	return r
 }
 
-// readDatabases adds the databases of this node and their problems to r, sorted by database name.
+// readDatabases adds the databases of this node and their problems to report, sorted by database
+// name.
 func (hs *healthSampler) readDatabases(r *gossip.Record) {
 	open := map[string]databaseSample{}
 	r.Problems = append(r.Problems, hs.service.node.LoadFailures()...)
@@ -180,7 +181,7 @@ func writeProblem(rep *Replica) (gossip.Problem, bool) {
 }
 
 // readDatabase returns the sample of an open database, and adds its pending writes to the load in
-// r.
+// report.
 func (hs *healthSampler) readDatabase(rep *Replica, r *gossip.Record) (d databaseSample, err error) {
 	stats := rep.DB.StorageStats()
 	d, known := hs.databases[rep.Record.Name]

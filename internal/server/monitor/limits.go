@@ -31,8 +31,8 @@ const (
 	// sooner.
 	partitionRounds = 3
 
-	// taskEventsMax is the largest number of tasks for which the same change is recorded in
-	// separate events. Thousands of subscriptions would otherwise push everything else out of the
+	// taskEventsMax is the largest number of tasks with the same change that each get their own
+	// event. Without this limit, thousands of subscriptions would push everything else out of the
 	// event log.
 	taskEventsMax = 8
 

@@ -15,10 +15,11 @@ import (
 // unused memory to the operating system. The memory that leased snapshots retain is freed when they
 // expire.
 type memoryMonitor struct {
-	service    *Service
-	pressure   *memory.PressureMonitor
-	scavenger  *memory.Scavenger
-	addresses  memory.AddressMonitor
+	service   *Service
+	pressure  *memory.PressureMonitor
+	scavenger *memory.Scavenger
+	addresses memory.AddressMonitor
+	// releases counts the calls of releaseMemory.
 	releases   uint64
 	lastSample time.Time // when the last ProcessSample was taken
 }

@@ -20,9 +20,10 @@ type ClusterOverview struct {
 
 // NodeOverview is one node of the cluster.
 type NodeOverview struct {
-	Tag        string
-	LastReport time.Time // when the last report arrived, by the local clock; zero if none has since this node started
-	Responsive bool      // the last report is recent
+	Tag string
+	// when the last report arrived, by the local clock; zero if none has since this node started
+	LastReport time.Time
+	Responsive bool // the last report is recent
 	Record     gossip.Record
 	Err        error  // the error from decoding Record, if any
 	generation uint64 // changes each time the node starts

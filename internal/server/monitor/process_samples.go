@@ -23,7 +23,7 @@ func (s *Service) sampleProcess() ProcessSample {
 }
 
 // ProcessSamples returns the samples of the last half hour, oldest first. There are none unless the
-// loop of MemoryLoop runs.
+// loop that MemoryLoop returns is running.
 func (s *Service) ProcessSamples() []ProcessSample {
 	list, _ := s.processSamples.Since(0, processSamplesMax, nil)
 	return list

@@ -25,8 +25,7 @@ type Node interface {
 	Requests() uint64
 }
 
-// Options holds the dependencies of a Service. All are required unless their comment says
-// otherwise.
+// Options holds the dependencies of a Service. All are required.
 type Options struct {
 	Node         Node
 	Replicas     replica.Source[*Replica]

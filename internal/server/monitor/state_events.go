@@ -14,7 +14,7 @@ func stateEvents(before, after *state.State) (list []eventlog.Event) {
 	if before == after {
 		return nil
 	}
-	// a single node raises its version automatically
+	// Skip a single node, which raises its version automatically.
 	if version := after.ClusterVersion(); version != before.ClusterVersion() && len(before.Nodes) > 1 {
 		list = append(
 			list,
@@ -30,7 +30,8 @@ func stateEvents(before, after *state.State) (list []eventlog.Event) {
 	sameNodes := slices.Equal(before.Nodes, after.Nodes)
 	for d := range after.Databases() {
 		if prev, ok := before.Database(d.Name); ok && prev.ID == d.ID && (prev != d || !sameNodes) {
-			// the event of an observer decision reports the same change, with the reason
+			// Drop the replica events that an observer decision already reports, together with its
+			// reason.
 			list = append(list, slices.DeleteFunc(replicaEvents(before, after, prev, d), func(e eventlog.Event) bool {
 				return slices.ContainsFunc(decisions, func(decision eventlog.Event) bool { return decision.Database == e.Database && decision.Node == e.Node })
 			})...)
@@ -76,7 +77,8 @@ func nodeEvents(before, after *state.State) (list []eventlog.Event) {
 }
 
 // replicaEvents returns events for the replicas of d that were added, became members, entered
-// rehab, changed their mentor, or were removed. prev is the record of d in before.
+// rehab, changed their mentor, or were removed. The parameter prev is the record of d in the
+// earlier state.
 func replicaEvents(before, after *state.State, prev, d *state.Database) (list []eventlog.Event) {
 	add := func(severity eventlog.Severity, tag, format string, args ...any) {
 		list = append(
@@ -113,7 +115,7 @@ func replicaEvents(before, after *state.State, prev, d *state.Database) (list []
 }
 
 // decisionEvents returns events for the new decisions of the observer. Each event carries the time
-// of its decision, because this node may have been down then.
+// of its decision, because this node may have been down when the decision was made.
 func decisionEvents(before, after *state.State) (list []eventlog.Event) {
 	for _, d := range after.Decisions() {
 		if d.Index <= before.Index {

@@ -20,8 +20,10 @@ type watcher struct {
 	service  *Service
 	before   ClusterOverview          // the previous overview; empty at the first check
 	problems map[string]gossip.Record // the last reported problems and unreachable peers of each node, by tag
-	// when this node changed clusters; earlier reports are its own, under its former tag
-	joined       time.Time
+	// joined is when this node moved to another cluster. Reports from before then are this node's
+	// own, sent under its former tag.
+	joined time.Time
+	// the nodes that this node cannot connect to, by tag
 	failing      map[string]failingLink
 	lastRefusal  uint64 // number of the last refused connection that was recorded
 	lastElection uint64 // sequence number of the last leader change that was recorded
@@ -81,7 +83,8 @@ func (w *watcher) checkReports() {
 	for _, t := range statuses {
 		prev, next := w.problems[t.Tag], gossip.DecodeProblems(t.Payload)
 		w.compareProblems(t.Tag, prev.Problems, next.Problems)
-		// checkConnections has more detail about this node's own connections
+		// Skip this node's own report, because checkConnections has more detail about its
+		// connections.
 		if problems[t.Tag] = next; t.Tag != w.service.cluster.Tag() {
 			w.comparePartitions(current, t.Tag, prev.Unreached, next.Unreached)
 		}
@@ -98,6 +101,7 @@ func (w *watcher) checkReports() {
 	w.service.events.Tick()
 }
 
+// recordElections records the leader changes that have happened since the last call.
 func (w *watcher) recordElections() {
 	changes := w.service.cluster.LeaderChanges(w.lastElection)
 	for i, c := range changes {
@@ -118,7 +122,8 @@ func (w *watcher) compareLiveness(current ClusterOverview) {
 	for _, n := range current.Nodes {
 		switch prev, _ := w.before.Node(n.Tag); {
 		case !prev.LastReport.After(w.joined) || n.LastReport.IsZero() || n.Tag == w.service.cluster.Tag():
-			// this node has just started or joined, or was paused
+			// There is nothing to compare: n is this node, or this node has just started or joined,
+			// or was paused.
 		case prev.Responsive && !n.Responsive:
 			w.record(eventlog.Event{Severity: eventlog.Warning, Node: n.Tag, Text: fmt.Sprintf("Node %s does not respond", n.Tag)})
 		case prev.generation != n.generation:
@@ -153,6 +158,8 @@ func (w *watcher) compareProblems(tag string, before, current []gossip.Problem) 
 	}
 }
 
+// problemName returns a noun phrase that describes p in the text of an event, such as "a full
+// disk".
 func (w *watcher) problemName(p gossip.Problem) string {
 	name := "a problem"
 	switch p.Kind {

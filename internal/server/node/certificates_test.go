@@ -91,6 +91,7 @@ func (f *certFixture) pfx(pair *cert.Pair, password string) []byte {
 	return data
 }
 
+// writeFile atomically replaces a file in the fixture's directory, and returns its path.
 func (f *certFixture) write(name string, data []byte) string {
 	file := filepath.Join(f.dir, name)
 	f.must(os.WriteFile(file+".tmp", data, 0o700))
@@ -104,8 +105,8 @@ func (f *certFixture) writeServerCert(pair *cert.Pair) string {
 	return "--Security.Certificate.Path=" + f.write("server.pfx", f.pfx(pair, ""))
 }
 
-// script writes a shell script that runs in the fixture's directory, and returns the settings that
-// make it the certificate program with the given name.
+// writeScript writes a shell script that runs in the fixture's directory, and returns the settings
+// that make it the certificate program with the given name.
 func (f *certFixture) script(name, text string) []string {
 	if runtime.GOOS == "windows" {
 		f.t.Skip("needs a shell")
@@ -134,8 +135,8 @@ func (f *certFixture) tryStart(settings ...string) error {
 	return err
 }
 
-// transport returns a transport that verifies the server as db.test. Like a browser, it only sends
-// a client certificate whose issuer the server lists.
+// newTransport returns a transport that verifies the server as db.test. Like a browser, it only
+// sends a client certificate whose issuer the server lists.
 func (f *certFixture) transport(client *cert.Pair) *http.Transport {
 	c := &tls.Config{ServerName: "db.test", RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{*client.TLS()}}
 	c.RootCAs.AddCert(f.ca.Leaf)
@@ -162,11 +163,15 @@ func (f *certFixture) send(transport *http.Transport, method, path string, body 
 	return fmt.Sprintf("status %d %v %s", resp.StatusCode, resp.Header, text)
 }
 
+// wantResponse sends a request with the given client certificate, and checks that the result of
+// send contains want.
 func (f *certFixture) want(client *cert.Pair, method, path string, body any, want string) {
 	f.t.Helper()
 	wantText(f.t, f.send(f.transport(client), method, path, body), want)
 }
 
+// wantCaller asks the node to identify the client certificate, and checks that the response
+// contains want: a clearance, an error code or a status.
 func (f *certFixture) wantCaller(client *cert.Pair, want string) {
 	f.t.Helper()
 	transport := f.transport(client)
@@ -177,6 +182,8 @@ func (f *certFixture) wantCaller(client *cert.Pair, want string) {
 	wantText(f.t, f.send(transport, "GET", "/certificates/whoami", nil), want)
 }
 
+// presents reports whether the node presents pair to a client that requests the given server name
+// and ALPN protocols.
 func (f *certFixture) presents(pair *cert.Pair, name string, protocols ...string) bool {
 	conn, err := tls.Dial("tcp", f.address, &tls.Config{ServerName: name, NextProtos: append(protocols, "http/1.1"), InsecureSkipVerify: true})
 	f.must(err)
@@ -196,14 +203,14 @@ func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
 	first := s.newCert()
 	s.must(s.tryStart(s.writeServerCert(first)))
 	if !s.presents(first, "db.test") || s.presents(first, "other.test") || s.presents(first, "") || s.presents(first, "db.test", "rookery-any/1") {
-		t.Error("the certificate is not presented for exactly its name, or is presented to a node")
+		t.Error("want the certificate presented only for the name db.test, and never to another node")
 	}
 	s.wantCaller(first, "ClusterNode")
 	s.wantCaller(s.newCert(), errcode.Unregistered.Code)
 	s.want(first, "GET", "/admin/certificates/server", nil, `"Source":"Settings"`)
 	s.want(first, "GET", "/databases", nil, "Strict-Transport-Security")
 	if _, err := os.Stat(filepath.Join(s.dir, "data")); err == nil {
-		t.Error("a server in memory has written files")
+		t.Error("an in-memory server created its data directory, want no files")
 	}
 
 	s.write("server.pfx", []byte("half a file"))
@@ -215,7 +222,7 @@ func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
 	s.writeServerCert(second)
 	s.awaitPresented(second)
 	if !s.presents(second, "") || s.presents(second, "other.test") || s.presents(second, "", "rookery-any/1") {
-		t.Error("a certificate without names is not presented for its common name and for an empty name")
+		t.Error("want a certificate without DNS names presented for an empty server name, but not for another name or to another node")
 	}
 	public := s.issue(s.ca, 30, nil, func(c *x509.Certificate) {
 		c.ExtKeyUsage, c.IPAddresses = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, []net.IP{net.IPv4(127, 0, 0, 1)}
@@ -259,7 +266,7 @@ func TestCertificatePrograms_LoadRenewAndStore(t *testing.T) {
 	s.must(s.tryStart(settings...))
 	s.want(first, "POST", refreshPath, nil, "status 204")
 	if asked, _ := os.ReadFile(filepath.Join(s.dir, "asked")); len(asked) != 1 {
-		t.Errorf("the password was asked for %d times", len(asked))
+		t.Errorf("the password program ran %d times, want 1", len(asked))
 	}
 	s.kill()
 
@@ -287,7 +294,7 @@ func TestReplace_TheLastChangeWins(t *testing.T) {
 			s.must(s.tryStart(settings...))
 		}
 		if !s.presents(want, "db.test") {
-			t.Error("the wrong certificate is presented")
+			t.Error("the node does not present the most recently installed certificate")
 		}
 		s.wantCaller(want, "ClusterNode")
 		s.wantCaller(gone, errcode.Unregistered.Code)
@@ -403,12 +410,12 @@ func TestReload_FailsNoRequest(t *testing.T) {
 			requests <- struct{}{}
 		}
 		if reloading.Wait(); !s.presents(next, "db.test") {
-			t.Error("not reloaded")
+			t.Error("the node does not present the new certificate after a refresh")
 		}
 	}
 	close(requests)
 	if clients.Wait(); connections.Load() > 4 {
-		t.Errorf("4 clients have needed %d connections", connections.Load())
+		t.Errorf("4 keep-alive clients opened %d connections, want at most 4", connections.Load())
 	}
 	t.Logf("%d of %d requests succeeded over %d reloads", served.Load(), reloads*requestsPerReload, reloads)
 }

@@ -13,9 +13,10 @@ import (
 // of the log an operator reads.
 const exposureWarnInterval = time.Hour
 
-// checkExposure rejects unauthenticated listeners that are reachable from a wider network than the
-// settings allow. It warns about the allowed ones that are reachable from other machines, and about
-// all of them on a secured node, immediately and then periodically until the server closes.
+// checkExposure returns an error if an unauthenticated listener is reachable from a wider network
+// than the settings allow. It logs a warning for each allowed listener that other machines can
+// reach; on a secured node, it warns about every unauthenticated listener. The warnings are
+// repeated periodically until the server closes.
 func (n *Node) checkExposure(o Options) error {
 	var open []config.BoundAddress
 	for _, b := range plainAddresses(o, n.nodeListener) {
@@ -46,7 +47,7 @@ func (n *Node) checkExposure(o Options) error {
 }
 
 // plainAddresses returns the addresses on which the node listens without TLS and authentication.
-// The listener nodes may be nil, and is ignored on a secured node, where it uses TLS.
+// nodeListener may be nil. It is ignored on a secured node, where it uses TLS.
 func plainAddresses(o Options, nodes net.Listener) (list []config.BoundAddress) {
 	add := func(key, scheme string, l net.Listener) {
 		if at, ok := l.Addr().(*net.TCPAddr); ok {
@@ -55,7 +56,8 @@ func plainAddresses(o Options, nodes net.Listener) (list []config.BoundAddress) 
 		}
 	}
 	for i, l := range o.Listeners {
-		if !o.Config.ServerURLs[i].IsTLS() && o.Config.PlainHTTPIsOpen() { // otherwise the address requires an API key
+		// otherwise the address requires an API key
+		if !o.Config.ServerURLs[i].IsTLS() && o.Config.PlainHTTPIsOpen() {
 			add("ServerUrl", "http", l)
 		}
 	}

@@ -66,7 +66,7 @@ func TestStart_ChecksExposureOfBoundAddresses(t *testing.T) {
 	const allow = " --Security.UnsecuredAccessAllowed="
 	f("--ServerUrl=http://localhost"+allow+"PublicNetwork", []string{"[::ffff:127.0.0.1]:80"}, 0, "")
 	f("--ServerUrl=http://intranet"+allow+"PrivateNetwork", []string{"10.0.0.1:80"}, 1, "")
-	// the name now resolves to another address
+	// The name localhost resolves to a public address here, so Start must refuse it.
 	f("--ServerUrl=http://localhost", []string{"203.0.113.9:80"}, 0, "UnsecuredAccessAllowed=PublicNetwork")
 	if !testing.Short() {
 		f("--ServerUrl=https://0.0.0.0;http://localhost"+allow+"Local", []string{"[::]:443", "127.0.0.1:80"}, 1, "")

@@ -45,5 +45,5 @@ func TestStream_DetectsDeadPeer(t *testing.T) {
 	start := time.Now()
 	standby.http.Timeout = time.Minute // TCP alone would take 15 minutes to notice
 	standby.stream("&strategy=WaitForFree").want(`"@id":"a"`)
-	t.Logf("the standby has the batch after %v", time.Since(start))
+	t.Logf("the standby worker received the batch after %v", time.Since(start))
 }

@@ -52,6 +52,8 @@ func withSynctestNode(t *testing.T, options string, test func(*shopClient)) {
 	})
 }
 
+// createSubscription creates the database Shop and its subscription. The string options holds
+// additional JSON properties of the subscription.
 func (s *shopClient) create(replicas int, options string) {
 	s.t.Helper()
 	s.want(http.StatusCreated, "PUT", fmt.Sprint("/admin/databases?name=Shop&replicationFactor=", replicas), `{"DatabaseName":"Shop"}`)
@@ -75,6 +77,8 @@ func (s *shopClient) send(method, path, body string) *http.Response {
 	return response
 }
 
+// wantResponse sends a request, checks that the response has the given status and contains all
+// parts, and returns its body.
 func (s *shopClient) want(status int, method, path, body string, parts ...string) string {
 	s.t.Helper()
 	response := s.send(method, path, body)
@@ -101,6 +105,7 @@ func (s *shopClient) put(id, properties string) {
 	s.want(http.StatusCreated, "PUT", "/databases/Shop/docs?id="+id, `{`+properties+`"@metadata":{"@collection":"Orders"}}`)
 }
 
+// streamReader reads a subscription's HTTP stream, which has one JSON object per line.
 type streamReader struct {
 	t *testing.T
 	*bufio.Reader
@@ -112,13 +117,13 @@ func (s *shopClient) stream(query string) *streamReader {
 	response := s.send("POST", "stream?name=s"+query, "")
 	s.t.Cleanup(func() { response.Body.Close() })
 	if response.StatusCode != http.StatusOK || response.Header.Get("Content-Type") != "application/x-ndjson" {
-		s.t.Fatalf("stream: %s %v", response.Status, response.Header)
+		s.t.Fatalf("open stream: got status %s, headers %v, want 200 and application/x-ndjson", response.Status, response.Header)
 	}
 	return &streamReader{s.t, bufio.NewReader(response.Body), response.Body}
 }
 
-// want reads to the end of a batch or of the stream, checks that the text contains all parts, and
-// returns the ID of the batch.
+// wantBatch reads to the end of a batch or of the stream, checks that the text contains all parts,
+// and returns the ID of the batch.
 func (r *streamReader) want(parts ...string) (batch string) {
 	r.t.Helper()
 	text := ""
@@ -130,14 +135,14 @@ func (r *streamReader) want(parts ...string) (batch string) {
 		}
 		var end struct{ EndOfBatch, Closed string }
 		if err != nil || json.Unmarshal([]byte(line), &end) != nil {
-			r.t.Fatalf("after %q came %q, %v", text, line, err)
+			r.t.Fatalf("after %q: got line %q, error %v, want a line of JSON", text, line, err)
 		}
 		if text += line; end.EndOfBatch+end.Closed != "" {
 			wantParts(r.t, text, parts...)
 			return end.EndOfBatch
 		}
 	}
-	r.t.Fatalf("only heartbeats after %q", text)
+	r.t.Fatalf("got only heartbeats after %q, want the end of a batch or of the stream", text)
 	return ""
 }
 
@@ -158,11 +163,11 @@ func TestStream_AcknowledgesAutomatically(t *testing.T) {
 		second, start := s.stream(""), time.Now()
 		for range 4 {
 			if line, err := second.ReadString('\n'); line != "\n" {
-				s.t.Fatalf("got %q, %v", line, err)
+				s.t.Fatalf("got line %q, error %v, want a heartbeat", line, err)
 			}
 		}
 		if took := time.Since(start); took != 3*time.Second {
-			s.t.Errorf("four heartbeats took %v", took)
+			s.t.Errorf("four heartbeats took %v, want 3s", took)
 		}
 		s.want(http.StatusConflict, "POST", "stream?name=s", "", "SubscriptionInUseException")
 		s.put("b", "")
@@ -215,7 +220,7 @@ func TestStop_DisconnectsWorkersPromptly(t *testing.T) {
 		synctest.Wait()
 		start := time.Now()
 		if err := s.stop(); err != nil || time.Since(start) > 3*time.Second {
-			s.t.Errorf("stopped after %v: %v", time.Since(start), err)
+			s.t.Errorf("Stop took %v and returned %v, want at most 3s and nil", time.Since(start), err)
 		}
 		workers.Wait()
 	})
@@ -235,7 +240,7 @@ func TestNext_WaitsAndExpires(t *testing.T) {
 		s.want(http.StatusNoContent, "POST", "next?name=s", "")
 		s.want(http.StatusNoContent, "POST", "next?name=s&wait=7", "")
 		if took := time.Since(start).Truncate(time.Second); took != 7*time.Second {
-			s.t.Errorf("waited for %v", took)
+			s.t.Errorf("the requests waited for %v, want 7s", took)
 		}
 		s.put("a", "")
 		s.put("b", "")
@@ -268,7 +273,7 @@ func TestStream_EndsWhenRightsAreRevoked(t *testing.T) {
 	n.Register(userCert, grant(access.Read))
 	// the server sends one heartbeat byte per second
 	if rest, err := io.ReadAll(io.LimitReader(w, 30)); err == nil {
-		t.Errorf("the stream continued with %q", rest)
+		t.Errorf("the stream continued with %q after the rights were revoked, want an error", rest)
 	}
 	user.want(http.StatusForbidden, "POST", "stream?name=s", "")
 }

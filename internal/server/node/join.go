@@ -62,11 +62,11 @@ func (n *Node) tryJoin(ctx context.Context, seed, ownURL string) (isDone bool, e
 	case n.Server.Security() != nil:
 		return n.tryJoinSecured(ctx, seed, ownURL)
 	case len(c.State().Nodes) == 1:
-		// not done until the Raft log arrives, because the seed may itself join another cluster
-		// first
+		// The join is not done until the Raft log arrives, because the seed may itself join another
+		// cluster first.
 		return false, requestJoin(ctx, seed, ownURL)
 	case c.IsForming():
-		return false, nil // another node is joining this one, which may still join a third
+		return false, nil // another node is joining this node, which may still join the seed later
 	}
 	isBehind, err := n.Server.Membership().Discover(ctx, seed)
 	if isBehind {
@@ -84,7 +84,7 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone 
 			return true, nil
 		}
 		isBehind, err := n.Server.Membership().Discover(ctx, seed)
-		// the other node's refusal arrives as plain text
+		// The other node's refusal arrives as plain text, so search the text for the error code.
 		if !isBehind && (err == nil || !strings.Contains(err.Error(), errcode.NodeRetired.Code)) {
 			return false, err // this node may still learn that it was removed
 		}
@@ -106,8 +106,8 @@ func isPermanent(err error) bool {
 		m)
 }
 
-// abortJoin reports a permanent failure to join. A node that has nothing to serve also signals
-// Failed, whereas a node that has data keeps running.
+// abortJoin reports a permanent failure to join. If the node has nothing to serve without joining,
+// the error is also sent on the channel returned by Failed. A node that has data keeps running.
 func (n *Node) abortJoin(seed string, cause error) {
 	n.log.Error("cannot join the cluster", "seed", seed, "err", cause)
 	n.Server.Membership().RecordFailedJoin(seed, cause)
@@ -116,6 +116,8 @@ func (n *Node) abortJoin(seed string, cause error) {
 	}
 }
 
+// requestJoin sends one HTTP request that asks the node at seed to add the node at ownURL to its
+// cluster.
 func requestJoin(ctx context.Context, seed, ownURL string) error {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()

@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
-// wantLogged waits until every node has logged the error code of m.
+// wantLogged waits until every node has logged the given error code.
 func wantLogged(t *testing.T, m *errcode.Descriptor, nodes ...*nodetest.Node) {
 	t.Helper()
 	for _, n := range nodes {
@@ -39,12 +39,12 @@ func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
 	a.Want(a.Admin, 201, "PUT", "/databases/Vault/docs?id=a", `{"Text":"only for replicas"}`)
 
 	c := b.StartJoining(t.TempDir(), b.Token(`{"Role":"Watcher"}`), nil, "--ServerUrl.Tcp=tcp://127.0.0.1:0")
-	c.Await("it has joined", func() bool { return len(c.Server.Cluster().State().Nodes) == 3 })
+	c.Await("node C has joined", func() bool { return len(c.Server.Cluster().State().Nodes) == 3 })
 	if self, _ := c.Server.Cluster().State().Node("C"); self.Role != "Watcher" {
-		t.Errorf("a token for a watcher made a %q", self.Role)
+		t.Errorf("role of the joined node = %q, want Watcher", self.Role)
 	}
 	c.Want(a.Admin, 201, "PUT", "/admin/databases/node?name=Vault&node=C", "")
-	c.Await("its replica is complete", func() bool {
+	c.Await("the replica on node C is a member", func() bool {
 		d, ok := c.Server.Cluster().State().Database("Vault")
 		return ok && len(d.Topology.Members) == 3
 	})
@@ -85,7 +85,7 @@ func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 	once, brief := a.Token(`{"MaxUses":1,"Role":"Watcher"}`), a.Token(`{"ValidForSec":30}`)
 	clockOffset.Store(int64(time.Minute))
 	if err := <-refused(errcode.TokenExpired, brief, nil).Failed(); errcode.Of(err) != errcode.TokenExpired {
-		t.Errorf("the node fails with %v", err)
+		t.Errorf("Failed() received %v, want TokenExpired", err)
 	}
 	clockOffset.Store(0)
 	refused(errcode.TokenUnknown, join.NewToken(a.Admin.Issuers[0]).Text(), nil)
@@ -164,7 +164,8 @@ func TestNodes_BothSidesLogRejectedCertificate(t *testing.T) {
 	wantLogged(t, errcode.OtherCluster, a, other)
 	other.Close()
 
-	// A node replaces another node's certificate at startup.
+	// A node that finds another node's certificate in its directory replaces that certificate at
+	// startup.
 	borrowed, err := os.ReadFile(filepath.Join(b.Dir, "certificates", "node.pem"))
 	if err != nil {
 		t.Fatal(err)
@@ -245,7 +246,7 @@ func TestRemoval_TheNodeNeedsANewToken(t *testing.T) {
 	b := a.StartJoining(t.TempDir(), once, nil)
 	b.AwaitVoters(2)
 	a.Want(a.Admin, 200, "DELETE", "/admin/cluster/node?nodeTag=B", "")
-	b.Await("it has left", b.Server.Security().NeedsToJoin)
+	b.Await("node B has left the cluster", b.Server.Security().NeedsToJoin)
 	b.Want(a.Admin, 403, "GET", "/databases", "")
 	b.Close()
 

@@ -52,8 +52,8 @@ type Options struct {
 	Studio    http.Handler // serves /studio and the paths below it; if nil, the node has no user interface
 	// ListenNodes binds the port for other nodes and TCP workers, and returns the address to
 	// advertise to them. The argument last is the previously advertised address, if any, at which
-	// other nodes may still expect this one. If ListenNodes is nil, the node cannot be in a cluster
-	// with others, and serves workers over HTTP only.
+	// other nodes may still expect to find this node. If ListenNodes is nil, the node cannot be in
+	// a cluster with others, and serves workers over HTTP only.
 	ListenNodes func(last string) (l net.Listener, address string, err error)
 	Network     transport.Network  // used to connect to other nodes; nil means TCP
 	FS          vfs.FS             // nil means the operating system's file system
@@ -68,11 +68,12 @@ type Options struct {
 
 // Node is a running server with its listeners.
 type Node struct {
-	Server       *server.Server
-	http         *http.Server
-	served       chan error     // results of http.Server.Serve; buffered for all listeners, so that none blocks on exit
-	failed       chan error     // capacity 1
-	nodeListener net.Listener   // the TCP port if it has no TLS; owned by an element of ports
+	Server *server.Server
+	http   *http.Server
+	// results of http.Server.Serve; buffered for all listeners, so that none blocks on exit
+	served       chan error
+	failed       chan error     // receives a permanent failure to join a cluster; has capacity 1
+	nodeListener net.Listener   // listener of the TCP port, if that port has no TLS; owned by an element of ports
 	acceptors    sync.WaitGroup // goroutines that accept TCP workers, and nodes that join with a token
 	ports        []*tlsport.Port
 	workers      *tcpapi.Server
@@ -130,7 +131,8 @@ func Start(o Options) (*Node, error) {
 func (n *Node) serveNodes(o Options) error {
 	switch secured := o.Config.Secured(); {
 	case o.ListenNodes == nil || !secured && security.HasAuthority(n.Server.Cluster().State()):
-		// a secured node's data was opened without TLS, for repairs
+		// Either the node has no port for other nodes, or a secured node's data was opened without
+		// TLS, for repairs.
 		return nil
 	case o.Config.SharesTLSPort():
 		address, err := membership.TLSAddressOf(o.URL)
@@ -219,7 +221,8 @@ func (n *Node) Stop() error {
 }
 
 // Kill stops the node so that, to other nodes and clients, it looks like a crash: connections
-// break, and the node hands nothing over first. The data is still closed.
+// break, and the node does not transfer its leadership first. The data directory is still closed
+// cleanly.
 func (n *Node) Kill() error {
 	n.stopJoin()
 	err := n.http.Close()

@@ -18,6 +18,6 @@ func TestPebble_ANodeThatJoinsGetsThePublicCertificate(t *testing.T) {
 		})
 	}
 	if p.Orders() != 1 {
-		t.Errorf("the nodes have placed %d orders", p.Orders())
+		t.Errorf("the nodes placed %d ACME orders, want 1", p.Orders())
 	}
 }

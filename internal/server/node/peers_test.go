@@ -89,9 +89,9 @@ func TestPeers_OnlyMembersCanConnect(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.Want(a.Admin, 200, "DELETE", "/admin/cluster/node?nodeTag=B", "")
-	defer time.AfterFunc(time.Minute, func() { t.Error("the connection outlives the membership"); _ = conn.Close() }).Stop()
+	defer time.AfterFunc(time.Minute, func() { t.Error("the connection is still open a minute after the node was removed"); _ = conn.Close() }).Stop()
 	if _, _, err := conn.Receive(); err == nil {
-		t.Error("got a message")
+		t.Error("Receive succeeded after the node was removed, want an error")
 	}
 	refused(errcode.NodeRemoved, copied, self.Instance)
 }

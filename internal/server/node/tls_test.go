@@ -22,10 +22,11 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
+// wantText checks that got contains want.
 func wantText(t *testing.T, got, want string) {
 	t.Helper()
 	if !strings.Contains(got, want) {
-		t.Errorf("got %s, want %s", got, want)
+		t.Errorf("got %s, want it to contain %s", got, want)
 	}
 }
 
@@ -54,7 +55,7 @@ func TestSecured_AcceptsOnlyRegisteredCertificates(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	settings := n.TLS(nil)
-	// only sent if the server lists its issuer
+	// The client only sends this certificate if the server lists its issuer.
 	settings.Certificates = []tls.Certificate{*reader.TLS()}
 	feed, _, err := websocket.Dial(ctx, n.URL+"/databases/Shop/changes", &websocket.DialOptions{ //nolint:bodyclose // the WebSocket owns the body
 		HTTPClient: &http.Client{Transport: &http.Transport{TLSClientConfig: settings}},
@@ -68,7 +69,7 @@ func TestSecured_AcceptsOnlyRegisteredCertificates(t *testing.T) {
 		_, _, err = feed.Read(ctx)
 	}
 	if ctx.Err() != nil {
-		t.Error("the feed outlives the permission")
+		t.Error("the change feed stayed open after the certificate was deleted")
 	}
 }
 
@@ -119,7 +120,7 @@ func TestSecured_StaysSecuredAfterARestart(t *testing.T) {
 			_, err = node.Start(node.Options{Config: cfg, Logger: slog.New(slog.DiscardHandler)})
 		}
 		if err == nil {
-			t.Fatal("the node has started")
+			t.Fatal("Start succeeded, want an error")
 		}
 		wantText(t, err.Error(), want)
 	}

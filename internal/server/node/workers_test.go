@@ -61,10 +61,11 @@ func dialWorker(t *testing.T, info string, tlsConfig *tls.Config, text string) *
 		w.Conn = tls.Client(conn, tlsConfig)
 	}
 	w.in = json.NewDecoder(w)
-	_, _ = io.WriteString(w, text) // a failure shows up in want
+	_, _ = io.WriteString(w, text) // a failed write shows up in wantMessages
 	return w
 }
 
+// wantMessages reads one message for each part, and checks that the message contains the part.
 func (w *tcpWorker) want(parts ...string) {
 	w.t.Helper()
 	for _, part := range parts {
@@ -78,7 +79,7 @@ func (w *tcpWorker) want(parts ...string) {
 
 func TestSecured_WorkersAreAuthorizedLikeHTTPRequests(t *testing.T) {
 	t.Parallel()
-	// this setting only opens http addresses
+	// This setting allows unauthenticated access only on http addresses, not on the workers' port.
 	n := nodetest.Start(t, t.TempDir(), "--Security.UnsecuredAccessAllowed=Local")
 	n.Want(n.Admin, http.StatusCreated, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
 	n.Want(n.Admin, http.StatusCreated, "PUT", "/databases/Shop/subscriptions", `{"Name":"feed","Query":"from Users"}`)
@@ -113,7 +114,7 @@ func TestSecured_WorkersAreAuthorizedLikeHTTPRequests(t *testing.T) {
 	}
 	start := time.Now()
 	if refused(n.TLS(stranger), "unregistered-certificate"); time.Since(start) < 100*time.Millisecond {
-		t.Error("repeated refusals are not slowed")
+		t.Error("a repeated refusal took less than 100ms, want it to be delayed")
 	}
 	reader := user("Shop", access.Read)
 	refused(n.TLS(reader), "not-permitted")
@@ -129,8 +130,9 @@ func TestSecured_WorkersAreAuthorizedLikeHTTPRequests(t *testing.T) {
 	}
 }
 
-// startPlain starts an unsecured in-memory node. It also returns a function that sends the node a
-// request with the given host name.
+// startUnsecured starts an unsecured in-memory node, with a TCP port if withPort is set, and
+// creates a database with a subscription. It also returns a function that sends the node a request
+// with the given host name.
 func startPlain(t *testing.T, withPort bool, settings ...string) (n *node.Node, send func(host, method, path, body string) string) {
 	t.Helper()
 	cfg, _, err := config.Parse(append(settings, "--RunInMemory=true", "--Security.AllowedHosts=*"), nil, nil)
@@ -171,7 +173,7 @@ func TestUnsecured_ServesWorkersOnNodePort(t *testing.T) {
 	const opening = workerHeader + `{"SubscriptionName":"feed"}`
 	fromBrowser := fmt.Sprintf("POST / HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\nContent-Length: %d\r\n\r\n%s", len(opening), opening)
 	if got, _ := io.ReadAll(dialWorker(t, info, nil, fromBrowser)); len(got) > 0 {
-		t.Errorf("a browser gets %q", got)
+		t.Errorf("an HTTP request to the worker port got %q, want no response", got)
 	}
 	lost := dialWorker(t, info, nil, strings.Replace(opening, "Shop", "Blog", 1))
 	lost.want(`"Ok"`, "DatabaseDoesNotExistException")
@@ -198,5 +200,5 @@ func TestUnsecured_AdvertisesWorkerAddress(t *testing.T) {
 		}
 	}
 	f(`"Url":"tcp://localhost:7"`, true, "--PublicServerUrl.Tcp=tcp://localhost:7")
-	f("use HTTP streaming", false) // like an embedded node
+	f("use HTTP streaming", false) // a node without a TCP port, such as an embedded node
 }

@@ -14,7 +14,7 @@ const StatusTimeout = 2 * time.Second
 // messageKind is the transport's message kind of both the request and the response.
 const messageKind = 1
 
-// Dialer opens connections to the services of other nodes. *cluster.Cluster is one.
+// Dialer opens connections to the services of other nodes. *cluster.Cluster implements it.
 type Dialer interface {
 	Dial(ctx context.Context, tag, service string) (*transport.Conn, error)
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/noderpc"
 )
 
-// peer is a Dialer that serves each connection with its function.
+// fakePeer is a Dialer that serves each connection by calling the function itself as the request
+// handler.
 type peer func(int) (int, bool)
 
 func (handle peer) Dial(context.Context, string, string) (*transport.Conn, error) {

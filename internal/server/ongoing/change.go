@@ -21,7 +21,7 @@ type Change struct {
 	ID   uint64 // the ID of the task to replace, or 0 for a new task
 	Name string // if empty, the task keeps its name, or gets a generated one
 	// Replace makes a change without an ID replace the task with the same name, if there is one. A
-	// change of a hub always does so.
+	// change to a replication hub always behaves this way.
 	Replace bool
 	// Etag, unless it is 0, is the etag of the task on which Definition is based. If the task has
 	// changed since, the error is a *state.OngoingConflictError.
@@ -45,6 +45,8 @@ func (e unknownTaskError) Kind() fault.Kind { return fault.Invalid }
 
 func (e unknownTaskError) Unwrap() error { return e.error }
 
+// asUnknownTask wraps a *state.OngoingMissingError in an unknownTaskError, and returns other errors
+// unchanged.
 func asUnknownTask(err error) error {
 	if _, ok := errors.AsType[*state.OngoingMissingError](err); ok {
 		return unknownTaskError{err}
@@ -93,16 +95,16 @@ func (s *Service) Put(ctx context.Context, database string, c Change) (taskconfi
 	return taskResult, nil
 }
 
-// Check returns the error that Put would return, as far as this node can know it. It changes
+// Check returns the error that Put would return, as far as this node can determine it. It changes
 // nothing.
 func (s *Service) Check(d *state.Database, c Change) error {
 	_, err := s.preparePut(d, c)
 	return err
 }
 
-// preparePut validates c and returns the command that stores the task. It checks as much as it can,
-// because proposing the command may raise the cluster version of a single node, which an invalid
-// request must not do.
+// preparePut validates change and returns the command that stores the task. It checks as much as it
+// can, because proposing the command may raise the cluster version of a single-node cluster, which
+// an invalid request must not do.
 func (s *Service) preparePut(d *state.Database, c Change) (cmd state.PutOngoingTask, err error) {
 	kind, _ := state.FindOngoingKind(c.Kind)
 	old, err := c.findReplaced(d, kind)
@@ -221,8 +223,8 @@ func (s *Service) SetDisabled(
 	return taskconfig.Result{ID: t.ID, Index: result.Index, Name: t.Name}, err
 }
 
-// Delete deletes an ongoing task and its position. Data that it has sent stays at the destination;
-// its dead letters are removed a little later.
+// Delete deletes an ongoing task and its position. Data that the task has sent stays at the
+// destination. The task's dead letters are removed asynchronously.
 func (s *Service) Delete(ctx context.Context, requestID, database string, ref taskconfig.Ref) (taskconfig.Result, error) {
 	d, t, err := s.Find(ctx, database, ref)
 	if before, ok := s.cluster.State().RequestResult(requestID); ok {

@@ -68,7 +68,7 @@ func (s *Service) completeConnection(
 	if c, err = c.WithSecretsOf(prev, secrets); err != nil {
 		return c, false, cmp.Or(secretsErr, err)
 	}
-	prev, _ = prev.Join(secrets) // if secrets are missing, prev does not compare equal to c
+	prev, _ = prev.Join(secrets) // if secrets are missing, prev will not compare equal to c below
 	approved = byOperator || old.ByOperator && c.EqualIgnoringSecrets(prev)
 	return c, approved, cmp.Or(c.Validate(), s.checkPrivileges(c, approved), s.taskConfig.CheckTargets(c.Settings))
 }
@@ -88,7 +88,8 @@ func (s *Service) DeleteConnectionString(
 	if err != nil {
 		return cluster.Result{}, err
 	}
-	// an invalid request must not raise the cluster version of a single node
+	// Proposing the command may raise the cluster version of a single-node cluster, which an
+	// invalid request must not do.
 	if missing := d.MissingConnection(name); st.ClusterVersion() < state.OngoingVersion && !missing.IsKept {
 		return cluster.Result{}, missing
 	}

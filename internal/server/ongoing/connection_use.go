@@ -46,7 +46,7 @@ func (s *Service) connectionSecrets(d *state.Database, stored state.ConnectionSt
 	return secrets, nil
 }
 
-// checkCredentials returns an error if a task lacks its connection string, or a sink its
+// checkCredentials returns an error if a task lacks its connection string, or if a sink lacks its
 // certificate. That happens to tasks that come from a backup or an export.
 func checkCredentials(d *state.Database, t state.OngoingTask) error {
 	if _, ok := d.ConnectionString(t.ConnectionString); !ok {
@@ -60,15 +60,15 @@ func checkCredentials(d *state.Database, t state.OngoingTask) error {
 	return nil
 }
 
-// loadNode returns the resources of this node that c may use. c is a stored connection string, as
-// Connection returns it.
+// nodeResources returns the resources of this node that c may use. c is a stored connection string,
+// as Connection returns it.
 func (s *Service) loadNode(d *state.Database, c connection.String) connection.Node {
 	stored, _ := d.ConnectionString(connectionName(c))
 	return s.newLoadNode(d, c, stored.ByOperator)
 }
 
-// newLoadNode is like loadNode for a connection string that need not be stored. The node's
-// certificate is included only if an operator has approved c.
+// newNodeResources is like nodeResources for a connection string that need not be stored. The
+// node's certificate is included only if an operator has approved c.
 func (s *Service) newLoadNode(d *state.Database, c connection.String, approved bool) connection.Node {
 	node := connection.Node{
 		Policy: s.config.Outgoing, Files: s.targets, RequireTLS: d.Encrypted, Now: s.now, Logger: s.log.With("db", d.Name),
@@ -84,9 +84,9 @@ func (s *Service) newLoadNode(d *state.Database, c connection.String, approved b
 	return node
 }
 
-// loopbackNodes returns the loopback addresses of the cluster's nodes, so that tasks can reach the
-// other databases of a cluster that runs on one machine. This gives a task no more access than its
-// author has, because a cluster authenticates either all callers or none.
+// loopbackAddresses returns the loopback addresses of the cluster's nodes, so that tasks can reach
+// the other databases of a cluster that runs on one machine. This gives a task no more access than
+// its author has, because a cluster authenticates either all callers or none.
 func (s *Service) loopbackNodes() (list []netip.AddrPort) {
 	for _, n := range s.cluster.State().Nodes {
 		u, err := url.Parse(n.URL)
@@ -100,7 +100,7 @@ func (s *Service) loopbackNodes() (list []netip.AddrPort) {
 	return list
 }
 
-// driverFor returns the driver that a connection string needs. The error is of kind fault.Invalid.
+// findDriver returns the driver that a connection string needs. The error is of kind fault.Invalid.
 func (s *Service) driverFor(c connection.String) (load.Driver, error) {
 	name, err := c.Driver()
 	if err == nil && s.drivers[name] == nil {
@@ -119,8 +119,9 @@ type ConnectionTest struct {
 	AllowPlain bool   // has the effect of AllowEtlOnNonEncryptedChannel
 }
 
-// TestConnection connects to another system from this node, and changes nothing there. The error is
-// about the connection string itself; the response of the other system is in the report.
+// TestConnection connects to another system from this node, and changes nothing there. An error
+// means that the connection string itself is unusable; a failure to reach the other system is in
+// the report.
 func (s *Service) TestConnection(ctx context.Context, database string, test ConnectionTest) (load.Report, error) {
 	d, err := s.taskConfig.Record(ctx, database)
 	if err != nil {

@@ -49,7 +49,8 @@ func (s *Service) newETLRunner(rep *replica.Replica) *etl.Runner {
 }
 
 // etlTask returns the ETL task with the connection string and the driver of its destination. If
-// only those are unavailable, the task that is returned with the error still has its definition.
+// only the connection string or the driver is unavailable, the task that is returned with the error
+// still has its definition.
 func (o boundTask) etlTask() (task etl.Task, err error) {
 	task.Key = o.def.Key
 	if task.Definition, err = etl.DefinitionOf(o.def); err != nil {
@@ -83,15 +84,16 @@ func checkETL(o boundTask, _ state.OngoingTask, change *Change) error {
 	o.def.Definition = change.Definition
 	task, _ := o.etlTask() // if this node cannot use the connection string, the task reports that when it runs
 	err = etl.Validate(o.s.scripts, o.d.Name, task)
-	// a ParseError would become a server error, as clients expect for patches
+	// The API reports a ParseError as a server error, because clients expect that for patches. Here
+	// it is an invalid definition.
 	if _, ok := errors.AsType[*script.ParseError](err); ok {
 		return &etldef.Error{Reason: err.Error()}
 	}
 	return err
 }
 
-// withBroker returns the JSON of a definition with BrokerType set from its connection string,
-// because the meaning of the scripts depends on the broker.
+// definitionWithBroker returns the JSON of a definition with BrokerType set from its connection
+// string, because the meaning of the scripts depends on the broker.
 func (o boundTask) withBroker(d etldef.Definition) ([]byte, error) {
 	stored, ok := o.d.ConnectionString(o.def.ConnectionString)
 	broker := RedactedConnection(o.d, stored).BrokerType
@@ -118,8 +120,8 @@ func seekETL(o boundTask, position, from string) (string, error) {
 	return o.resetPosition(position, "", from)
 }
 
-// resetPosition returns position with one transform reset to the point from. The empty transform
-// name means all transforms.
+// resetPosition returns position with one transform reset to from, which is a job.FeedPoint. The
+// empty transform name means all transforms.
 func (o boundTask) resetPosition(position, transform, from string) (string, error) {
 	d, err := etl.DefinitionOf(o.def)
 	if err != nil {
@@ -149,8 +151,8 @@ func (rep *Replica) FeedTasks(d *state.Database) (list []feed.Task) {
 }
 
 // PutETL creates an ETL task from a client's JSON, or replaces the task with this ID. A task that
-// has paused itself resumes if its definition changes, because clients send back the Disabled that
-// they have read. Errors are those of Parse and Put.
+// has paused itself resumes if its definition changes, even if Disabled is set, because clients
+// send back the value of Disabled that they have read. Errors are those of Parse and Put.
 func (s *Service) PutETL(ctx context.Context, requestID, database string, id uint64, text []byte) (taskconfig.Result, error) {
 	d, c, err := s.parseETL(ctx, database, text)
 	if err != nil {
@@ -179,9 +181,9 @@ func (s *Service) parseETL(ctx context.Context, database string, text []byte) (*
 	return d, c, err
 }
 
-// ResetETL restarts a transform of a task from a point. The empty name means all transforms.
-// Errors: those of FindETL and Node.Propose, *etldef.TransformMissingError and
-// *feed.StartError.
+// ResetETL restarts a transform of a task at from, which is a job.FeedPoint. The empty transform
+// name means all transforms. It returns the errors of FindETL and Node.Propose,
+// *etldef.TransformMissingError and *feed.StartError.
 func (s *Service) ResetETL(ctx context.Context, requestID, database, name, transform, from string) (cluster.Result, error) {
 	o, err := s.bindETL(ctx, database, name)
 	if err != nil {
@@ -243,7 +245,8 @@ func (s *Service) ETLTask(ctx context.Context, database, name string, text []byt
 	return o.replica.etl, task, err
 }
 
-// withDraft returns o bound to the task that would result from putting the definition in text.
+// bindDraft returns a copy of bound for the task that would result from putting the definition in
+// text.
 func (o boundTask) withDraft(ctx context.Context, text []byte) (boundTask, error) {
 	d, c, err := o.s.parseETL(ctx, o.d.Name, text)
 	if err != nil {

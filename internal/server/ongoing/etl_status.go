@@ -19,8 +19,8 @@ type ETLStatus struct {
 	Transforms []etl.Status
 }
 
-// ETLStatuses returns the status of the ETL task with this name, or of all for the empty name, as
-// this node's replica sees it. Errors are those of FindETL.
+// ETLStatuses returns the status of the ETL task with this name, or of all ETL tasks if name is
+// empty, as this node's replica sees it. Errors are those of FindETL.
 func (s *Service) ETLStatuses(ctx context.Context, database, name string) (list []ETLStatus, err error) {
 	var o boundTask
 	var tasks []state.OngoingTask
@@ -51,8 +51,8 @@ func (s *Service) ETLStatuses(ctx context.Context, database, name string) (list 
 	return list, nil
 }
 
-// etlStatus returns the status of each transform. If the task as a whole cannot run, the cause
-// becomes the reason of every transform that is not paused.
+// transformStatuses returns the status of each transform. If the task as a whole cannot run, the
+// cause becomes the reason of every transform that is not paused.
 func (o boundTask) etlStatus(status job.TaskStatus) ([]etl.Status, error) {
 	var list []etl.Status
 	var err error

@@ -81,7 +81,8 @@ func (s *Service) Admit(ctx context.Context, peer InboundPeer) (*Admission, erro
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
-	// the first replication with another cluster; see state.StartsReplication
+	// This is the cluster's first replication with another cluster, so its version must be raised;
+	// see state.StartsReplication.
 	if st.ClusterVersion() < state.OngoingVersion {
 		if err := s.cluster.PreferVersion(ctx, state.DurabilityVersion); err != nil {
 			return nil, err
@@ -99,8 +100,8 @@ func (s *Service) Admit(ctx context.Context, peer InboundPeer) (*Admission, erro
 	return admission, admission.replica.external.checkCapacity()
 }
 
-// termsFor authenticates and authorizes a peer, and returns the terms on which it may replicate in
-// the state st.
+// authorizePeer authenticates and authorizes a peer, and returns the terms on which it may
+// replicate in the state st.
 func (s *Service) termsFor(st *state.State, peer InboundPeer) (t sessionTerms, err error) {
 	t.record, _ = st.Database(peer.Database)
 	if t.record != nil && peer.Hub != "" {
@@ -144,8 +145,8 @@ func (s *Service) termsFor(st *state.State, peer InboundPeer) (t sessionTerms, e
 	return t, err
 }
 
-// identifyPeer sets t.caller and checks its permission. A certificate that is registered for the
-// hub gets the rights of that registration, whatever other permissions it has.
+// identifyPeer sets terms.caller and checks its permission. A certificate that is registered for
+// the hub gets the rights of that registration, whatever other permissions it has.
 func (s *Service) identifyPeer(t *sessionTerms, peer InboundPeer) (paths repldef.Paths, isRegistered bool, err error) {
 	if t.task.Key != 0 && s.security != nil {
 		if found, ok, err := s.security.IdentifySink(hubID(t.record, t.task), peer.Chain); ok {
@@ -187,12 +188,13 @@ func errMissingHub(d *state.Database, name string) error {
 	if i := slices.IndexFunc(d.Ongoing, func(def state.OngoingTask) bool { return def.Kind == state.HubKind }); i >= 0 {
 		text += fmt.Sprintf("; there is %q", d.Ongoing[i].Name)
 	}
-	return &kindError{FaultKind: fault.Invalid, Text: text} // some clients treat a 404 as success, even for a revocation
+	// some clients treat a 404 as success, even for a revocation
+	return &kindError{FaultKind: fault.Invalid, Text: text}
 }
 
-// responseFor returns the nodes that can serve a peer, and the reason if this node will not. Any
-// member can serve it, unless the hub is pinned, because a peer behind a tunnel can reach only one
-// node.
+// buildResponse returns the URLs of the nodes that can serve a peer, and the reason if this node
+// will not. Unless the hub is pinned, any member of the database group can serve the peer, because
+// a peer behind a tunnel can reach only one node.
 func (s *Service) responseFor(st *state.State, t sessionTerms, ignorePreferred bool) dial.Response {
 	self := s.cluster.Tag()
 	response, tags, hub := dial.Response{DatabaseID: t.record.ID, NodeTag: self, Mode: t.mode}, slices.Clone(t.record.Topology.Members), t.record.Task(t.task.Task())
@@ -250,7 +252,8 @@ func (a *Admission) session() (replication.Session, error) {
 	return session, cmp.Or(err1, err2)
 }
 
-// check returns an error unless the peer would be admitted in the state st, and on the same terms.
+// recheck returns an error unless the peer would be admitted in the state st, and on the same
+// terms.
 func (a *Admission) check(st *state.State) error {
 	t, err := a.service.termsFor(st, a.peer)
 	if err == nil && (!t.equal(a.terms) || a.service.responseFor(st, t, true).Why != "") {

@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )
 
-// SinksService is the name of the service between nodes that lists the sinks connected to a node.
+// SinksService is the name of the node-to-node service that lists the sinks connected to a node.
 const SinksService = "hub sinks"
 
 var errHubsUnsecured = &kindError{
@@ -83,8 +83,8 @@ func (s *Service) DeleteHubAccess(ctx context.Context, requestID, database, hub,
 	return s.awaitAccessChange(ctx, s.security.DeleteHubAccess(ctx, requestID, hubID(d, def), thumbprint))
 }
 
-// awaitAccessChange returns err, the result of a change of hub access, if it is not nil. Otherwise
-// it waits until this node has canceled the sessions that the change affects.
+// awaitAccessChange waits until this node has canceled the sessions that a change of hub access
+// affects. err is the result of the change; if it is not nil, awaitAccessChange returns it at once.
 func (s *Service) awaitAccessChange(ctx context.Context, err error) error {
 	if err != nil {
 		return err

@@ -92,7 +92,7 @@ func (o boundTask) sinkCertificate() (*cert.Pair, error) {
 	if err != nil {
 		return nil, err
 	}
-	if secrets[SinkCertificateProperty] == "" { // for example after a restore
+	if secrets[SinkCertificateProperty] == "" { // this happens after a restore, for example
 		return nil, &kindError{
 			FaultKind: fault.Invalid, Text: "the sink's certificate is not stored here: put the task again with " + SinkCertificateProperty,
 		}

@@ -28,7 +28,7 @@ type linkDetails struct {
 	Of    string        // a hash of the URLs and the database from which Known was learned
 	Known dial.Topology `json:",omitzero"`
 
-	// The remaining fields are set only while the task is connected to Topology.Last.
+	// The remaining fields are set only while the task is connected to the URL in Known.Last.
 	From, To string       `json:",omitempty"` // the tags of the local and the remote node
 	Mode     repldef.Mode `json:",omitzero"`  // the mode that the hub has granted
 }
@@ -38,7 +38,7 @@ func parseLinkDetails(text string) (details linkDetails) {
 	return details
 }
 
-// outgoingLink holds the state of one pass of an external replication or a sink.
+// outgoingLink holds the state of an external replication or a sink for one run of its job.
 type outgoingLink struct {
 	boundTask
 	handle  *job.Task
@@ -102,7 +102,8 @@ func (l *outgoingLink) reconnectLoop(ctx context.Context, certificate string) er
 		if lasted >= backoffResetAfter {
 			failingSince, lastLogged = time.Now(), ""
 		}
-		// after errTermsChanged, the pass is about to end
+		// After errTermsChanged, this run of the job is about to be canceled, so there is nothing
+		// to report.
 		if err = l.to.Redact(err); !errors.Is(err, errTermsChanged) {
 			if l.handle.Report(err); err.Error() != lastLogged {
 				lastLogged = err.Error()
@@ -143,7 +144,7 @@ func (l *outgoingLink) prepare(certificate string) error {
 	}
 	sum := sha256.Sum256(state.MustMarshal([]any{to.Database, to.URLs}))
 	l.to, l.targetHash = to, hex.EncodeToString(sum[:8])
-	// otherwise the saved addresses belong to another destination
+	// Reuse the saved addresses only if they were learned for the same destination.
 	if saved := parseLinkDetails(l.handle.Details()); saved.Of == l.targetHash {
 		l.dialer.Known = saved.Known
 	}
@@ -151,7 +152,7 @@ func (l *outgoingLink) prepare(certificate string) error {
 	return nil
 }
 
-// runSession connects once, and returns when the connection ends. lasted is how long the session
+// runSession connects once, and returns when the connection ends. duration is how long the session
 // was established. The error is never nil.
 func (l *outgoingLink) runSession(ctx context.Context) (lasted time.Duration, err error) {
 	if err := l.handle.Confirm(ctx); err != nil {
@@ -190,8 +191,8 @@ func (l *outgoingLink) runSession(ctx context.Context) (lasted time.Duration, er
 	return lasted, fmt.Errorf("the connection to %s has ended: %w", conn.URL, err)
 }
 
-// check returns errTermsChanged if the task was changed, paused or deleted. That ends the session
-// at once, whereas the pass is canceled a moment later.
+// checkUnchanged returns errTermsChanged if the task was changed, paused or deleted. That ends the
+// session at once, whereas the job's context is canceled a moment later.
 func (l *outgoingLink) check(st *state.State) error {
 	if d, ok := st.Database(l.d.Name); ok {
 		if def, ok := d.OngoingByKey(l.def.Key); ok && def.Etag == l.def.Etag && !d.Task(def.Task()).Paused {
@@ -206,8 +207,8 @@ func (l *outgoingLink) setDetails(details linkDetails) {
 	l.handle.SetDetails(string(state.MustMarshal(details)))
 }
 
-// publish saves the task's progress, so that all nodes report the new status at once and not after
-// a few seconds.
+// publishStatus saves the task's progress, so that all nodes report the new status at once and not
+// after a few seconds.
 func (l *outgoingLink) publish(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, noderpc.StatusTimeout)
 	defer cancel()

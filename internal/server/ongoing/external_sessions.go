@@ -59,7 +59,8 @@ func (x *externalSessions) run(
 		return err
 	}
 	defer x.remove(session)
-	// revalidate has missed the changes between the caller's check and add
+	// Check again, because revalidate did not see this session if the state changed between the
+	// caller's check and add.
 	if err := check(s.cluster.State()); err != nil {
 		return err
 	}
@@ -208,8 +209,8 @@ func externalLink(def state.OngoingTask) (link replication.Link, ok bool) {
 	return link, isExternalKind(def.Kind)
 }
 
-// flowOf returns the flow that one side allows in a direction, or nil if mode does not include the
-// direction. Empty paths mean all documents.
+// allowedFlow returns the flow that one side allows in a direction, or nil if mode does not include
+// the direction. Empty paths mean all documents.
 func flowOf(mode, direction repldef.Mode, paths []string) (*replication.Flow, error) {
 	if !mode.Has(direction) {
 		return nil, nil

@@ -21,12 +21,14 @@ func (o boundTask) peers() []replication.PeerStatus {
 	return o.replica.Links.Peers(linkName(o.def))
 }
 
-// sends reports whether the task sends changes to another cluster.
+// sendsChanges reports whether the task sends changes to another cluster.
 func (o boundTask) sends() bool {
 	link, _ := externalLink(o.def)
 	return link.Sends
 }
 
+// redactedTarget returns the settings of the task's connection string with masks in place of
+// secrets, or the zero value if the connection string does not exist.
 func (o boundTask) redactedTarget() connection.RavenSettings {
 	stored, ok := o.d.ConnectionString(o.def.ConnectionString)
 	if !ok {

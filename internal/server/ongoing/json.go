@@ -16,6 +16,7 @@ type propertyMap taskdef.Properties
 
 func propertiesOf(text []byte) propertyMap { return propertyMap(taskdef.PropertiesOf(text)) }
 
+// take decodes the named property into value, and removes it from m.
 func (m propertyMap) take(name string, value any) error {
 	return taskdef.Properties(m).Take(name, value)
 }
@@ -62,8 +63,9 @@ func ETLKind(d *state.Database, text []byte) (string, error) {
 	}
 }
 
-// StoredJSON returns what TaskJSON would return after c was put, because the check of a kind may
-// complete a definition. An invalid definition is returned unchanged.
+// StoredJSON returns what TaskJSON would return after change was put. That can differ from the JSON
+// in change, because the Check hook of a kind may complete a definition. An invalid definition is
+// returned unchanged.
 func (s *Service) StoredJSON(d *state.Database, c Change) json.RawMessage {
 	cmd, err := s.preparePut(d, c)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// kindOf returns the hooks of a kind of ongoing task. All hooks are nil for an unknown kind.
+// hooksForKind returns the hooks of a kind of ongoing task. All hooks are nil for an unknown kind.
 func kindOf(kind string) kindHooks {
 	switch kind {
 	case state.RavenEtlKind, state.SQLEtlKind, state.OlapEtlKind, state.ElasticSearchEtlKind, state.QueueEtlKind:
@@ -33,8 +33,8 @@ func kindOf(kind string) kindHooks {
 // kindHooks holds the behavior that is specific to one kind of ongoing task. Each function may be
 // nil.
 type kindHooks struct {
-	// Check validates a definition that is being put, without connecting. o.def is the task as it
-	// will be stored, but without its sealed secrets; it has a Key only if it replaces old. The
+	// Check validates a definition that is being put, without connecting. bound.def is the task as
+	// it will be stored, but without its sealed secrets; it has a Key only if it replaces old. The
 	// masks in change.Secrets have been replaced already. Check may modify change.Definition and
 	// change.Secrets.
 	Check func(o boundTask, old state.OngoingTask, change *Change) error
@@ -45,16 +45,17 @@ type kindHooks struct {
 	Lag func(o boundTask, position string) (job.Lag, error)
 	// Position formats a position for operators. If it is nil, no position is shown.
 	Position func(o boundTask, position string) string
-	// Seek returns the position for the point from, such as job.Beginning, or a *job.PointError. If
-	// Seek is nil, the task can only restart from the beginning, with an empty position.
+	// Seek returns the position that corresponds to from, a starting point such as job.Beginning,
+	// or a *job.PointError. If Seek is nil, the task can only restart from the beginning, with an
+	// empty position.
 	Seek func(o boundTask, position, from string) (string, error)
 	// Details corrects and extends the details that are reported for every kind of task. It never
 	// blocks.
 	Details func(o boundTask, status job.TaskStatus, details *Details)
 	// AddProperties adds or replaces properties in the response of GET /task.
 	AddProperties func(o boundTask, status job.TaskStatus, properties map[string]any)
-	// Test tests a connection string for this kind of task, instead of the Check method of its
-	// driver.
+	// Test tests a connection string for this kind of task. If it is set, it is used instead of the
+	// Check method of the connection string's driver.
 	Test func(ctx context.Context, s *Service, d *state.Database, to connection.String, node connection.Node) load.Report
 }
 

@@ -17,6 +17,6 @@ const (
 	reconnectBackoffMax = 30 * time.Second
 	backoffResetAfter   = 5 * time.Second
 
-	// connectionTestTimeout bounds the duration of the test of a connection string.
+	// connectionTestTimeout bounds the duration of Service.TestConnection.
 	connectionTestTimeout = 20 * time.Second
 )

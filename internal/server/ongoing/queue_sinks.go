@@ -60,8 +60,8 @@ func checkQueueSink(o boundTask, _ state.OngoingTask, change *Change) error {
 	return nil
 }
 
-// queueSink returns the definition of a queue sink, with the current broker type of its connection
-// string.
+// queueSinkDefinition returns the definition of a queue sink, with the current broker type of its
+// connection string.
 func (o boundTask) queueSink() queuesink.Definition {
 	def, _ := queuesink.Parse(o.def.Definition) // an invalid definition is reported when the task runs
 	if stored, ok := o.d.ConnectionString(o.def.ConnectionString); ok {
@@ -146,7 +146,7 @@ func addQueueSinkProperties(o boundTask, _ job.TaskStatus, properties map[string
 
 // TestQueueSink runs a script of a queue sink for one message on this node's replica, and writes
 // nothing. If script is empty, it runs the script that reads the message's queue, or else the first
-// one.
+// script.
 func (s *Service) TestQueueSink(
 	ctx context.Context, database string, o queuesink.Options, script string, m consume.Message,
 ) (queuesink.DryRun, error) {

@@ -17,9 +17,9 @@ import (
 
 // Clients read ongoing tasks and connection strings from the lists and maps of the database record.
 // If a client adds a task to such a list, the task is stored in the record and listed next to the
-// real tasks, but never runs. If a client adds a connection string, it is removed from the record
-// and stored as a real connection string, so that its secrets are sealed. Connection strings that
-// earlier releases have stored in the record stay there unchanged.
+// real tasks, but never runs; it is called an inactive task. If a client adds a connection string,
+// it is removed from the record and stored as a real connection string, so that its secrets are
+// sealed. Connection strings that earlier releases have stored in the record stay there unchanged.
 
 // AddToRecord returns a copy of d whose record lists its ongoing tasks and connection strings, with
 // masks in place of secrets. It returns d itself if there are none.
@@ -60,9 +60,9 @@ func RedactedConnections(d *state.Database, connectionType string) map[string]js
 	return named
 }
 
-// PutRecord calls propose with a client's record, without what AddToRecord has added to it. It then
-// stores the connection strings that are new or changed in the record. d is the database that the
-// record replaces, or an empty one with its name.
+// PutRecord removes the entries that AddToRecord has added from a client's record, and calls
+// propose with the result. It then stores the connection strings that are new or changed in the
+// record. d is the database that the record replaces, or an empty database with its name.
 func (s *Service) PutRecord(
 	ctx context.Context, d *state.Database, record json.RawMessage,
 	propose func(json.RawMessage) (cluster.Result, error),
@@ -83,7 +83,7 @@ func (s *Service) PutRecord(
 	}
 	for i := 0; err == nil && i < len(toStore); i++ {
 		var put cluster.Result
-		// only operators may put records
+		// byOperator is true, because only operators may put records.
 		if put, err = s.PutConnectionString(ctx, "", d.Name, toStore[i], true); err != nil {
 			err = fmt.Errorf("the record of database %q is stored, but its connection string %q is not: %w", d.Name, toStore[i].Name, err)
 		}
@@ -117,7 +117,7 @@ func stripOngoingTasks(d *state.Database, kind state.OngoingKind, list jsondoc.V
 	return state.MustMarshal(kept), nil
 }
 
-// stripConnections returns the connection strings in named that stay in the record: the ones that
+// stripConnections returns the connection strings in byName that stay in the record: the ones that
 // the record already contained, and the ones that cannot be stored as real connection strings. It
 // appends new and changed connection strings to toStore, and omits unchanged ones.
 func (s *Service) stripConnections(

@@ -33,9 +33,9 @@ func (rep *Replica) Reconcile(st *state.State, d *state.Database) {
 // Close ends all sessions with other clusters, and waits for them.
 func (rep *Replica) Close() { rep.external.close() }
 
-// Jobs returns one job for each kind of ongoing task. Each task runs in one long pass, which ends
-// when its definition or its connection string changes. r may be nil if the jobs are only used to
-// list tasks.
+// Jobs returns one job for each kind of ongoing task. Each task runs in one long pass (see
+// job.LongPass), which ends when its definition or its connection string changes. r may be nil if
+// the jobs are only used to list tasks.
 func Jobs(r *Replica) []job.Job {
 	var jobs []job.Job
 	for _, kind := range state.OngoingKinds {

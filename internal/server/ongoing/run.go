@@ -18,7 +18,8 @@ func (o boundTask) run(ctx context.Context, handle *job.Task) error {
 	if o.def.ConnectionString.Type == "" {
 		return run(ctx, o, handle)
 	}
-	// only a change of the cluster's state can fix this, and that change ends the pass
+	// Only a change of the cluster's state can supply missing credentials, and that change ends the
+	// pass, so wait instead of retrying.
 	if err := checkCredentials(o.d, o.def); err != nil {
 		o.s.log.Warn("task is waiting for its credentials", "db", o.d.Name, "task", o.def.Name, "err", err)
 		handle.Report(err)

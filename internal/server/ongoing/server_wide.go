@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/taskdef"
 )
 
-// ListServerWide returns the server-wide replication with this name, or all for the empty name.
+// ListServerWide returns the server-wide replication with this name, or all of them if name is
+// empty.
 func (s *Service) ListServerWide(ctx context.Context, name string) []state.ServerWideReplication {
 	return taskconfig.ServerWideReplications(s.taskConfig.SyncedState(ctx)).List(taskconfig.Ref{Name: name})
 }

@@ -24,10 +24,10 @@ import (
 type Node interface {
 	// Propose commits a command, and returns when this node has begun to act on it.
 	Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
-	// AwaitIndex waits until this node has acted on the log up to index.
+	// AwaitIndex waits until this node has acted on the Raft log up to index.
 	AwaitIndex(ctx context.Context, index uint64) error
-	// HasVersion reports whether the cluster has a version, or is a single node that may raise its
-	// version to it.
+	// HasVersion reports whether the cluster version is at least version, or the cluster is a
+	// single node that may raise its version that far.
 	HasVersion(version int) bool
 	// NewRand returns a generator that the caller owns.
 	NewRand() *rand.Rand
@@ -35,8 +35,7 @@ type Node interface {
 	Stopping() <-chan struct{}
 }
 
-// Options holds the dependencies of a Service. All are required unless their comment says
-// otherwise.
+// Options holds the dependencies of a Service. All are required.
 type Options struct {
 	Node       Node
 	Replicas   replica.Source[*Replica]

@@ -73,7 +73,7 @@ func (s *Service) Describe(d *state.Database, def state.OngoingTask, status job.
 		result.Location = to.Location()
 		result.Driver, _ = to.Driver() // a connection string without a driver is reported when the task runs
 	}
-	// reported even while the task is paused, for example after a restore
+	// Missing credentials are reported even while the task is paused, for example after a restore.
 	if err := checkCredentials(d, def); err != nil {
 		result.Details.Reason = err.Error()
 	}

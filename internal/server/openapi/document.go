@@ -34,6 +34,7 @@ type writer struct {
 	err  error
 }
 
+// parseSchema parses the type in text. It records a syntax error in w.err, prefixed with location.
 func (w *writer) schemaFor(where, text string) schema {
 	s, err := parseType(text)
 	if err != nil {
@@ -128,7 +129,7 @@ func (w *writer) operation(group string, r *Route) schema {
 	return op
 }
 
-// parameter returns the OpenAPI object for p, which is in the query string or a header.
+// parameter returns the OpenAPI object for p. The argument in is "query" or "header".
 func (w *writer) parameter(where, in string, p Param) schema {
 	name, required := strings.CutSuffix(p[0], "!")
 	text, fallback, hasDefault := strings.Cut(p[1], " = ")

@@ -77,7 +77,7 @@ func (p *typeParser) expect(token string) {
 	}
 }
 
-// word consumes and returns the text up to the next white space or punctuation character of the
+// scanWord consumes and returns the text up to the next white space or punctuation character of the
 // notation.
 func (p *typeParser) word() string {
 	p.skipSpace()
@@ -93,7 +93,7 @@ func (p *typeParser) word() string {
 	return p.text[p.pos-end : p.pos]
 }
 
-// union parses one or more types separated by "|".
+// parseUnion parses one or more types separated by "|".
 func (p *typeParser) union() schema {
 	all := []schema{p.postfix()}
 	for p.accept("|") {
@@ -105,8 +105,8 @@ func (p *typeParser) union() schema {
 	return oneOf(all)
 }
 
-// oneOf returns the most compact schema for a union: a list of values, a list of types, or a list
-// of alternatives.
+// unionSchema returns the most compact schema for a union: a list of values, a list of types, or a
+// list of alternatives.
 func oneOf(all []schema) schema {
 	var values, types []any
 	var others []schema
@@ -134,7 +134,7 @@ func oneOf(all []schema) schema {
 	return schema{"anyOf": others}
 }
 
-// postfix parses a type followed by any number of "[]", each of which makes an array.
+// parsePostfix parses a type followed by any number of "[]", each of which makes an array.
 func (p *typeParser) postfix() schema {
 	s := p.primary()
 	for p.accept("[]") {
@@ -166,7 +166,7 @@ func (p *typeParser) primary() schema {
 	return schema{"$ref": "#/components/schemas/" + name}
 }
 
-// object parses properties up to the closing brace.
+// parseObject parses properties up to the closing brace.
 func (p *typeParser) object() schema {
 	s, properties, required := schema{"type": "object"}, schema{}, []string{}
 	for !p.accept("}") && p.err == nil {

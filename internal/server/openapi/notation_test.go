@@ -23,11 +23,11 @@ func TestParseType(t *testing.T) {
 	} {
 		got, err := parseType(text)
 		if err != nil {
-			t.Errorf("%s: %v", text, err)
+			t.Errorf("parseType(%s) failed: %v", text, err)
 			continue
 		}
 		if b, _ := json.Marshal(got); string(b) != want {
-			t.Errorf("%s\n got %s\nwant %s", text, b, want)
+			t.Errorf("parseType(%s):\n got %s\nwant %s", text, b, want)
 		}
 	}
 }
@@ -38,7 +38,7 @@ func TestParseType_ReportsErrorPosition(t *testing.T) {
 		`{a int}`: ": at byte 3", `(int`: ")", `int |`: "a name", `{[id: int}`: "]",
 	} {
 		if _, err := parseType(text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q", text, err, want)
+			t.Errorf("parseType(%s) error = %v, want it to contain %q", text, err, want)
 		}
 	}
 }
@@ -50,7 +50,7 @@ func TestDocument_ReportsAllErrors(t *testing.T) {
 	})
 	for _, want := range []string{"Broken", "GET /a x", "no status"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v does not mention %s", err, want)
+			t.Errorf("Document error = %v, want it to mention %s", err, want)
 		}
 	}
 }

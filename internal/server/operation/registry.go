@@ -72,10 +72,11 @@ func (r *Registry) Reserve(database string) ID {
 	return r.lastID
 }
 
-// Start begins an operation in a goroutine of its own. It does not end with the request that asked
-// for it, but by Kill and Close.
+// Start runs an operation in a new goroutine. The operation outlives the request that started it;
+// only Kill and Close cancel it.
 //
-// *BusyError, fault.Unavailable.
+// Start returns a *BusyError if too many operations are running, and an error of kind
+// fault.Unavailable after Close.
 func (r *Registry) Start(spec Spec, work Work) (ID, error) {
 	id, err := r.start(spec, work)
 	if err == nil {
@@ -199,7 +200,7 @@ func (r *Registry) report(a *activeOperation, progress any) {
 	a.status.Progress = progress
 }
 
-// finish records the outcome of an operation, and moves it to the finished ones.
+// finish records the outcome of an operation, and moves it from r.active to r.finished.
 func (r *Registry) finish(a *activeOperation, result any, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

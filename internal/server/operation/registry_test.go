@@ -66,12 +66,12 @@ func TestStart_ReportsAndCompletes(t *testing.T) {
 		})
 		synctest.Wait()
 		if s := wantState(t, r, id, operation.InProgress); s.Progress != "half" || s.Kind != "Compact" || s.StartedAt.IsZero() {
-			t.Errorf("got %+v", s)
+			t.Errorf("Status = %+v, want the values that the work reported, and its timestamps set", s)
 		}
 		close(next)
 		synctest.Wait()
 		if s := wantState(t, r, id, operation.Completed); s.Result != "all" || s.EndedAt.IsZero() {
-			t.Errorf("got %+v", s)
+			t.Errorf("Status = %+v, want the values that the work reported, and its timestamps set", s)
 		}
 	})
 }
@@ -84,7 +84,7 @@ func TestStart_ErrorsAndPanicsAreFaulted(t *testing.T) {
 		panicking := mustStart(t, r, func(context.Context, func(any)) (any, error) { panic("defect") })
 		synctest.Wait()
 		if s := wantState(t, r, failing, operation.Faulted); !errors.Is(s.Err, broken) {
-			t.Errorf("got %v", s.Err)
+			t.Errorf("error = %v, want the error that the work returned", s.Err)
 		}
 		wantKind(t, wantState(t, r, panicking, operation.Faulted).Err, fault.Internal)
 	})
@@ -102,7 +102,7 @@ func TestKill_CancelsWork(t *testing.T) {
 		wantState(t, r, id, operation.Canceled)
 		wantState(t, r, other, operation.InProgress)
 		if err := r.Kill("", id); err != nil {
-			t.Errorf("killed again: %v", err)
+			t.Errorf("second Kill = %v, want nil", err)
 		}
 		wantKind(t, r.Kill("", 1), fault.NotFound)
 	})
@@ -118,12 +118,12 @@ func TestKill_TooLate(t *testing.T) {
 			t.Error(err)
 		}
 		if s := wantState(t, r, id, operation.InProgress); !s.Cancelling {
-			t.Error("not cancelling")
+			t.Error("Cancelling = false after Kill, want true")
 		}
 		close(next)
 		synctest.Wait()
 		if s := wantState(t, r, id, operation.Completed); s.Cancelling {
-			t.Error("still cancelling")
+			t.Error("Cancelling = true after the work returned, want false")
 		}
 	})
 }
@@ -133,7 +133,7 @@ func TestReserve_IssuesIDsForLaterWork(t *testing.T) {
 		r := start(t)
 		id := r.Reserve("Shop")
 		if s, err := r.Status("Shop", id); err != nil || s.State != operation.InProgress {
-			t.Errorf("reserved: %+v, %v", s, err)
+			t.Errorf("Status of a reserved ID = %+v, %v, want InProgress", s, err)
 		}
 		imports := operation.Spec{Database: "Shop", Kind: "Import"}
 		wantKind(t, r.StartAs(id, operation.Spec{Database: "Other"}, waitForCancel), fault.Conflict)
@@ -148,7 +148,7 @@ func TestReserve_IssuesIDsForLaterWork(t *testing.T) {
 		}
 		wantKind(t, r.StartAs(killed, imports, waitForCancel), fault.Conflict)
 		if s, err := r.Status("Shop", killed); err != nil || s.State != operation.Canceled {
-			t.Errorf("killed: %+v, %v", s, err)
+			t.Errorf("Status of a killed reservation = %+v, %v, want Canceled", s, err)
 		}
 	})
 }
@@ -164,11 +164,11 @@ func TestStatus_IsScopedToDatabase(t *testing.T) {
 		wantKind(t, err, fault.NotFound)
 		wantKind(t, r.Kill(database, id), fault.NotFound)
 		if list := r.List(database); len(list) != 0 {
-			t.Errorf("list of %q: %v", database, list)
+			t.Errorf("List(%q) = %v, want none", database, list)
 		}
 	}
 	if list := r.List("Shop"); len(list) != 1 || list[0].ID != id {
-		t.Errorf("list: %v", list)
+		t.Errorf("List(Shop) = %v, want only the started operation", list)
 	}
 }
 
@@ -203,12 +203,12 @@ func TestIDs_AreUniqueAcrossRestarts(t *testing.T) {
 		wg.Wait()
 		slices.Sort(ids)
 		if len(slices.Compact(ids)) != 20 {
-			t.Errorf("ids repeat: %v", ids)
+			t.Errorf("Reserve returned %v, want 20 distinct IDs", ids)
 		}
 		time.Sleep(time.Second) //nolint:forbidigo // virtual time
 		after := start(t)
 		if id := after.Reserve("Shop"); id <= ids[19] || id > 1<<53 {
-			t.Errorf("id %d after a restart, %d before", id, ids[19])
+			t.Errorf("first ID after a restart = %d, want above %d and at most 2^53", id, ids[19])
 		}
 	})
 }
@@ -241,7 +241,7 @@ func TestRun_InTheCallersGoroutine(t *testing.T) {
 		broken := errors.New("broken")
 		_, err := r.Run(t.Context(), id, insert, func(context.Context, func(any)) (any, error) { return nil, broken })
 		if s, _ := r.Status("Shop", id); !errors.Is(err, broken) || s.State != operation.Faulted {
-			t.Errorf("got %v, and %+v", err, s)
+			t.Errorf("Run error = %v and Status = %+v, want both to report the work's error", err, s)
 		}
 		_, err = r.Run(t.Context(), id, insert, waitForCancel)
 		wantKind(t, err, fault.Conflict)
@@ -255,12 +255,12 @@ func TestRun_InTheCallersGoroutine(t *testing.T) {
 		}()
 		_, err = r.Run(t.Context(), killed, insert, waitForCancel)
 		if s, _ := r.Status("Shop", killed); !errors.Is(err, context.Canceled) || s.State != operation.Canceled {
-			t.Errorf("got %v, and %+v", err, s)
+			t.Errorf("Run error = %v and Status = %+v, want both to report the work's error", err, s)
 		}
 		ended, end := context.WithCancel(t.Context())
 		end()
 		if _, err := r.Run(ended, r.Reserve("Shop"), insert, waitForCancel); !errors.Is(err, context.Canceled) {
-			t.Errorf("got %v", err)
+			t.Errorf("error = %v, want the error that the work returned", err)
 		}
 	})
 }

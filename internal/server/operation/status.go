@@ -31,8 +31,8 @@ type Spec struct {
 	Database    string // name of the database as spelled in its record; empty for an operation of the server
 	Kind        string // one word for the kind of work, such as "Compact"
 	Description string // human-readable description
-	// Permission is required to start such an operation, and therefore also to see or kill this
-	// one. Zero restricts that to operators.
+	// Permission is the permission that is required to start the operation, and therefore also to
+	// see or kill it. Zero restricts that to operators.
 	Permission access.Permission
 }
 

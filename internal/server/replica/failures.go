@@ -16,14 +16,14 @@ type FailureCounters struct {
 	byID map[uint64]*deadletter.Counter
 }
 
-// For returns the counter of the subscription with this ID, or of the queue sink with this key.
+// Counter returns the counter of the subscription with this ID, or of the queue sink with this key.
 func (f *FailureCounters) For(d *state.Database, id uint64) *deadletter.Counter {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.byID == nil {
 		f.byID = map[uint64]*deadletter.Counter{}
 	}
-	if len(f.byID) > 2*(len(d.Subscriptions)+len(d.Ongoing)) { // most counters belong to deleted tasks
+	if len(f.byID) > 2*(len(d.Subscriptions)+len(d.Ongoing)) { // prune once most counters belong to deleted tasks
 		maps.DeleteFunc(f.byID, func(id uint64, _ *deadletter.Counter) bool {
 			_, ok := d.SubscriptionByID(id)
 			return !ok && !slices.ContainsFunc(d.Ongoing, func(t state.OngoingTask) bool { return t.Key == id })

@@ -16,8 +16,8 @@ import (
 )
 
 // Replica is the copy of a database on this node. The server sets all fields before it passes the
-// replica to a service, except Jobs, which it sets before any job starts. They do not change
-// afterwards. A Replica must not be copied.
+// replica to a service, except Jobs, which it sets before any job starts. The exported fields are
+// not reassigned afterwards. A Replica must not be copied.
 type Replica struct {
 	// Record is the database record with which the replica was opened. Its name and ID stay valid;
 	// Latest returns the current version of everything else.
@@ -50,8 +50,9 @@ func (r *Replica) ExternalKeys() func() *crypt.ExternalKeys {
 	}
 }
 
-// LagCounter returns a function that adds the lag to the tasks of one listing. The function stops
-// counting after lagTimeMax, because thousands of subscriptions may each have a long backlog.
+// LagCounter returns a function that adds the lag to the status of a task, for use in one listing
+// of tasks. After lagTimeMax, the function returns statuses unchanged, because thousands of
+// subscriptions may each have a long backlog.
 func (r *Replica) LagCounter(now func() time.Time) func(job.TaskStatus) job.TaskStatus {
 	deadline := now().Add(lagTimeMax)
 	return func(t job.TaskStatus) job.TaskStatus {
@@ -78,5 +79,6 @@ type Source[T any] interface {
 }
 
 // ConfirmingNodes returns the tags of the nodes whose confirmation counts for a caller that waits
-// for replicas. Rehabs count, because otherwise the majority would shrink with each failed node.
+// for replicas. Rehabs (failed or lagging replicas) count, because otherwise the majority would
+// shrink with each failed node.
 func ConfirmingNodes(t *state.Topology) []string { return slices.Concat(t.Members, t.Rehabs) }

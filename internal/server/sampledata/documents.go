@@ -68,10 +68,10 @@ func newGenerator() *generator {
 	return g
 }
 
-// between returns a random number from lo to hi, inclusive.
+// intBetween returns a random integer from lo to hi, inclusive.
 func (g *generator) between(lo, hi int) int { return lo + g.rand.IntN(hi-lo+1) }
 
-// pick returns a random element of words.
+// pick returns a random element of items.
 func pick[T any](g *generator, words []T) T { return words[g.rand.IntN(len(words))] }
 
 // takeSurname returns a surname that no other company or supplier uses.
@@ -97,8 +97,8 @@ type metadata struct {
 	Collection string `json:"@collection"`
 }
 
-// id returns the ID of the nth document with the given prefix, as a client of node A would generate
-// it.
+// documentID returns the ID of the nth document with the given prefix, as a client of node A would
+// generate it.
 func id(prefix string, n int) string { return fmt.Sprintf("%s/%d-A", prefix, n) }
 
 // encode returns doc as one line of JSON, without escaping &, < and >.

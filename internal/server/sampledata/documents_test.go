@@ -18,8 +18,8 @@ import (
 )
 
 // goldenHash is the hash of every ID and text, each followed by a newline. It should only change
-// when the sample data is changed on purpose. In that case, update it and mention the change in a
-// change fragment, because guides quote these documents.
+// when the sample data is changed on purpose. In that case, update it and mention the change in the
+// changelog, because guides quote these documents.
 const goldenHash = "fd6d2c05ea63fbd0d7ff236a56b166dbe15be370a8d8df6c9b5965728e3aef3a"
 
 func allDocuments(t *testing.T) map[string]map[string]any {
@@ -105,11 +105,11 @@ func TestDocuments_ReferToEarlierDocuments(t *testing.T) {
 		seen[id] = true
 	}
 	if references < 830*4 {
-		t.Errorf("only %d references found: the test looks at the wrong thing", references)
+		t.Errorf("found only %d references, want at least 4 per order", references)
 	}
 	for id, doc := range allDocuments(t) {
 		if to, ok := doc["ReportsTo"].(string); ok && (!seen[to] || to == id) {
-			t.Errorf("%s reports to %s", id, to)
+			t.Errorf("%s reports to %s, want another employee that exists", id, to)
 		}
 	}
 }
@@ -173,7 +173,7 @@ func TestDocuments_CompanyNamesAreUnique(t *testing.T) {
 			t.Errorf("%s and %s are both called %v", id, other, doc["Name"])
 		}
 		if other := externals[doc["ExternalId"]]; other != "" {
-			t.Errorf("%s and %s are both %v", id, other, doc["ExternalId"])
+			t.Errorf("%s and %s have the same ExternalId %v", id, other, doc["ExternalId"])
 		}
 		names[doc["Name"]], externals[doc["ExternalId"]] = id, id
 		if external, _ := doc["ExternalId"].(string); len(external) != 5 {
@@ -210,11 +210,11 @@ func TestDocuments_StopsOnBreak(t *testing.T) {
 		}
 	}
 	if n != 40 {
-		t.Errorf("got %d documents after breaking at 40", n)
+		t.Errorf("got %d documents after breaking the loop, want 40", n)
 	}
 }
 
-// stringsIn returns all string values in v, recursively.
+// collectStrings returns all string values in v, recursively.
 func stringsIn(v any) []string {
 	switch v := v.(type) {
 	case string:
@@ -244,10 +244,10 @@ func TestPictures_BelongToDocuments(t *testing.T) {
 		}
 		contents[string(p.Content)] = true
 		if err := xml.Unmarshal(p.Content, new(struct{ XMLName xml.Name })); err != nil {
-			t.Errorf("%s of %s: %v", p.Name, p.DocumentID, err)
+			t.Errorf("picture %s of %s is not valid XML: %v", p.Name, p.DocumentID, err)
 		}
 	}
 	if len(contents) != 17 {
-		t.Errorf("%d contents, want 17", len(contents))
+		t.Errorf("got %d distinct pictures, want 17", len(contents))
 	}
 }

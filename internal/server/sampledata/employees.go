@@ -65,7 +65,7 @@ func (g *generator) employees() iter.Seq2[string, any] {
 	salesManager := id("employees", 5)
 	return func(yield func(string, any) bool) {
 		for i, s := range staff {
-			p := places[i%2*7] // employees alternate between two offices
+			p := places[i%2*7] // employees alternate between two offices, places[0] and places[7]
 			doc := employee{
 				LastName:    s.last,
 				FirstName:   s.first,

@@ -28,10 +28,10 @@ type orderLine struct {
 	Discount     cents // fraction of the price; 0.05 in JSON means 5%
 }
 
-// orderDays is the number of days over which the orders are spread, starting at firstOrder.
+// orderDays is the number of days over which the orders are spread, starting at firstOrderDate.
 const orderDays = 672
 
-// notYetShipped is the number of the newest orders that have not been shipped.
+// unshippedCount is the number of the newest orders that have not been shipped.
 const notYetShipped = 21
 
 func firstOrder() time.Time { return time.Date(1996, time.July, 4, 0, 0, 0, 0, time.UTC) }

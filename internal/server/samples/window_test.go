@@ -15,12 +15,12 @@ func TestWindow_StaysSmall(t *testing.T) {
 		}
 		list := r.Samples()
 		if len(r.runs) != wantRuns || len(list) != wantSamples {
-			t.Fatalf("every %v: %d runs and %d samples, want %d and %d", step, len(r.runs), len(list), wantRuns, wantSamples)
+			t.Fatalf("sampling every %v: got %d runs and %d samples, want %d and %d", step, len(r.runs), len(list), wantRuns, wantSamples)
 		}
 		for back := range len(list) {
 			i := 999 - back
 			if got := list[len(list)-1-back]; got.Value != value(i) || !got.At.Equal(begin.Add(time.Duration(i)*step)) {
-				t.Fatalf("every %v: sample %d is %v", step, i, got)
+				t.Fatalf("sampling every %v: sample %d = %v, want the time and value that were added", step, i, got)
 			}
 		}
 	}

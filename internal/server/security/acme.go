@@ -14,15 +14,15 @@ import (
 )
 
 const (
-	// After a failed order, the retry delay doubles from orderRetryFirst up to orderRetryMax. Let's
+	// After a failed order, the retry delay doubles from orderRetryMin up to orderRetryMax. Let's
 	// Encrypt allows five failed validations per hour.
 	orderRetryFirst, orderRetryMax = 2 * time.Minute, time.Hour
-	// expiredStateRetention is how long the state of an expired certificate is kept if no node
-	// orders its names anymore.
+	// expiredStateRetention is how long the saved ACME state of an expired certificate is kept if
+	// no node orders a certificate for its names anymore.
 	expiredStateRetention = 30 * 24 * time.Hour
 )
 
-// acmeState manages the public certificates from ACME. Accounts, orders and certificates are
+// acmeManager manages the public certificates from ACME. Accounts, orders and certificates are
 // encrypted records in the cluster state, so every node can serve the certificates, and any node
 // with the same settings can resume an order.
 type acmeState struct {
@@ -101,8 +101,8 @@ func (s *Service) runACME(ctx context.Context) {
 	}
 }
 
-// orderIfDue takes the lease and calls acme.Client.Obtain if the saved state is due, unless another
-// node holds the lease.
+// orderIfDue takes the lease and calls acme.Client.Obtain if the certificate is due to be ordered
+// or renewed, unless another node holds the lease.
 func (s *Service) orderIfDue(ctx context.Context) error {
 	p, now, snapshot := &s.serving.acme, s.o.Now(), s.state()
 	if _, keyErr := s.cipher(); keyErr != nil || !s.canSign() {
@@ -128,8 +128,8 @@ func (s *Service) orderIfDue(ctx context.Context) error {
 	return errors.Join(err, s.updateServingCerts(ctx))
 }
 
-// expiredStateRemovals returns the changes that remove the states whose certificates expired long
-// ago, other than the state named except.
+// expiredStateRemovals returns the changes that remove the saved ACME states whose certificates
+// expired more than expiredStateRetention ago, other than the state named except.
 func (s *Service) expiredStateRemovals(except string) (changes []state.SecurityChange) {
 	snapshot, records := s.state(), &s.serving.acme.records
 	for name, r := range records.rows(snapshot) {
@@ -182,8 +182,8 @@ func (s *Service) publicCertificate(snapshot *state.State, name string) (ServedC
 // the work of the node that took over.
 type sealedStore struct {
 	s *Service
-	// state as of the store's last change; if nil, the store is read-only and reads the latest
-	// state
+	// snapshot is the cluster state as of the store's last change. If it is nil, the store is
+	// read-only and reads the latest state.
 	snapshot *state.State
 }
 

@@ -117,15 +117,15 @@ func TestPebble_RenewalOutlivesTheNodeThatOrdered(t *testing.T) {
 	c.run(1)
 	c.run(2)
 	if shared := c.awaitPresented("b.db.test", nil, 1, 2); !shared.Equal(first) || p.Orders() != 1 {
-		t.Fatalf("the nodes have placed %d orders", p.Orders())
+		t.Fatalf("the nodes placed %d orders, want 1 order and one shared certificate", p.Orders())
 	}
 	if caller, err := c.nodes[1].Identify([]*x509.Certificate{first}); err == nil || caller.May(access.AnyUser, "") {
-		t.Error("the public certificate is a credential")
+		t.Error("Identify accepted the ACME certificate as a client credential, want an error")
 	}
 	kill()
 	c.clockOffset.Store(int64(82 * 24 * time.Hour))
 	if c.awaitPresented("b.db.test", first, 1, 2); p.Orders() != 2 {
-		t.Errorf("%d orders, want 2", p.Orders())
+		t.Errorf("got %d orders, want  2", p.Orders())
 	}
 }
 
@@ -145,7 +145,7 @@ func TestPebble_AnotherNodeResumesTheOrder(t *testing.T) {
 	c.run(2)
 	c.clockOffset.Store(int64(acme.AttemptTimeout + time.Minute))
 	if c.awaitPresented("db.test", nil, 1, 2); p.Orders() != 1 {
-		t.Errorf("%d orders, want 1", p.Orders())
+		t.Errorf("got %d orders, want  1", p.Orders())
 	}
 }
 
@@ -160,7 +160,7 @@ func TestSealedStore_RejectsStaleWriter(t *testing.T) {
 		t.Errorf("got %v, want a conflict", err)
 	}
 	if got, err := a.Load("order"); string(got) != secretText || bytes.Contains(a.s.serving.acme.records.rows(a.snapshot)["order"].value.Sealed, got) {
-		t.Errorf("got %q, %v, or it is not sealed", got, err)
+		t.Errorf("Load = %q, %v, want the saved text, stored only in encrypted form", got, err)
 	}
 }
 
@@ -184,13 +184,13 @@ func TestReplace_ReachesAllNodes(t *testing.T) {
 	c.run(2)
 	c.awaitPresented("db.test", nil, 0, 1, 2)
 	if _, err := c.nodes[1].Identify([]*x509.Certificate{pair.Leaf}); err == nil {
-		t.Error("an upload that replaces no configured certificate is a credential")
+		t.Error("Identify accepted an uploaded certificate that replaces no configured one, want an error")
 	}
 
 	c.must(c.nodes[0].checkExpiry(t.Context()))
 	c.clockOffset.Store(int64(85 * 24 * time.Hour))
 	if c.nodes[0].checkExpiry(t.Context()) == nil {
-		t.Error("no warning five days before the end")
+		t.Error("checkExpiry = nil five days before expiration, want an error")
 	}
 	newer := &cert.Pair{Key: pair.Key}
 	newer.Leaf, err = c.nodes[0].nodeCert.Load().IssueNode(cert.Node{ClusterID: "other", Hosts: []string{"db.test"}}, pair.Key.Public(), c.nodes[0].o.Now())
@@ -199,7 +199,7 @@ func TestReplace_ReachesAllNodes(t *testing.T) {
 	late.o.FS = memfs.New()
 	c.must(late.openServing(t.Context()))
 	if got, err := late.chooseServerCert(late.state(), newer); got != newer {
-		t.Errorf("an old upload has replaced a newer file: %v", err)
+		t.Errorf("chooseServerCert did not prefer the newer file to an old upload (error: %v)", err)
 	}
 }
 
@@ -209,7 +209,7 @@ func FuzzParseServerPair(f *testing.F) {
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if pair, err := parseServerPair(data, "", "input"); (pair == nil) == (err == nil) {
-			t.Errorf("got %v and %v", pair, err)
+			t.Errorf("parseServerPair = %v, %v, want exactly one of them to be nil", pair, err)
 		}
 		_, _, _ = cert.ParseChain(data, "", "input")
 	})

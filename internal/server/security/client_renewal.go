@@ -28,6 +28,7 @@ type keyIndex struct {
 	latest map[string]Client
 }
 
+// latestWithKey returns the registered certificate with the given key hash that expires last.
 func (s *Service) latestWithKey(keyHash string) (Client, bool) {
 	st := s.state()
 	index := s.serving.byKey.Load()
@@ -68,7 +69,7 @@ func (s *Service) findRenewed(leaf *x509.Certificate) (Client, error) {
 }
 
 // removeClient returns the changes that revoke a certificate. They also disable renewal for older
-// certificates with the same key, so that the revoked one is not accepted as their renewal.
+// certificates with the same key, so that the revoked certificate is not accepted as their renewal.
 func (s *Service) removeClient(key string, removed row[Client]) []state.SecurityChange {
 	changes := []state.SecurityChange{s.clients.remove(key).If(removed.etag)}
 	for name, r := range s.clients.rows(s.state()) {

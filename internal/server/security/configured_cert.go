@@ -75,7 +75,8 @@ func (s *Service) reload(ctx context.Context, force bool) error {
 	if err := checkValidityPeriod(pair.Leaf, now, source); err != nil && old != nil {
 		return err
 	} else if err != nil {
-		// start anyway: the node's own certificate works, and an upload may have replaced this one
+		// This is the first load, so start anyway: the node's own certificate works, and an
+		// uploaded certificate may have replaced the configured one.
 		s.o.Logger.Warn("server certificate not in use", "err", err)
 	}
 	c.pair.Store(pair)
@@ -91,6 +92,8 @@ func (s *Service) reload(ctx context.Context, force bool) error {
 	return nil
 }
 
+// fetchConfigured reads the configured certificate from its file or program. source describes the
+// origin for messages, and worldReadable reports whether other users can read the file.
 func (s *Service) fetchConfigured(ctx context.Context) (data []byte, source string, shared bool, err error) {
 	settings := &s.o.Config.Certificates
 	if settings.Path == "" {

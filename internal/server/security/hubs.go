@@ -38,7 +38,7 @@ func (h Hub) recordName(c *x509.Certificate) string {
 	return fmt.Sprintf("%s/%d/%s", h.DatabaseID, h.Key, cert.Fingerprint(c))
 }
 
-// HubAccesses returns the accesses of a hub, sorted by name.
+// HubAccesses returns the certificates that are registered for a hub, sorted by name.
 func (s *Service) HubAccesses(h Hub) (list []HubAccess) {
 	for _, r := range s.sinks.rows(s.state()) {
 		if r.value.Hub == h {
@@ -51,8 +51,8 @@ func (s *Service) HubAccesses(h Hub) (list []HubAccess) {
 	return list
 }
 
-// PutHubAccess registers c for a.Hub, replacing any earlier access of c to that hub. It also
-// removes the accesses of hubs that no longer exist.
+// PutHubAccess registers certificate for hubAccess.Hub, replacing any earlier registration of the
+// certificate for that hub. It also removes the registrations for hubs that no longer exist.
 func (s *Service) PutHubAccess(ctx context.Context, requestID string, a HubAccess, c *x509.Certificate) error {
 	if err := checkName(a.Name); err != nil {
 		return err
@@ -104,8 +104,9 @@ func (s *Service) DeleteHubAccess(ctx context.Context, requestID string, h Hub, 
 	return &RequestError{fmt.Sprintf("no access of the hub has the thumbprint %.64q", thumbprint)}
 }
 
-// IdentifySink returns the access to h for the chain that a sink presented in a TLS handshake. If
-// the hub has no access for that certificate, found is false. Errors are of type *errcode.Error.
+// IdentifySink returns the registration for hub h of the certificate that a sink presented in a TLS
+// handshake. If the certificate is not registered for the hub, found is false. Errors are of type
+// *errcode.Error.
 func (s *Service) IdentifySink(h Hub, chain []*x509.Certificate) (a HubAccess, found bool, err error) {
 	if len(chain) == 0 {
 		return a, false, nil

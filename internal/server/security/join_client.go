@@ -58,8 +58,8 @@ func (s *Service) isCatchingUp() bool {
 }
 
 // ensureJoinKey creates a key and a self-signed certificate for a node that is about to join,
-// unless it has one. The key is durable before the first attempt, so that the cluster recognizes a
-// retry.
+// unless the node already has a certificate. The key is durable before the first attempt, so that
+// the cluster recognizes a retry.
 func (s *Service) ensureJoinKey() error {
 	if s.nodeCert.Load() != nil {
 		return nil

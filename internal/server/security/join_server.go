@@ -21,7 +21,7 @@ import (
 
 // JoinHooks holds the server functions that ServeJoins calls for a joining node.
 type JoinHooks struct {
-	// adds a node that has received its credentials to the cluster
+	// Add adds a node that has received its credentials to the cluster.
 	Add   func(context.Context, cluster.NewNode) (cluster.MemberResult, error)
 	Audit func(audit.Entry)
 }
@@ -56,7 +56,8 @@ func (s *Service) serveJoin(ctx context.Context, conn net.Conn, hooks JoinHooks)
 	defer cancel()
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
 	if !s.canSign() {
-		join.Refuse(conn, errNoAuthority()) // also the response when a member dials back to check reachability
+		// this is also the response when a member dials back to check reachability
+		join.Refuse(conn, errNoAuthority())
 		return
 	}
 	entry := audit.Entry{Action: "join the cluster", Via: "join token", From: hostOf(conn.RemoteAddr().String()), Outcome: audit.Succeeded}
@@ -94,8 +95,8 @@ func (s *Service) admitNode(ctx context.Context, conn net.Conn, hooks JoinHooks,
 		return node, err
 	}
 	entry.Caller, entry.Credential = token.Name, token.ID
-	// audited separately, because a node that disconnects now has the keys without becoming a
-	// member
+	// Sending the credentials is audited separately, because a node that disconnects right
+	// afterwards has the keys without becoming a member.
 	credentialsEntry := *entry
 	credentialsEntry.Action, credentialsEntry.Target = "receive node credentials", request.URL
 	hooks.Audit(credentialsEntry)
@@ -135,8 +136,8 @@ func (s *Service) receiveJoinRequest(conn net.Conn) (request join.Request, j joi
 	return request, j, conn.SetReadDeadline(time.Time{})
 }
 
-// checkReachable dials back to the address that the new node advertises, and checks that the same
-// key answers there. It runs before the join consumes a use of the token.
+// checkReachable dials back to the address that the new node advertises, and checks that the server
+// at that address has the same key. It runs before the join consumes a use of the token.
 func (s *Service) checkReachable(ctx context.Context, from net.Conn, address, keyHash string) error {
 	if IsLoopback(hostOf(address)) && !IsLoopback(hostOf(from.RemoteAddr().String())) {
 		return errcode.UnreachableFromCluster.Errorf("the new node is on another machine, and announces %.100s", address)

@@ -85,6 +85,7 @@ func (s *Service) RevokeJoinToken(ctx context.Context, id string) error {
 	return s.change(ctx, "", changes...)
 }
 
+// tokenRemovals returns the changes that remove the join tokens for which match returns true.
 func (s *Service) removeTokens(match func(JoinToken) bool) (changes []state.SecurityChange) {
 	for hash, r := range s.tokens.rows(s.state()) {
 		if match(r.value) {
@@ -100,9 +101,9 @@ type joinCandidate struct {
 	instance, keyHash string
 }
 
-// checkToken returns the record of j's token, or an error if the token does not admit j. The result
-// isRetry reports that the use is already counted, because the node has used the token before and
-// has not been removed since.
+// checkToken returns the record of the candidate's token, or an error if the token does not admit
+// the candidate. The result isRetry reports that the use is already counted, because the node has
+// used the token before and has not been removed since.
 func (s *Service) checkToken(j joinCandidate) (r row[JoinToken], isRetry bool, err error) {
 	st := s.state()
 	r, ok := s.tokens.rows(st)[j.token.Hash()]
@@ -120,8 +121,8 @@ func (s *Service) checkToken(j joinCandidate) (r row[JoinToken], isRetry bool, e
 	return r, isRetry, err
 }
 
-// useToken records a use of j's token. The change is conditional on the record's etag, so only one
-// of several competing nodes gets the last use.
+// useToken records a use of the candidate's token. The change is conditional on the record's etag,
+// so only one of several competing nodes gets the last use.
 func (s *Service) useToken(ctx context.Context, j joinCandidate) (JoinToken, error) {
 	for {
 		r, isRetry, err := s.checkToken(j)

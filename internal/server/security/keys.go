@@ -47,7 +47,9 @@ type APIKey struct {
 type keyRecord struct {
 	APIKey
 	Public ed25519.PublicKey
-	Sealed []byte // encrypted: the secret that signs the key's tokens, followed by the server's proof
+	// encrypted; holds the secret that signs the key's tokens, followed by the server's proof
+	// (login.Key.Proof)
+	Sealed []byte
 }
 
 const tokenSecretBytes = 32
@@ -77,7 +79,7 @@ func (k *Keys) List() (list []APIKey) {
 	return list
 }
 
-// Create adds a key with the account, name, grant and expiration of want. An empty name defaults to
+// Create adds a key with the account, name, grant and expiration of spec. An empty name defaults to
 // the account's name. The key's secret text is only returned here, and never stored.
 func (k *Keys) Create(ctx context.Context, want APIKey) (created APIKey, text string, err error) {
 	key := login.NewKey()
@@ -131,10 +133,10 @@ func (k *Keys) Revoke(ctx context.Context, id string) error {
 	return k.s.change(ctx, k.requestID, all.records.remove(id).If(old.etag), all.uses.remove(id), all.signOuts.remove(id))
 }
 
-// find returns the key with the given ID, if the caller may manage it.
+// find returns the key whose ID is text, if the caller may manage it.
 func (k *Keys) find(ctx context.Context, text string) (row[keyRecord], error) {
 	id, ok := login.ParseID(text)
-	if !ok { // do not quote text in the error, since it may be a whole key
+	if !ok { // do not quote text in the error, since it may be a complete key with its secret
 		return row[keyRecord]{}, &RequestError{"the ID of an API key has 32 hexadecimal digits: see rookery api-key list"}
 	}
 	if _, ok := k.s.keys.records.rows(k.s.state())[id.String()]; !ok {

@@ -97,7 +97,7 @@ func (s *Service) completeLogin(
 
 // authenticateKey returns the record of the key id if verify accepts it. Only failed attempts are
 // throttled: a 256-bit key cannot be guessed, and a flood of wrong keys must not lock out valid
-// ones from the same address.
+// keys from the same address.
 func (s *Service) authenticateKey(ctx context.Context, source string, id login.ID, verify func(*keyRecord) bool) (*keyRecord, error) {
 	name := id.String()
 	try := func() *keyRecord {
@@ -147,7 +147,8 @@ func (s *Service) acceptKey(r *keyRecord, via access.Via) (*unsealedKey, access.
 	if err != nil {
 		return nil, access.Caller{}, err
 	}
-	if second := now.Unix(); key.lastUse.Load() < second { // most requests only read the shared value
+	// store at most once per second, so that most requests only read the shared value
+	if second := now.Unix(); key.lastUse.Load() < second {
 		key.lastUse.Store(second)
 	}
 	return key, access.Caller{Grant: r.Grant, Via: via, ID: r.ID, Name: r.fullName()}, nil

@@ -44,6 +44,8 @@ func (o signOuts) has(t login.Token) bool {
 		slices.ContainsFunc(o.Sessions, func(e endedSession) bool { return bytes.Equal(e.Nonce, t.Nonce()) })
 }
 
+// add returns a copy of so that includes the session t. It folds expired sessions, and the oldest
+// ones beyond signOutsMax, into Until.
 func (o signOuts) with(t login.Token, now time.Time) signOuts {
 	o.Sessions = append(slices.Clone(o.Sessions), endedSession{t.Nonce(), t.Expires()})
 	slices.SortFunc(o.Sessions, func(a, b endedSession) int { return a.Expires.Compare(b.Expires) })

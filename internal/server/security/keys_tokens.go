@@ -53,7 +53,7 @@ func (s *Service) authenticateToken(
 	}
 	r, err := s.authenticateKey(ctx, source, token.Key(), func(r *keyRecord) bool { return s.verifyToken(r, token, use) })
 	if err != nil && fault.Of(err) != fault.Unavailable {
-		err = refusal // even instead of a *throttle.BusyError, because this error makes clients log in again
+		err = refusal // this replaces even a *throttle.BusyError, because the refusal makes clients log in again
 	}
 	return token, r, err
 }

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// keyUseInterval is how often a node publishes which keys it has seen. That costs one Raft log
-	// entry, unless no key was used.
+	// keyUseInterval is how often a node publishes when its API keys were last used. That costs one
+	// Raft log entry, unless no key was used.
 	keyUseInterval = time.Minute
 	// keyUsesMax limits the number of keys in that entry. The remaining keys are published in the
 	// next interval.

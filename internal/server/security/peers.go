@@ -21,7 +21,7 @@ const NodeProtocol = "rookery-node/1"
 // Peers. Dial therefore blocks until Open has attached the Service.
 type Peers struct {
 	network transport.Network
-	ready   chan struct{} // closed when s is set
+	ready   chan struct{} // closed when service is set
 	s       *Service
 }
 

@@ -42,7 +42,7 @@ func (r *Registry) List() (list []Client) {
 }
 
 // Issue creates a certificate with a new key, which is returned to the caller and not stored. It
-// does not register the certificate. If until is zero, the certificate is valid for
+// does not register the certificate. If notAfter is zero, the certificate is valid for
 // cert.ClientLifetime.
 func (r *Registry) Issue(name string, g access.Grant, until time.Time) (*cert.Pair, error) {
 	now := r.s.o.Now()

@@ -26,8 +26,8 @@ type replacementState struct {
 	records table[upload]
 	marker  *uploadMarker // nil until loaded; guarded by servingState.mu
 
-	// earliest next runs of Renew.Exec and Change.Exec; each is only used by the goroutine that
-	// runs the program
+	// renewAt and announceAt are the earliest times of the next runs of Renew.Exec and Change.Exec.
+	// Each is only used by the goroutine that runs the program.
 	renewAt, announceAt time.Time
 }
 
@@ -80,7 +80,8 @@ func (s *Service) upload(ctx context.Context, requestID string, pair *cert.Pair)
 // last, or nil if there is neither. The caller must hold s.serving.mu.
 func (s *Service) chooseServerCert(st *state.State, configured *cert.Pair) (*cert.Pair, error) {
 	record, ok := s.serving.replacement.records.rows(st)[uploadedName]
-	// the file is newer than the upload, as on a node that joined or returned much later
+	// The configured certificate also wins if it was issued after the upload, as on a node that
+	// joined or returned much later.
 	if !ok || configured != nil && configured.Leaf.NotBefore.After(record.value.At) {
 		return configured, nil
 	}

@@ -41,8 +41,8 @@ type NodeStatus struct {
 	isVoter   bool
 }
 
-// authorityIDLength is the length of the prefix of its key hash that identifies a CA, both here and
-// in the name in its certificate.
+// authorityIDLength is the length of a CA's ID, which is a prefix of its key hash. The same prefix
+// appears in the subject of the CA's certificate.
 const authorityIDLength = 12
 
 // Authorities returns the cluster's CAs, newest first.
@@ -197,6 +197,8 @@ func (s *Service) warnIfAuthorityExpiring() bool {
 	return true
 }
 
+// isRotating reports whether a rotation is in progress: some CA no longer signs, but is not retired
+// yet.
 func (s *Service) isRotating() bool {
 	for _, r := range s.authorities.rows(s.state()) {
 		if r.value.Sealed == nil && !r.value.Retired {
@@ -215,8 +217,8 @@ func (s *Service) finishRotation(ctx context.Context) error {
 	return s.retire(ctx, st)
 }
 
-// retire marks the CAs that do not sign in st as retired, so that they are no longer trusted, and
-// removes the oldest retired ones.
+// retireAuthorities marks the CAs that do not sign in st as retired, so that they are no longer
+// trusted, and removes the oldest retired CAs.
 func (s *Service) retire(ctx context.Context, st *state.State) error {
 	var changes []state.SecurityChange
 	var retired []uint64

@@ -75,6 +75,8 @@ func (s *Service) unseal(label string, sealed []byte) ([]byte, error) {
 	return plain, nil
 }
 
+// newAEAD returns an AES-GCM cipher for the cluster key. It fails if this node does not have the
+// key yet.
 func (s *Service) cipher() (cipher.AEAD, error) {
 	key := s.clusterKey.Load()
 	if key == nil {

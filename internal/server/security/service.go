@@ -87,8 +87,8 @@ func Open(ctx context.Context, o Options) (*Service, error) {
 	return s, nil
 }
 
-// openNode ensures that the node has a certificate. How depends on whether the node is a member, is
-// about to join, or starts a new cluster.
+// openNode ensures that the node has a certificate. The steps depend on whether the node is a
+// member, is about to join, or starts a new cluster.
 func (s *Service) openNode(ctx context.Context) error {
 	err := cmp.Or(s.loadNodeCert(), s.loadSavedAuthorities(), s.checkJoin())
 	switch {
@@ -136,7 +136,8 @@ func (s *Service) File(name string) string { return path.Join(s.o.Config.DataDir
 // state returns the latest cluster state that this node has applied.
 func (s *Service) state() *state.State { return s.o.Cluster.State() }
 
-// change proposes changes as one atomic command, and waits until this node has applied it.
+// applyChanges proposes changes as one atomic command, and waits until this node has applied it.
+// Unlike propose, it fails if the cluster has no signing CA.
 func (s *Service) change(ctx context.Context, requestID string, changes ...state.SecurityChange) error {
 	if !s.canSign() {
 		return errNoAuthority() // the state of a node that is waiting to join will be discarded

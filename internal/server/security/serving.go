@@ -27,8 +27,8 @@ const (
 	// programInterval is how often Load.Exec and Renew.Exec run, and how often an expiring
 	// certificate is logged.
 	programInterval = time.Hour
-	// warnBeforeMax limits how long before its expiration the warnings start for a long-lived
-	// certificate.
+	// warnBeforeMax is the earliest time before a certificate's expiration at which warnings start.
+	// It matters for long-lived certificates.
 	warnBeforeMax = 30 * 24 * time.Hour
 	// certificateBytesMax limits the size of a certificate with its chain and key, so that it fits
 	// in a record of the cluster state after encryption and base64 encoding.
@@ -114,7 +114,7 @@ func (s *Service) currentCerts() *servingCerts {
 // an IP address sends no name, so the connection's local address is used instead.
 func matchesHello(c *x509.Certificate, hello *tls.ClientHelloInfo) bool {
 	name := hello.ServerName
-	// only a common name, as in the certificates of the official clients' test drivers
+	// The certificate has only a common name, like those of the official clients' test drivers.
 	if len(c.DNSNames)+len(c.IPAddresses) == 0 {
 		return name == "" || (&x509.Certificate{DNSNames: []string{c.Subject.CommonName}}).VerifyHostname(name) == nil
 	}

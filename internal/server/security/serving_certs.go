@@ -24,8 +24,9 @@ func (s *Service) startServing(ctx context.Context) error {
 }
 
 // updateServingCerts recomputes the certificates that are presented to clients, if their inputs
-// have changed. On error, it serves the certificates that it could read, except for one that may
-// have been replaced.
+// have changed. On error, it serves the certificates that it could read. If it cannot read an
+// uploaded certificate, it does not fall back to the configured one, which the upload may have
+// replaced.
 func (s *Service) updateServingCerts(context.Context) error {
 	v := &s.serving
 	v.mu.Lock()
@@ -62,7 +63,7 @@ func (s *Service) updateServingCerts(context.Context) error {
 // may be shared with web servers, grants no access.
 func allowsClientAuth(c *x509.Certificate) bool { return hasUsage(c, x509.ExtKeyUsageClientAuth) }
 
-// needsNoAdmin reports whether a new cluster can skip creating the first administrator. Test
+// canSkipAdmin reports whether a new cluster can skip creating the first administrator. Test
 // drivers start many in-memory servers concurrently in one directory, and authenticate with the
 // server certificate, so an RSA key and its files would only slow them down.
 func (s *Service) needsNoAdmin() bool {

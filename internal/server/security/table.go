@@ -47,6 +47,8 @@ func (t *table[T]) rows(s *state.State) map[string]row[T] {
 	return next.rows
 }
 
+// unchangedRow returns the decoded row for name if record has not changed since d was decoded. d
+// may be nil.
 func (d *decodedTable[T]) unchanged(name string, record state.SecurityRecord) (r row[T], ok bool) {
 	if d != nil && string(d.source.Records[name].Value) == string(record.Value) {
 		r, ok = d.rows[name]
@@ -54,10 +56,12 @@ func (d *decodedTable[T]) unchanged(name string, record state.SecurityRecord) (r
 	return r, ok
 }
 
+// put returns the change that stores value under name. It does not apply the change.
 func (t *table[T]) put(name string, value T) state.SecurityChange {
 	return state.SecurityChange{Kind: t.kind, Name: name, Value: state.MustMarshal(value)}
 }
 
+// remove returns the change that deletes the record name. It does not apply the change.
 func (t *table[T]) remove(name string) state.SecurityChange {
 	return state.SecurityChange{Kind: t.kind, Name: name}
 }

@@ -17,8 +17,8 @@ func (s *Service) failLogin(ctx context.Context, source, name string, refusal er
 	return busyOr(err, refusal)
 }
 
-// busyOr returns waitErr if it is a *throttle.BusyError, and refusal otherwise. A caller that
-// disconnects during the delay thus still counts as refused.
+// busyOrRefusal returns waitErr if it is a *throttle.BusyError, and refusal otherwise. A caller
+// that disconnects during the delay thus still counts as refused.
 func busyOr(waitErr, refusal error) error {
 	if _, busy := errors.AsType[*throttle.BusyError](waitErr); busy {
 		return waitErr

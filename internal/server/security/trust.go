@@ -27,9 +27,9 @@ type trustStore struct {
 	verified sync.Map
 }
 
-// trusted returns the CAs that are not retired. A node that has just joined may have a certificate
-// from a CA that its state does not contain yet. Such a node trusts the CAs that it received when
-// it joined.
+// currentTrust returns the CAs that are not retired. A node that has just joined may have a
+// certificate from a CA that its state does not contain yet. Such a node trusts the CAs that it
+// received when it joined.
 func (s *Service) trusted() *trustStore {
 	st := s.state()
 	t := &trustStore{source: st.Security(s.authorities.kind), own: s.nodeCert.Load()}
@@ -50,8 +50,8 @@ func (s *Service) trusted() *trustStore {
 	return t
 }
 
-// issuerOf returns the record name of the cluster's CA that signed leaf, whether or not that CA is
-// retired.
+// findIssuer returns the record name of the cluster's CA that signed leaf, whether or not that CA
+// is retired.
 func (s *Service) issuerOf(st *state.State, leaf *x509.Certificate) (name string, known bool) {
 	for name, r := range s.authorities.rows(st) {
 		if ca, err := x509.ParseCertificate(r.value.Certificate); err == nil &&

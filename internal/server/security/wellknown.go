@@ -88,7 +88,8 @@ func (s *Service) hasWellKnownIssuer(chain []*x509.Certificate) bool {
 			KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 		})
 		return slices.ContainsFunc(paths, func(path []*x509.Certificate) bool {
-			// a joining node only learns the cluster's CAs after Open has checked the issuers
+			// Exclude the cluster's own CAs again here, because a joining node only learns of them
+			// after Open has checked the issuers.
 			_, own := s.authorities.rows(s.state())[cert.KeyHash(path[len(path)-1])]
 			return !own
 		})
@@ -103,6 +104,7 @@ type verifyCache struct {
 	results map[string]bool
 }
 
+// check returns the cached result for key, or else calls verify and caches its result.
 func (v *verifyCache) check(key string, now time.Time, verify func() bool) bool {
 	v.mu.Lock()
 	if v.results == nil || len(v.results) >= verifyCacheEntriesMax || now.Sub(v.since).Abs() > verifyCacheTTL {

@@ -48,9 +48,9 @@ func (e *InvalidError) Error() string { return e.Cause.Error() }
 
 func (e *InvalidError) Unwrap() error { return e.Cause }
 
-// Create creates a subscription. It changes nothing if one with the same name and definition
-// exists. Errors: those of replica.Source.Await, Node.Propose and state.CreateSubscription, and
-// *InvalidError.
+// Create creates a subscription. It changes nothing if a subscription with the same name and
+// definition exists. It returns the errors of replica.Source.Await, Node.Propose and
+// state.CreateSubscription, and *InvalidError.
 func (s *Service) Create(ctx context.Context, requestID, dbName string, c Change) (Result, error) {
 	return s.retryEdit(ctx, requestID, dbName, func(e *editAttempt) (Result, error) { return e.create(ctx, c) })
 }
@@ -188,7 +188,7 @@ func (e *editAttempt) update(ctx context.Context, old state.Subscription, c Chan
 }
 
 // check rejects a definition that cannot run. Like all checks in this file, it precedes the
-// proposal, because a proposal may raise the cluster version of a single node.
+// proposal, because a proposal may raise the cluster version of a single-node cluster.
 func (e *editAttempt) check(def state.Subscription) error {
 	return Check(e.replica.DB, def)
 }
@@ -203,7 +203,7 @@ func Check(db *database.DB, def state.Subscription) error {
 	return asInvalidError(err)
 }
 
-// progressAt returns p, encoded, with its position set to the starting point from.
+// encodeProgress returns p, encoded, with its position set to the starting point from.
 func (e *editAttempt) progressAt(p job.Progress, from string) ([]byte, error) {
 	position, err := feed.Start(e.replica.DB, job.FeedPoint(from))
 	if err != nil {
@@ -222,7 +222,7 @@ func asInvalidError(err error) error {
 	return err
 }
 
-// assignment returns the mentor and the pinning of a subscription after the change c.
+// assignment returns the mentor and the pinning of a subscription after change is applied to prev.
 func (e *editAttempt) assignment(prev state.Assignment, c Change) (state.Assignment, error) {
 	to := prev
 	if c.Mentor != nil {
@@ -261,8 +261,8 @@ func (e *editAttempt) propose(ctx context.Context, id uint64, cmd state.Command)
 	return Result{Ref: taskconfig.Ref{ID: id, Name: result.Outcomes[0].Name}, Index: result.Index, Modified: true}, nil
 }
 
-// HasWritesOf reports whether db has all writes of the change vector in text, so that a
-// subscription can start from it.
+// HasAllWrites reports whether db has all writes of the change vector in text, so that a
+// subscription can start from that vector.
 func HasWritesOf(db *database.DB, text string) bool {
 	position, err := changevector.Parse(text)
 	if err != nil || len(position) == 0 {

@@ -38,8 +38,8 @@ func (rep *Replica) Sample(now time.Time, lastEtag int64) {
 	rep.history.add(now, v.sampleDeliveries(lastEtag, now.Add(historyLagTimeMax)))
 }
 
-// sampleDeliveries returns a sample of each subscription that this node owns, by ID. It computes no
-// more lag after deadline.
+// sampleDeliveries returns a sample of each subscription that this node owns, by ID. After
+// deadline, it no longer computes lag.
 func (v *subscriptionView) sampleDeliveries(etag int64, deadline time.Time) map[uint64]Delivery {
 	all := map[uint64]Delivery{}
 	for _, def := range v.record.Subscriptions {

@@ -57,8 +57,8 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 // Close disconnects all workers.
 func (rep *Replica) Close() { rep.hub.Close() }
 
-// Job returns the job that serves each subscription in one long pass. r may be nil if the job is
-// only used to list tasks.
+// Job returns the job that serves each subscription in one long pass (see job.LongPass). r may be
+// nil if the job is only used to list tasks.
 func Job(r *Replica) job.Job {
 	return job.Job{
 		Name:           state.SubscriptionKind,
@@ -102,7 +102,7 @@ func (rep *Replica) plan(o job.Options, def state.Subscription) job.Plan {
 	return plan
 }
 
-// sourceOf returns the part of the change feed that a subscription reads.
+// feedSource returns the part of the change feed that a subscription reads.
 func sourceOf(def state.Subscription) (feed.Source, error) {
 	m, err := query.NewMatcher(def.Query, query.MatcherOptions{})
 	if err != nil {

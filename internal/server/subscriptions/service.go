@@ -27,8 +27,7 @@ type Node interface {
 	Secret(name string) (redact.Value, error)
 }
 
-// Options holds the dependencies of a Service. All are required unless their comment says
-// otherwise.
+// Options holds the dependencies of a Service. All are required.
 type Options struct {
 	Node       Node
 	Replicas   replica.Source[*Replica]

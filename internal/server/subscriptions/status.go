@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// WorkersService is the name of the service between nodes with which the owner of subscriptions
+// WorkersService is the name of the node-to-node service with which the owner of subscriptions
 // reports their live status or drops their workers.
 const WorkersService = "subscription workers"
 

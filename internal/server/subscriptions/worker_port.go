@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// WorkerPortService is the name of the service between nodes that returns a node's WorkerPort.
+	// WorkerPortService is the name of the node-to-node service that returns a node's WorkerPort.
 	// It is needed because the cluster's state does not contain the certificates of nodes.
 	WorkerPortService = "worker-port"
 	// workerPortTimeout is how long a worker waits for a response from WorkerPortService. After
@@ -64,8 +64,9 @@ func (s *Service) WorkerCertificate(hello *tls.ClientHelloInfo) (*tls.Certificat
 	return s.security.CertificateFor(hello, host), nil
 }
 
-// WorkerPortOf returns the port of the node with this tag. If there is no such node, or a secured
-// one does not respond, it returns OwnWorkerPort(local), where the worker will learn the reason.
+// FindWorkerPort returns the port of the node with this tag. If there is no such node, or a secured
+// node does not respond, it returns OwnWorkerPort(local); the worker learns the reason when it
+// connects there.
 func (s *Service) WorkerPortOf(ctx context.Context, tag string, local net.Addr) WorkerPort {
 	node, ok := s.cluster.State().Node(tag)
 	switch {

@@ -117,7 +117,7 @@ func NewResult(id, index uint64, outcomes []state.Outcome) Result {
 	return result
 }
 
-// FreeName returns the first of "name", "name #2", "name #3" and so on that is not taken.
+// UnusedName returns the first of "name", "name #2", "name #3" and so on that is not taken.
 func FreeName(name string, isTaken func(string) bool) string {
 	free := name
 	for n := 2; isTaken(free); n++ {
@@ -126,19 +126,19 @@ func FreeName(name string, isTaken func(string) bool) string {
 	return free
 }
 
-// NewAssignment returns the assignment that a client asks for. A task without a mentor is never
-// pinned.
+// NewAssignment returns the assignment that a client requests. A task without a mentor (its
+// preferred node) is never pinned.
 func NewAssignment(mentor string, pinned bool) state.Assignment {
 	return state.Assignment{Mentor: strings.ToUpper(mentor), Pinned: pinned && mentor != ""}
 }
 
 // Reassign returns the Assign field of a command that changes the assignment of a task of d. It
-// returns nil if the task already has the assignment to, which then stays valid even if the mentor
-// has left.
+// returns nil if the task already has this assignment, which then stays valid even if the mentor
+// has left the database group.
 //
-// A new mentor without a replica is a *state.NodeMissingError. The cluster checks that too, but
-// proposing the command may raise the cluster version of a single node, which an invalid request
-// must not do.
+// If the new mentor has no replica, the error is a *state.NodeMissingError. The cluster checks that
+// too, but proposing the command may raise the cluster version of a single-node cluster, which an
+// invalid request must not do.
 func Reassign(d *state.Database, task state.TaskName, to state.Assignment) (*state.Assignment, error) {
 	if current := d.Task(task); to.Mentor == current.Mentor && to.Pinned == current.Pinned {
 		return nil, nil

@@ -21,7 +21,7 @@ func TestServerWide_SelectsByIDBeforeName(t *testing.T) {
 			got = append(got, b.ID)
 		}
 		if diff := cmp.Diff(got, want); diff != "" {
-			t.Errorf("%+v (-got +want):\n%s", ref, diff)
+			t.Errorf("List(%+v) (-got +want):\n%s", ref, diff)
 		}
 	}
 	f(taskconfig.Ref{}, 1, 2)

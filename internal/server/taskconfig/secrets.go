@@ -52,9 +52,10 @@ func (s *Service) seal(d *state.Database, secrets map[string]string) ([]byte, er
 	return keys.AppendValue([]byte{sealedWithDatabaseKey}, plain, &nonce, []byte("backup task")), nil
 }
 
-// SealSecrets encrypts the secrets of a task or connection string of d, which is nil for a
-// server-wide one. old and stored are the previous secrets in plain and in sealed form. If they are
-// still valid, it returns stored, so that a task whose definition has not changed is not restarted.
+// SealSecrets encrypts the secrets of a task or connection string of d. d is nil for a server-wide
+// task. old and stored are the previous secrets in plain and in sealed form. If the secrets have
+// not changed and need no stronger key, SealSecrets returns stored, so that a task whose definition
+// has not changed is not restarted.
 func (s *Service) SealSecrets(d *state.Database, secrets, old map[string]string, stored []byte) ([]byte, error) {
 	if len(secrets) > 0 && maps.Equal(secrets, old) && (s.security == nil || stored[0] == sealedWithClusterKey) {
 		return stored, nil

@@ -57,10 +57,10 @@ func TestSession_DistinguishesDeadHostFromBusyOne(t *testing.T) {
 	start := time.Now()
 	for tick := time.Tick(10 * time.Millisecond); !vanished.closed.Load(); <-tick {
 		if time.Since(start) > testWriteTimeout/2 {
-			t.Fatal("the vanished host is not noticed")
+			t.Fatal("the dead host was not detected within half the write timeout")
 		}
 	}
-	t.Log("noticed after", time.Since(start))
+	t.Log("dead host detected after", time.Since(start))
 
 	<-time.After(2 * heartbeatInterval)
 	reading.want(`"Data"`, "EndOfBatch")

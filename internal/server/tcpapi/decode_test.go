@@ -19,7 +19,7 @@ func FuzzDecoder(f *testing.F) {
 			var got, want json.RawMessage
 			err := ours.decode(&got)
 			if len(ours.text) > messageBytesMax {
-				t.Fatalf("it holds %d bytes", len(ours.text))
+				t.Fatalf("the decoder buffered %d bytes, want at most messageBytesMax", len(ours.text))
 			}
 			if theirs.Decode(&want) != nil || want[0] != '{' || len(want) > messageBytesMax {
 				if err == nil {
@@ -32,7 +32,7 @@ func FuzzDecoder(f *testing.F) {
 			}
 			var h header
 			if newDecoder(bytes.NewReader(got)).decode(&h) == nil && replyTo(h).Version > max(h.OperationVersion, versionNone) {
-				t.Fatalf("%+v is offered a newer version", h)
+				t.Fatalf("header %+v was offered a newer version than it requested", h)
 			}
 		}
 	})

@@ -32,8 +32,8 @@ type encoder struct {
 // send writes one message.
 func (e *encoder) send(m any) error { return e.sendUnless(nil, m) }
 
-// sendUnless is like send, but writes nothing if unacknowledged is set, which means that a batch
-// has just been sent. A nil unacknowledged always sends.
+// sendIfIdle is like send, but writes nothing if unacknowledged is true, which means that a batch
+// has just been sent. If unacknowledged is nil, it always sends.
 func (e *encoder) sendUnless(unacknowledged *atomic.Bool, m any) error {
 	text, err := json.Marshal(m)
 	if err != nil {

@@ -66,7 +66,8 @@ func (s *session) refuse(status, reason string) error {
 	return errors.Join(errHandshakeFailed, s.out.send(headerReply{Status: status, Message: &reason, Version: versionNone}))
 }
 
-// replyTo accepts the version in h, or offers the newest supported version below it.
+// negotiateVersion returns the reply to h, which accepts the version in h or offers the newest
+// supported version below it.
 func replyTo(h header) headerReply {
 	mismatch := func(offer int, reason string) headerReply {
 		return headerReply{Status: "TcpVersionMismatch", Message: &reason, Version: offer}

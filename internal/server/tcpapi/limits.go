@@ -3,8 +3,8 @@ package tcpapi
 import "time"
 
 const (
-	// messageBytesMax limits the size of a client's message. The longest real one has a few hundred
-	// bytes.
+	// messageBytesMax limits the size of a client's message. The longest message of a real client
+	// has a few hundred bytes.
 	messageBytesMax = 64 << 10
 	// handshakeTimeout is how long a client may take to send its header and its options.
 	handshakeTimeout = 10 * time.Second
@@ -14,8 +14,9 @@ const (
 	// heartbeatInterval is the time between heartbeats. They keep proxies from closing the
 	// connection, and provide the packets by which a dead host is detected.
 	heartbeatInterval = time.Second
-	// writeBytes is the largest single write of a batch. Each write gets the full
-	// Http.StalledClientTimeoutInSec, and no worker needs a second copy of a large batch.
+	// writeBytes is the size of the largest single write of a batch. Splitting a batch gives each
+	// write the full Http.StalledClientTimeoutInSec, and avoids a second copy of a large batch in
+	// memory.
 	writeBytes = 256 << 10
 	// closeTimeout is how long a closing connection has to finish a write, save an acknowledgment,
 	// and send the reason for closing.
@@ -26,7 +27,8 @@ const (
 	// handlerTimeout is how long the final message is delayed while the worker's handler is still
 	// processing a batch.
 	handlerTimeout = 10 * time.Minute
-	// inUseGrace is how long the previous worker has to disconnect before a new one is rejected. An
-	// application that replaces its worker does not wait until the server notices.
+	// inUseGrace is how long the previous worker has to disconnect before a new worker is rejected.
+	// An application that replaces its worker connects the new one without waiting for the server
+	// to notice that the old one has closed.
 	inUseGrace = 250 * time.Millisecond
 )

@@ -117,7 +117,7 @@ func (s *Server) start(conn net.Conn) {
 	})
 }
 
-// finishHandshake removes c from the sessions that are still in their handshake.
+// finishHandshake removes sess from the sessions that are still in their handshake.
 func (s *Server) finishHandshake(c *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

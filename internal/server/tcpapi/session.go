@@ -40,7 +40,7 @@ type session struct {
 	database, name string // set after the handshake
 
 	unacknowledged atomic.Bool   // whether a batch is awaiting acknowledgment
-	acks           chan struct{} // capacity 1, because only the first acknowledgment of a batch is sent
+	acks           chan struct{} // has capacity 1, because only the first acknowledgment of a batch is forwarded
 	drained        chan struct{} // closed when all input has been read; nil until readLoop starts
 }
 
@@ -213,7 +213,7 @@ func (s *session) awaitAck(ctx context.Context, w worker) error {
 		case <-time.After(stopGrace):
 		}
 	}
-	// the acknowledgment arrived just before the session ended
+	// An acknowledgment that arrived just before the session ended still counts.
 	if len(s.acks) > 0 && !errors.Is(context.Cause(ctx), errRevoked) {
 		<-s.acks
 		return nil
@@ -258,7 +258,7 @@ func (s *session) readLoop() {
 			err = &protocolError{fmt.Sprintf("Type is %.40q: expected Acknowledge", m.Type)}
 		case s.unacknowledged.CompareAndSwap(true, false):
 			s.acks <- struct{}{}
-		default: // acknowledges a batch that the client regarded as empty
+		default: // no batch is outstanding; the client acknowledges what it regards as an empty batch
 			err = s.out.sendUnless(&s.unacknowledged, message{Type: "Confirm"})
 		}
 	}

@@ -153,8 +153,8 @@ func (c *client) ack() {
 	c.send(`{"ChangeVector":"A:9-kR0","Type":"Acknowledge"}`)
 }
 
-// want reads one message for each of parts, checks that the message contains that part, and returns
-// the last message.
+// wantMessages reads one message for each of parts, checks that the message contains that part, and
+// returns the last message.
 func (c *client) want(parts ...string) (last string) {
 	c.t.Helper()
 	for _, part := range parts {
@@ -171,7 +171,7 @@ func (c *client) wantEnd() {
 	c.t.Helper()
 	var got json.RawMessage
 	if err := c.in.Decode(&got); !errors.Is(err, io.EOF) {
-		c.t.Fatalf("got %s, %v, want the end", got, err)
+		c.t.Fatalf("got %s, %v, want EOF", got, err)
 	}
 }
 
@@ -195,7 +195,7 @@ func TestSession_SendsOnlyMessagesOfNegotiatedVersion(t *testing.T) {
 			if want := (subscription.WorkerOptions{
 				ID: "w1", Strategy: "TakeOver", MaxDocs: 7, CloseWhenNoDocsLeft: true, Protocol: "TCP", Address: "pipe",
 			}); s.options != want {
-				s.t.Errorf("got %+v, want %+v", s.options, want)
+				s.t.Errorf("worker options = %+v, want %+v", s.options, want)
 			}
 			s.batches <- &subscription.Batch{
 				ID: "1", Items: []subscription.Item{{Data: []byte(`{"N":1}`)}, {Data: []byte(`{}`), Exception: `"boom"`}},
@@ -233,7 +233,7 @@ func TestSession_Negotiates(t *testing.T) {
 	f("syntax", `{"Operation" 1}`, "invalid JSON at byte 14")
 	f("type", `{"OperationVersion":"40"}`, "OperationVersion must be of type int")
 	f("too long", `{"Info":"`+strings.Repeat("x", messageBytesMax)+`"}`, "longer than 65536 bytes")
-	f("cut off", `{"Operation":`, "")
+	f("truncated", `{"Operation":`, "")
 
 	runCase(t, "newer", func(s *fakeNode) {
 		c := s.dial()
@@ -257,11 +257,11 @@ func TestSession_SendsReasonForClosing(t *testing.T) {
 			}
 			c.wantEnd()
 		}
-		runCase(t, fmt.Sprintf("%T at first", cause), func(s *fakeNode) {
+		runCase(t, fmt.Sprintf("%T on connect", cause), func(s *fakeNode) {
 			s.connectErrs = []error{cause, cause}
 			check(s.open(versionBase))
 		})
-		runCase(t, fmt.Sprintf("%T later", cause), func(s *fakeNode) {
+		runCase(t, fmt.Sprintf("%T after connect", cause), func(s *fakeNode) {
 			c := s.open(versionBase)
 			c.want("Accepted")
 			s.end(cause)
@@ -283,7 +283,7 @@ func TestSession_SendsReasonForClosing(t *testing.T) {
 }
 
 func TestSession_Ends(t *testing.T) {
-	runCase(t, "an acknowledgement right before the end counts", func(s *fakeNode) {
+	runCase(t, "an acknowledgment just before a disconnect is saved", func(s *fakeNode) {
 		for range 20 { // repeat, because select chooses at random
 			s = newFakeNode(s.t)
 			c := s.openWithBatch()
@@ -301,10 +301,10 @@ func TestSession_Ends(t *testing.T) {
 		start := time.Now()
 		time.AfterFunc(time.Minute, c.ack)
 		if c.want("Closed"); time.Since(start) != time.Minute || len(s.acked) > 0 {
-			s.t.Errorf("got the final message after %v, with %d acknowledgements", time.Since(start), len(s.acked))
+			s.t.Errorf("got the final message after %v, with %d acknowledgments, want 1m and 0", time.Since(start), len(s.acked))
 		}
 	})
-	runCase(t, "a worker that stops reading", func(s *fakeNode) {
+	runCase(t, "a worker that stops reading is closed after the write timeout", func(s *fakeNode) {
 		s.open(versionBase).want("Accepted")
 		s.batches <- &subscription.Batch{Items: []subscription.Item{{Data: []byte(`{}`)}}}
 		<-time.After(testWriteTimeout - time.Second)
@@ -312,13 +312,13 @@ func TestSession_Ends(t *testing.T) {
 		<-time.After(time.Second)
 		s.wantClosed(true)
 	})
-	runCase(t, "a lost permission", func(s *fakeNode) {
+	runCase(t, "a revoked permission ends the session", func(s *fakeNode) {
 		c := s.openWithBatch()
 		s.revoke()
 		c.want("lost its access")
 		s.wantClosed(true)
 	})
-	runCase(t, "an unknown message", func(s *fakeNode) {
+	runCase(t, "an unknown message ends the session", func(s *fakeNode) {
 		c := s.openWithBatch()
 		c.send(`{"Type":"None"} {"Type":"Hello"}`)
 		c.want("expected Acknowledge")
@@ -337,10 +337,10 @@ func TestSession_Ends(t *testing.T) {
 		s.dial()
 		start := time.Now()
 		if s.server.Shutdown(); time.Since(start) > closeTimeout {
-			s.t.Errorf("took %v", time.Since(start))
+			s.t.Errorf("Shutdown took %v, want at most closeTimeout", time.Since(start))
 		}
 		if s.wantClosed(true); !s.released.Load() {
-			s.t.Error("the batch counts as failed")
+			s.t.Error("the batch was not released, so it counts as a failed delivery")
 		}
 	})
 }
@@ -356,11 +356,11 @@ func TestSession_StaysOpenWhileIdle(t *testing.T) {
 		c.want("Accepted")
 		start, beats := time.Now(), make([]byte, 2*30)
 		if _, err := io.ReadFull(c, beats); err != nil || string(beats) != strings.Repeat("\r\n", 30) || time.Since(start) != 30*time.Second {
-			t.Fatalf("got %q, %v after %v", beats, err, time.Since(start))
+			t.Fatalf("got %q, %v after %v, want 30 heartbeats in 30s", beats, err, time.Since(start))
 		}
 		c.send(`{"Type":"Acknowledge"}`)
 		if c.want("Confirm"); len(s.acked) > 0 {
-			t.Error("an acknowledgement without a batch has counted")
+			t.Error("an acknowledgment without a batch reached the worker, want it ignored")
 		}
 	})
 }
@@ -374,10 +374,10 @@ func TestServer_BoundsHandshakes(t *testing.T) {
 			s.dial()
 		}
 		if oldest.wantEnd(); time.Since(start) != 0 {
-			t.Errorf("the oldest has stayed for %v", time.Since(start))
+			t.Errorf("the oldest handshake was closed after %v, want immediately", time.Since(start))
 		}
 		if second.wantEnd(); time.Since(start) != handshakeTimeout {
-			t.Errorf("the second has stayed for %v", time.Since(start))
+			t.Errorf("the second handshake was closed after %v, want handshakeTimeout", time.Since(start))
 		}
 		working.ack()
 		working.want("Confirm")

@@ -23,7 +23,8 @@ type message struct {
 	Data      map[string]any `json:",omitempty"`
 }
 
-// waitedError wraps a failure to connect a worker, with the time that the worker waited for it.
+// connectError wraps a failure to connect a worker, with the time that the worker waited for the
+// connection.
 type waitedError struct {
 	error
 	waited time.Duration
@@ -50,7 +51,7 @@ func finalMessage(err error, tag string) (m message, ok bool) {
 	case isConnectionError(err):
 		return message{}, false
 	case errors.Is(err, errStopping), is[*replica.ServerClosedError](err):
-		// not the status Closed, after which some clients never reconnect
+		// Do not use the status Closed, after which some clients never reconnect.
 		return status("Redirect", redirectData(tag, "", err))
 	case errors.Is(err, errRevoked):
 		// the next attempt is then rejected with the error type and reason that clients recognize
@@ -71,9 +72,9 @@ func finalMessage(err error, tag string) (m message, ok bool) {
 	return failure("RavenException")
 }
 
-// redirectData returns the Data of a Redirect status. Its properties appear in both spellings,
-// because the Node.js client reads them in camel case, and only prints the reasons. The tag to is
-// empty if the target node is unknown.
+// redirectData returns the Data of a Redirect status. Its properties appear in both Pascal case and
+// camel case, because the Node.js client reads them in camel case. That client only prints the
+// reasons, so it gets them as a string. targetTag is empty if the target node is unknown.
 func redirectData(from, to string, cause error) map[string]any {
 	var target any
 	if to != "" {

@@ -3,7 +3,7 @@ package throttle
 import "time"
 
 const (
-	// After freeFailures failures, an attempt is delayed by delayFirst. The delay doubles with each
+	// After freeFailures failures, an attempt is delayed by delayMin. The delay doubles with each
 	// further failure, up to delayMax. A failure count is reset failureTTL after its last failure.
 	freeFailures = 5
 	delayFirst   = 100 * time.Millisecond

@@ -66,13 +66,13 @@ func TestThrottle_LimitsWaitingAttempts(t *testing.T) {
 			for i := range n {
 				go func() {
 					if err := th.Wait(ctx, source(i), "ann"); !errors.Is(err, context.Canceled) {
-						t.Errorf("a waiting attempt got %v", err)
+						t.Errorf("Wait = %v for a waiting attempt, want context.Canceled", err)
 					}
 				}()
 			}
 			synctest.Wait()
 			if _, busy := errors.AsType[*BusyError](th.Wait(ctx, next, "ann")); !busy {
-				t.Errorf("%s got a waiting slot", next)
+				t.Errorf("source %s got a waiting slot, want a BusyError", next)
 			}
 		}
 		fill(waitingPerSourceMax, func(int) string { return "first" }, "first")
@@ -97,7 +97,7 @@ func TestThrottle_BoundsItsMemory(t *testing.T) {
 		th.fail(5, "new", "")
 		wantDelay(t, &th, "new", "", delayFirst)
 		if got := max(len(th.sources), len(th.names), len(th.trusted)); got != entriesMax {
-			t.Errorf("%d entries", got)
+			t.Errorf("the largest table has %d entries, want entriesMax", got)
 		}
 	})
 }

@@ -33,7 +33,8 @@ func (p *Port) respondPlainHTTP(conn net.Conn) error {
 		ContentLength: int64(len(body)),
 	}
 	if !p.o.NoRedirect && req.Method == http.MethodGet && strings.Contains(req.Header.Get("Accept"), "text/html") {
-		// browsers would cache a permanent redirect, and apply it to the next program on this port
+		// Use a temporary redirect: browsers would cache a permanent one, and apply it to the next
+		// program that uses this port.
 		resp.StatusCode = http.StatusTemporaryRedirect
 		resp.Header.Set("Location", "https://"+req.Host+req.URL.RequestURI())
 	}

@@ -39,12 +39,14 @@ const (
 // Options configures a Port. Certificate, Issuers and Logger are required.
 type Options struct {
 	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
-	// returns the issuers that clients should choose their certificate by, or nil for any issuer
+	// Issuers returns the issuers by which clients should choose their certificate, or nil for any
+	// issuer.
 	Issuers      func() *x509.CertPool
 	Protocols    []string // ALPN protocol names besides HTTP
 	CipherSuites []uint16 // TLS 1.2 cipher suites; nil means all with forward secrecy and AEAD
 	Workers      bool     // whether the caller accepts connections for the protocol Workers
-	// send browsers that use plain HTTP an error like other clients, instead of a redirect
+	// NoRedirect makes browsers that use plain HTTP get an error like other clients, instead of a
+	// redirect.
 	NoRedirect bool
 	Logger     *slog.Logger
 }
@@ -147,7 +149,8 @@ func (p *Port) beginHandshake(conn net.Conn) {
 	defer p.mu.Unlock()
 	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout)) // the first read reports a broken connection
 	if p.handshaking = append(p.handshaking, conn); len(p.handshaking) > handshakesMax {
-		// fails its handshake, whose goroutine then closes the connection
+		// An expired deadline fails the oldest handshake, whose goroutine then closes the
+		// connection.
 		_ = p.handshaking[0].SetDeadline(time.Unix(1, 0))
 		p.handshaking = p.handshaking[1:]
 	}

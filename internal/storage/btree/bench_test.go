@@ -28,6 +28,8 @@ func (s *slicePages) Alloc(pages int) (page.No, []byte, error) {
 	return no, run, nil
 }
 
+// benchKeys is the number of keys in the benchmark trees. The benchmarks visit them in a scattered
+// order by multiplying the index by the prime 7919.
 const benchKeys = 1_000_000
 
 func randomKeys(count int) [][16]byte {

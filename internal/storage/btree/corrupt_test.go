@@ -21,7 +21,7 @@ func exerciseTree(t testing.TB, pages *memPages, state btree.State, key []byte) 
 	view := btree.NewView(pages, state)
 	for err := range btree.Check(view, nil) {
 		if fault.Of(err) != fault.Corrupt && !errors.Is(err, errUnknown) {
-			t.Fatalf("check: %v", err)
+			t.Fatalf("Check yielded %v, want only corruption or a missing page", err)
 		}
 	}
 	if err := btree.Dump(io.Discard, view); err != nil {
@@ -53,7 +53,7 @@ func exerciseFixedTree(t testing.TB, pages *memPages, state btree.FixedState, ke
 	view := btree.NewFixedView(pages, state)
 	for err := range btree.CheckFixed(view, nil) {
 		if fault.Of(err) != fault.Corrupt && !errors.Is(err, errUnknown) {
-			t.Fatalf("check: %v", err)
+			t.Fatalf("Check yielded %v, want only corruption or a missing page", err)
 		}
 	}
 	if err := btree.DumpFixed(io.Discard, view); err != nil {
@@ -78,8 +78,8 @@ func exerciseFixedTree(t testing.TB, pages *memPages, state btree.FixedState, ke
 	_ = btree.DropFixed(pages, tree.State())
 }
 
-// pagesOf splits data into pages numbered from 3. It sets each page's number, and maps its kind
-// byte to one of kinds.
+// splitIntoPages splits data into pages numbered from 3. It sets each page's number, and maps its
+// kind byte to one of kinds.
 func pagesOf(data []byte, kinds ...page.Kind) *memPages {
 	pages := newMemPages()
 	for len(data) > 0 && pages.next < 11 {
@@ -93,8 +93,8 @@ func pagesOf(data []byte, kinds ...page.Kind) *memPages {
 	return pages
 }
 
-// fuzzSeed returns the concatenated pages of a small tree, numbered as in pagesOf. The last page is
-// the root.
+// fuzzSeed returns the concatenated pages of a small tree, numbered as in splitIntoPages. Its root
+// is page 5, which the first split allocates.
 func fuzzSeed(f *testing.F) []byte {
 	f.Helper()
 	pages := newMemPages()
@@ -162,13 +162,13 @@ func FuzzState(f *testing.F) {
 			return
 		}
 		if got := append(btree.AppendFixedState(nil, s), rest...); string(got) != string(data) {
-			t.Fatalf("decoded %x as %+v", data, s)
+			t.Fatalf("decoded %x as %+v, which encodes to different bytes", data, s)
 		}
 	})
 }
 
-// TestTree_SurvivesDamage corrupts random bytes of a real three-level tree, which covers far more
-// than the fuzz seeds do in a unit test run.
+// TestTree_DoesNotPanicOnCorruptPages corrupts random bytes of a real three-level tree, which
+// covers far more than the fuzz seeds do in a unit test run.
 func TestTree_SurvivesDamage(t *testing.T) {
 	const seed = 7
 	random := rand.New(rand.NewPCG(seed, seed))
@@ -220,7 +220,7 @@ func TestCheck_FindsDamage(t *testing.T) {
 			got = append(got, err.Error())
 		}
 		if !strings.Contains(strings.Join(got, "\n"), want) {
-			t.Errorf("got %q, want one with %q", got, want)
+			t.Errorf("got errors %q, want one that contains %q", got, want)
 		}
 	}
 	leaf := func(pages *memPages) []byte { // returns the first leaf
@@ -297,7 +297,7 @@ func TestCheckFixed_FindsDamage(t *testing.T) {
 			got = append(got, err.Error())
 		}
 		if len(got) != 1 || !strings.Contains(got[0], want) {
-			t.Errorf("got %q, want one with %q", got, want)
+			t.Errorf("got errors %q, want one that contains %q", got, want)
 		}
 	}
 	keyOf := func(p []byte, i int) []byte { return p[64+8*i : 72+8*i] }

@@ -17,14 +17,14 @@ type Cursor struct {
 	path  [depthMax]step // from the root to the parent of leaf
 	leaf  node
 	no    page.No // page number of leaf
-	i, n  int     // a slot of entry in leaf, and the number of slots in leaf
-	entry entry   // the entry at slot i
+	i, n  int     // the slot of the current entry in leaf, and the number of slots in leaf
+	entry entry   // the current entry
 	pos   cursorPos
 	err   error
 	sink  uint64 // result of prefetch loads, stored so that they are not optimized away
 }
 
-// A step is one page on the path from the root, with the index of the child that was followed.
+// A pathStep is one page on the path from the root, with the index of the child that was followed.
 type step struct {
 	no page.No
 	i  int
@@ -102,7 +102,7 @@ func (c *Cursor) Seek(key []byte) bool {
 	if !ok {
 		return c.fail(corrupt(no, entryReason))
 	}
-	if i == c.n { // the next leaf starts above key
+	if i == c.n { // all keys of this leaf are below key, so continue in the next leaf
 		return c.nextLeaf(1)
 	}
 	return c.setEntry(i)
@@ -135,11 +135,11 @@ type Pair struct {
 //
 // The cursor must be Valid. A result of 0 means that an error occurred; see Err.
 func (c *Cursor) NextBatch(batch []Pair, dir int) int {
-	n, last, at := 0, 0, c.i // last is the offset of the previous entry, or 0
+	n, last, at := 0, 0, c.i // prevOff is the offset of the previous entry, or 0
 	for i := c.i; n < len(batch) && i >= 0 && i < c.n; i += dir {
 		off := c.leaf.off(i)
 		if off == last {
-			continue // a gap
+			continue // a gap slot, which repeats the previous entry's offset
 		}
 		if !c.leaf.readPair(off, &batch[n]) {
 			c.fail(corrupt(c.no, entryReason))
@@ -262,8 +262,9 @@ func prefetchLeaf(n node) (sink uint64) {
 	return sink
 }
 
-// descendEdge descends from page no, at the given level, to the first or last entry of its subtree.
-// If the tree is empty, it sets the cursor's position to empty.
+// descendEdge descends from page no, at the given level, to the first entry of its subtree, or to
+// the last entry if toLast is set. If the tree is empty, it sets the cursor's position to
+// posIfEmpty.
 func (c *Cursor) descendEdge(empty cursorPos, level int, no page.No, last bool) bool {
 	c.pos, c.err = empty, nil
 	if no == 0 && level == 0 {

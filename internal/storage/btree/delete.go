@@ -189,7 +189,7 @@ func (s *siblings) mergedBytes() int {
 	return n
 }
 
-// merge appends all entries of p.right to p.left, and frees p.right.
+// merge appends all entries of pair.right to pair.left, and frees pair.right.
 func (t *Tree) merge(p siblings, level int) error {
 	left, err := t.copyAny(p.leftNo)
 	if err != nil {
@@ -254,7 +254,7 @@ func (t *Tree) borrow(p siblings) (err error) {
 	return t.insertDefragmenting(parent, p.i, entry{key: sep, value: child})
 }
 
-// rebalancer presents the entries of two siblings as one sequence.
+// siblingEntries presents the entries of two siblings as one sequence.
 type rebalancer struct{ left, right node }
 
 func (r *rebalancer) entry(j int) (entry, bool) {
@@ -264,7 +264,7 @@ func (r *rebalancer) entry(j int) (entry, bool) {
 	return r.left.entry(j)
 }
 
-// moveBetween moves entries between two sibling leaves until the left one has at entries.
+// moveBetween moves entries between two sibling leaves until the left one has leftCount entries.
 func (t *Tree) moveBetween(p siblings, at int) error {
 	left, err := t.copyAny(p.leftNo)
 	if err != nil {
@@ -287,7 +287,7 @@ func (t *Tree) moveBetween(p siblings, at int) error {
 	return nil
 }
 
-// move removes entry j from from and inserts it at index i of to.
+// moveEntry removes entry j from src and inserts it at index i of dst.
 func (t *Tree) move(to node, i int, from node, j int) error {
 	e, ok := from.entry(j)
 	if !ok {

@@ -40,8 +40,9 @@ type dumper struct {
 	seen map[page.No]bool // a corrupt tree may refer to the same page twice
 }
 
-// enter reports whether page no should be dumped: it was loaded without error, has not been dumped
-// before, and no write has failed.
+// shouldDump reports whether page no should be dumped: it was loaded without error, has not been
+// dumped before, and no write has failed. It marks the page as seen, and prints a line for a
+// damaged or repeated page.
 func (d *dumper) enter(no page.No, indent int, err error) bool {
 	switch {
 	case d.err != nil:

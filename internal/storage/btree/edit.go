@@ -109,8 +109,8 @@ func (n node) replace(i int, old, e entry) (fits, ok bool) {
 	return true, true
 }
 
-// truncate removes all entries from position from on, which must be at least 1. The page must have
-// no gaps. It returns false if one of these entries is malformed.
+// truncate removes the entries at index from and above. from must be at least 1, and the page must
+// have no gaps. It returns false if one of these entries is malformed.
 func (n node) truncate(from int) bool {
 	for i := from; i < n.count(); i++ {
 		if !n.releaseEntry(i) {

@@ -12,7 +12,7 @@ type FixedCursor struct {
 	path [depthMax]step // from the root to the parent of leaf
 	leaf fixedNode
 	no   page.No // page number of leaf
-	i, n int     // index in leaf, and the number of entries in leaf
+	i, n int     // the index of the current entry in leaf, and the number of entries in leaf
 	pos  cursorPos
 	err  error
 }
@@ -65,7 +65,7 @@ func (c *FixedCursor) Seek(key uint64) bool {
 		return false
 	}
 	i, _ := c.leaf.search(0, key)
-	if i == c.n { // the next leaf starts above key
+	if i == c.n { // all keys of this leaf are below key, so continue in the next leaf
 		return c.nextLeaf(1)
 	}
 	c.i, c.pos = i, onEntry
@@ -116,8 +116,8 @@ func (c *FixedCursor) Skip(n, dir int) bool {
 	return true
 }
 
-// CountRemaining moves to the end and returns the number of entries from the current one on. It
-// reads only the entry count of each leaf.
+// CountRemaining moves to the end and returns the number of entries that remained, including the
+// current one. It reads only the entry count of each leaf.
 func (c *FixedCursor) CountRemaining() (n int) {
 	for c.Valid() {
 		n += c.n - c.i
@@ -166,7 +166,8 @@ func (c *FixedCursor) nextLeaf(dir int) bool {
 	return false
 }
 
-// descendEdge descends from page no, at the given level, to the first or last entry of its subtree.
+// descendEdge descends from page no, at the given level, to the first entry of its subtree, or to
+// the last entry if toLast is set.
 func (c *FixedCursor) descendEdge(level int, no page.No, last bool) bool {
 	for ; level < c.branchLevels(); level++ {
 		n, err := c.view.load(no, page.FixedBranch)

@@ -7,9 +7,9 @@ import (
 )
 
 // A page of a fixed-size tree stores its keys, as u64 in ascending order, between the header and
-// page.Lower. The values follow in the same order from page.Upper on. Upper is where the keys of a
-// full page would end, so appending an entry writes only one key and one value. In a branch page,
-// each value is a child's page number, and the first key is never compared.
+// page.Lower. The values follow in the same order, starting at page.Upper. Upper is where the keys
+// of a full page would end, so appending an entry writes only one key and one value. In a branch
+// page, each value is a child's page number, and the first key is never compared.
 const fixedKeyBytes = 8
 
 // fixedCapacity returns how many entries fit in a page.
@@ -47,7 +47,7 @@ func asFixedNode(p []byte, no page.No, kind page.Kind, valueBytes int) (fixedNod
 	return fixedNode{page: p[:page.SizeBytes], valueBytes: valueBytes}, nil
 }
 
-// fixedKindAt returns the kind of the pages that are height levels above the leaves.
+// fixedKindAtHeight returns the kind of the pages that are height levels above the leaves.
 func fixedKindAt(height int) page.Kind {
 	if height == 0 {
 		return page.FixedLeaf
@@ -103,7 +103,7 @@ func (n fixedNode) search(from int, key uint64) (i int, found bool) {
 	return lo, lo < n.count() && n.key(lo) == key
 }
 
-// childFor returns the index of the child whose range contains key.
+// findChild returns the index of the child whose range contains key.
 func (n fixedNode) childFor(key uint64) int {
 	i, found := n.search(1, key) // the first entry counts as less than all keys
 	if !found {
@@ -130,8 +130,8 @@ func (n fixedNode) remove(i int) {
 	n.setCount(count - 1)
 }
 
-// moveTail moves the entries of n from index from on to the front of to, which must have space for
-// them.
+// moveTail moves the entries of n at index from and above to the front of dst, which must have
+// space for them.
 func (n fixedNode) moveTail(from int, to fixedNode) {
 	count, moved, had := n.count(), n.count()-from, to.count()
 	copy(to.page[fixedKeyOff(moved):fixedKeyOff(had+moved)], to.page[fixedKeyOff(0):])
@@ -142,7 +142,8 @@ func (n fixedNode) moveTail(from int, to fixedNode) {
 	to.setCount(had + moved)
 }
 
-// moveHead moves the first moved entries of n to the end of to, which must have space for them.
+// moveHead moves the first entries of n, as many as moved, to the end of dst, which must have space
+// for them.
 func (n fixedNode) moveHead(moved int, to fixedNode) {
 	count := n.count()
 	n.copyHead(moved, to)
@@ -151,8 +152,8 @@ func (n fixedNode) moveHead(moved int, to fixedNode) {
 	n.setCount(count - moved)
 }
 
-// copyHead appends the first copied entries of n to to, which must have space for them. It does not
-// modify n.
+// copyHead appends the first entries of n, as many as copied, to dst, which must have space for
+// them. It does not modify n.
 func (n fixedNode) copyHead(copied int, to fixedNode) {
 	had := to.count()
 	copy(to.page[fixedKeyOff(had):], n.page[fixedKeyOff(0):fixedKeyOff(copied)])

@@ -24,7 +24,7 @@ func wantFixedValid(t testing.TB, pages *memPages, state btree.FixedState) {
 	t.Helper()
 	reached := map[page.No]int{}
 	for err := range btree.CheckFixed(btree.NewFixedView(pages, state), func(no page.No, n int) { reached[no] += n }) {
-		t.Errorf("check: %v", err)
+		t.Errorf("CheckFixed found a problem: %v", err)
 	}
 	allocated := map[page.No]int{}
 	for no, run := range pages.runs {
@@ -42,7 +42,7 @@ func wantFixedContents(t fatalHelper, view btree.FixedView, model map[uint64]str
 	i := 0
 	for ok := c.First(); ok; ok = c.Next() {
 		if i >= len(keys) || c.Key() != keys[i] || string(c.Value()) != model[keys[i]] {
-			t.Fatalf("forwards: entry %d is %d", i, c.Key())
+			t.Fatalf("forward scan: entry %d has key %d, and does not match the model", i, c.Key())
 		}
 		i++
 	}
@@ -52,7 +52,7 @@ func wantFixedContents(t fatalHelper, view btree.FixedView, model map[uint64]str
 	for ok := c.Prev(); ok; ok = c.Prev() {
 		i--
 		if i < 0 || c.Key() != keys[i] || string(c.Value()) != model[keys[i]] {
-			t.Fatalf("backwards: entry %d is %d", i, c.Key())
+			t.Fatalf("backward scan: entry %d has key %d, and does not match the model", i, c.Key())
 		}
 	}
 	if i != 0 || c.Err() != nil {
@@ -153,7 +153,7 @@ func TestFixedTree_MatchesMap(t *testing.T) {
 			remove(key)
 		}
 		if got := tree.State(); got != empty || len(pages.runs) != 0 {
-			rt.Fatalf("after deleting all: %+v and %d pages", got, len(pages.runs))
+			rt.Fatalf("after deleting all keys: state %+v and %d pages, want an empty tree", got, len(pages.runs))
 		}
 	})
 }
@@ -197,7 +197,7 @@ func TestFixedDelete_FreesLeavesWithOneEntry(t *testing.T) {
 		}
 	}
 	if got := tree.State().LeafPages; got != 4 {
-		t.Fatalf("%d leaves; the tree does not have the shape that this test needs", got)
+		t.Fatalf("test setup produced %d leaves, want 4", got)
 	}
 	if ok, err := tree.Delete(1); !ok || err != nil {
 		t.Fatal(ok, err)
@@ -232,7 +232,7 @@ func TestFixedPut_AppendTouchesFewBytes(t *testing.T) {
 		}
 	}
 	if changed > 8+16+2 {
-		t.Errorf("%d bytes changed, want at most key, value and lower", changed)
+		t.Errorf("%d bytes changed, want at most 26: the key, the value and the header field Lower", changed)
 	}
 	copies := pages.copies
 	pages.commit(t)

@@ -38,13 +38,13 @@ type overflowRef struct {
 	bytes int
 }
 
-// put encodes r into dst, which must be refBytes long.
+// encode encodes r into dst, which must be refBytes long.
 func (r overflowRef) put(dst []byte) {
 	binary.LittleEndian.PutUint64(dst[refNoOff:], uint64(r.no))
 	binary.LittleEndian.PutUint32(dst[refBytesOff:], uint32(r.bytes))
 }
 
-// decodeRef is the inverse of overflowRef.put. src must be refBytes long.
+// decodeRef is the inverse of overflowRef.encode. src must be refBytes long.
 func decodeRef(src []byte) overflowRef {
 	return overflowRef{
 		no:    page.No(binary.LittleEndian.Uint64(src[refNoOff:])),

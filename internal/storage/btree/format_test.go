@@ -14,8 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// documentTable returns the offset and length columns of the table in docs/format/btree.md whose
-// first column has the heading first.
+// readFormatTable returns the offset and length columns of the table in docs/format/btree.md whose
+// first column has the given heading.
 func documentTable(t *testing.T, first string) [][2]string {
 	t.Helper()
 	file, err := os.Open("../../../docs/format/btree.md")
@@ -57,7 +57,7 @@ func TestState_MatchesDocumentedFormat(t *testing.T) {
 		t.Errorf("fields at the document's offsets: %x, want %x", got, want)
 	}
 	if len(data) != btree.FixedStateBytes || btree.FixedStateBytes != btree.StateBytes+1 {
-		t.Errorf("%d bytes, constants say %d and %d", len(data), btree.FixedStateBytes, btree.StateBytes)
+		t.Errorf("encoded length = %d, FixedStateBytes = %d, StateBytes = %d; want the first two equal to StateBytes+1", len(data), btree.FixedStateBytes, btree.StateBytes)
 	}
 }
 

@@ -30,8 +30,8 @@ func (n node) firstSlot(i int) int {
 	return i
 }
 
-// nextEntrySlot returns the first slot of the entry after the one at slot i, or count() if there is
-// none.
+// nextEntrySlot returns the first slot of the entry after the one at slot i, or slotCount() if
+// there is none.
 func (n node) nextEntrySlot(i int) int {
 	off := n.off(i)
 	for i++; i < n.count() && n.off(i) == off; {
@@ -40,7 +40,7 @@ func (n node) nextEntrySlot(i int) int {
 	return i
 }
 
-// entries returns the number of entries. It has to scan all slots.
+// entryCount returns the number of entries, not counting gaps. It has to scan all slots.
 func (n node) entries() int {
 	entries := 0
 	for i := range n.count() {
@@ -79,7 +79,8 @@ func (n node) openSlot(i int) (at int, ok bool) {
 }
 
 // hasGap reports whether any slot in [from, to) is a gap. It compares four slots at a time, because
-// leaves that were filled in key order have no gaps and must be scanned in full.
+// leaves that were filled in key order have no gaps and must be scanned in full: it XORs four slots
+// with their predecessors, and tests the result for a zero 16-bit lane.
 func (n node) hasGap(from, to int) bool {
 	const lows, highs = 0x0001_0001_0001_0001, 0x8000_8000_8000_8000
 	for ; from+4 <= to; from += 4 {
@@ -96,7 +97,7 @@ func (n node) hasGap(from, to int) bool {
 	return false
 }
 
-// removeGaps removes all gaps, and returns the new index of slot i, which may be count().
+// removeGaps removes all gaps, and returns the new index of slot i. i may be slotCount().
 func (n node) removeGaps(i int) int {
 	count, kept, at := n.count(), 0, 0
 	last := 0

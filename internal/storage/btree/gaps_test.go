@@ -62,7 +62,7 @@ func wantValue(t *rapid.T, tree *btree.Tree, model map[string]string, key string
 	}
 }
 
-// wantBothWays compares a forward and a backward scan with the model.
+// wantScansMatchModel compares a forward and a backward scan with the model.
 func wantBothWays(t *rapid.T, view btree.View, model map[string]string) {
 	var want, up, down []string
 	for k, v := range model {
@@ -78,7 +78,7 @@ func wantBothWays(t *rapid.T, view btree.View, model map[string]string) {
 	}
 	slices.Reverse(down)
 	if c.Err() != nil || !slices.Equal(up, want) || !slices.Equal(down, want) || view.Entries() != uint64(len(want)) {
-		t.Fatalf("upwards %d entries, downwards %d, state says %d, want %d: %v", len(up), len(down), view.Entries(), len(want), c.Err())
+		t.Fatalf("forward scan has %d entries, backward scan %d, Entries() = %d, want %d (error: %v)", len(up), len(down), view.Entries(), len(want), c.Err())
 	}
 }
 
@@ -136,7 +136,7 @@ func TestPut_ReusesOnlyTheLastLookup(t *testing.T) {
 		"failing get": func(tree *btree.Tree, pages *memPages, _ string) {
 			pages.failAt = 2 // fail on the page below the root
 			if _, _, err := tree.Get([]byte("key/0001")); err == nil {
-				t.Fatal("the injected error is missing")
+				t.Fatal("Get succeeded, want the injected error")
 			}
 			pages.failAt = 0
 		},
@@ -187,6 +187,6 @@ func TestDrop_FreesOverflowRunBehindGapOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	if left := len(pages.runs); left > 0 {
-		t.Errorf("%d pages and runs are left", left)
+		t.Errorf("%d pages and runs are left after Drop, want 0", left)
 	}
 }

@@ -43,8 +43,9 @@ func (v View) GetMany(l *Lookups, n int) {
 	}
 }
 
-// begin starts the search for each key in the page that it has reached, and returns the largest
-// number of entries that any search has to consider. An abandoned search has a nil page.
+// beginSearches starts the search for each key in the page that the key has reached, and returns
+// the largest number of entries that any search has to consider. An abandoned search has a nil
+// page.
 func (l *Lookups) begin(pages Reader, n int, kind page.Kind) (remainingMax int) {
 	for k := range n {
 		h := &l.searches[k]
@@ -91,7 +92,7 @@ func (l *Lookups) runSteps(remainingMax, n int) {
 	}
 }
 
-// finish resolves each search to a child page or, in a leaf, to its value.
+// finishSearches resolves each search to a child page or, in a leaf, to its value.
 func (l *Lookups) finish(n int, leaves bool) {
 	for k := range n {
 		h := &l.searches[k]

@@ -56,7 +56,7 @@ func headerError(p []byte, no page.No, kind page.Kind) error {
 	}
 }
 
-// kindAt returns the kind of the pages that are height levels above the leaves.
+// kindAtHeight returns the kind of the pages that are height levels above the leaves.
 func kindAt(height int) page.Kind {
 	if height == 0 {
 		return page.Leaf
@@ -66,22 +66,22 @@ func kindAt(height int) page.Kind {
 
 func (n node) isBranch() bool { return page.KindOf(n) == page.Branch }
 
-// count returns the number of slots, which in a leaf includes gaps; see gaps.go.
+// slotCount returns the number of slots, which in a leaf includes gaps; see gaps.go.
 func (n node) count() int { return (page.Lower(n) - page.HeaderBytes) / slotBytes }
 
 // contiguousFree returns the number of bytes between the slot array and the entries.
 func (n node) contiguousFree() int { return page.Upper(n) - page.Lower(n) }
 
-// free returns the space available for new slots and entries, which may require defragment.
+// freeBytes returns the space available for new slots and entries, which may require defragment.
 func (n node) free() int { return n.contiguousFree() + page.Dead(n) }
 
-// used returns the space taken by slots and entries.
+// usedBytes returns the space taken by slots and entries.
 func (n node) used() int { return page.PayloadBytes - n.free() }
 
 func slotOff(i int) int { return page.HeaderBytes + slotBytes*i }
 
 // off returns the entry offset stored in slot i, without validating it. i must be less than
-// count().
+// slotCount().
 func (n node) off(i int) int { return int(binary.LittleEndian.Uint16(n[slotOff(i):])) }
 
 func (n node) setOff(i, off int) { binary.LittleEndian.PutUint16(n[slotOff(i):], uint16(off)) }
@@ -140,10 +140,10 @@ func (n node) child(i int) (page.No, bool) {
 	return page.No(binary.LittleEndian.Uint64(e.value)), true
 }
 
-// childFor returns the index of the child whose range contains key.
+// findChild returns the index of the child whose range contains key.
 func (n node) childFor(key []byte) (i int, ok bool) {
-	// the first entry counts as less than all keys; bisect suffices, as branches are few and
-	// usually cached
+	// Start at 1, because the first entry counts as less than all keys. A plain binary search
+	// suffices, since branch pages are few and usually cached.
 	i, found, ok := n.bisect(1, n.count(), key)
 	if !found {
 		i--

@@ -32,7 +32,7 @@ func loadRun(pages Reader, r overflowRef) ([]byte, error) {
 	return run, nil
 }
 
-// makeRun writes value to a new overflow run.
+// allocRun writes value to a new overflow run.
 func (t *Tree) makeRun(value []byte) (overflowRef, error) {
 	pages := page.RunPages(len(value))
 	no, run, err := t.pages.Alloc(pages)

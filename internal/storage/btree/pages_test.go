@@ -35,7 +35,7 @@ func newMemPages() *memPages {
 	}
 }
 
-// fail counts a page operation and reports whether it should fail.
+// shouldFail counts a page operation and reports whether it should fail.
 func (m *memPages) fail() bool {
 	m.failAt--
 	return m.failAt == 0
@@ -101,6 +101,8 @@ func (m *memPages) Free(no page.No) error {
 	return nil
 }
 
+// poison overwrites bytes that the tree must no longer use, so that a stale reference fails the
+// test.
 func poison(b []byte) {
 	for i := range b {
 		b[i] = 0xDB
@@ -118,7 +120,7 @@ func (m *memPages) commit(t testing.TB) {
 		}
 		m.sums[no] = sum
 		if page.Tx(run) != 77 {
-			t.Fatalf("page %d: the tree wrote over the transaction id", no)
+			t.Fatalf("page %d: the tree overwrote the transaction ID", no)
 		}
 	}
 	clear(m.copied)

@@ -83,7 +83,8 @@ func (n node) narrow(lo, hi, skip int, want uint64) (int, int) {
 	return lo + below, hi - above
 }
 
-// probes selects the entries at base + k*step>>shift, for k = 1, 2, and so on.
+// probes selects the entries at base + k*step>>shift, for k = 1, 2, and so on. Their heads are read
+// skip bytes into the keys.
 type probes struct{ base, step, shift, skip int }
 
 // compareHeads loads the heads of the first len(heads) probes, and counts how many are below and

@@ -8,19 +8,19 @@ import (
 
 // branchlessSearch is a binary search over key heads (see node.search) that probes as few entries
 // as possible and has no branch that depends on a key. The CPU never mispredicts, and can overlap
-// many such searches. A single one is slower than bisect, where speculation loads the next entry
-// early; see BenchmarkLookups.
+// many such searches. A single such search is slower than bisect, where speculation loads the next
+// entry early; see BenchmarkLookups.
 type branchlessSearch struct {
 	p    *[page.SizeBytes]byte
 	want uint64 // the head of the search key, after skip bytes
 	skip int    // length of the prefix shared by all keys of the page
-	// All entries before lo have smaller heads. The first entry that does not is in [lo,
-	// lo+remaining].
+	// All entries before lo have heads smaller than want. The first entry whose head is not smaller
+	// is between lo and lo+remaining, inclusive.
 	lo, remaining int
 }
 
-// begin starts a search for key among the entries of n from index from on. It returns false if an
-// entry is malformed.
+// begin starts a search for key among the entries of n at index from and above. It returns false if
+// an entry is malformed.
 func (s *branchlessSearch) begin(n node, from int, key []byte) (ok bool) {
 	count := n.count()
 	s.p, s.lo, s.remaining = (*[page.SizeBytes]byte)(n), from, 0

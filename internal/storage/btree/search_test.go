@@ -16,10 +16,10 @@ import (
 // per page.
 func TestGet_FindsKeysOfEveryShape(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		prefix := rapid.SliceOfN(rapid.SampledFrom([]byte{0, 'a'}), 0, 20).Draw(t, "beginning")
+		prefix := rapid.SliceOfN(rapid.SampledFrom([]byte{0, 'a'}), 0, 20).Draw(t, "prefix")
 		draw := rapid.Custom(func(t *rapid.T) string {
 			n := rapid.IntRange(0, len(prefix)).Draw(t, "common")
-			if rapid.IntRange(0, 3).Draw(t, "whole") > 0 {
+			if rapid.IntRange(0, 3).Draw(t, "use full prefix") > 0 {
 				n = len(prefix)
 			}
 			end := rapid.SliceOfN(rapid.SampledFrom([]byte{0, 1, 'a', 'b', 'z', 255}), 1, 12).Draw(t, "end")
@@ -83,7 +83,7 @@ func TestCursorNextBatch_MatchesNextAndPrev(t *testing.T) {
 				slices.Reverse(got)
 			}
 			if err := c.Err(); err != nil || !slices.Equal(got, want) {
-				t.Fatalf("groups of %d by %d: got %d entries, %v, want %d", size, dir, len(got), err, len(want))
+				t.Fatalf("batch size %d, direction %d: got %d entries, %v, want %d", size, dir, len(got), err, len(want))
 			}
 		}
 	}

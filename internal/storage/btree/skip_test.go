@@ -33,13 +33,13 @@ func TestSkip_MatchesRepeatedSteps(t *testing.T) {
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		begin, n := rapid.IntRange(0, entries-1).Draw(t, "begin"), rapid.OneOf(rapid.IntRange(0, 300), rapid.IntRange(0, 2*entries)).Draw(t, "n")
-		dir := rapid.SampledFrom([]int{1, -1}).Draw(t, "by")
+		dir := rapid.SampledFrom([]int{1, -1}).Draw(t, "direction")
 		want := begin + n*dir
 		f := func(c anyCursor, at func() string, name func(int) string) {
 			t.Helper()
 			found := c.Skip(n, dir)
 			if inside := want >= 0 && want < entries; found != inside || c.Valid() != inside || c.Err() != nil || inside && at() != name(want) {
-				t.Fatalf("%d steps from %d: %v, %v, want %v and %s", n*dir, begin, found, c.Err(), inside, name(want))
+				t.Fatalf("Skip by %d from entry %d = %v, %v, want %v at key %s", n*dir, begin, found, c.Err(), inside, name(want))
 			}
 			if found {
 				return

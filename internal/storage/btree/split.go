@@ -9,7 +9,8 @@ import (
 
 // split distributes the entries of n, the page at the given level of t.path, and the new entry e
 // for index i between n and a new right sibling. It returns the parent's entry for the new page.
-// The bytes of that entry survive the next split, but not the one after it.
+// That entry is stored in one of two alternating buffers, so its bytes survive the next split, but
+// not the one after it.
 func (t *Tree) split(n node, level, i int, e entry) (up entry, err error) {
 	t.sameLeaf = false
 	no := t.path[level].no
@@ -42,10 +43,11 @@ func (t *Tree) addGapsToBoth(no page.No, right node) error {
 	return nil
 }
 
-// splitter presents a page without gaps and a new entry as one sequence of n.count()+1 entries.
+// splitter presents a page without gaps and a new entry as one sequence of node.slotCount()+1
+// entries.
 type splitter struct {
 	n      node
-	i      int // index of e in the sequence
+	i      int // index of newEntry in the sequence
 	e      entry
 	halved bool // the page is a leaf and is split in the middle
 }
@@ -93,7 +95,8 @@ func (s *splitter) splitPoint() (at int, ok bool) {
 // many such sequences are interleaved in the tree.
 func (s *splitter) isSequential() bool { return s.i > 0 && s.n.off(s.i-1) == page.Upper(s.n) }
 
-// afterNewEntry splits after the new entry, or before it if it does not fit on the left.
+// pointAfterNewEntry returns the split point after the new entry, or before it if the entry does
+// not fit on the left.
 func (s *splitter) afterNewEntry() (at int, ok bool) {
 	left := s.e.sizeWithSlot()
 	for j := range s.i {
@@ -109,7 +112,7 @@ func (s *splitter) afterNewEntry() (at int, ok bool) {
 	return s.i, true
 }
 
-// half splits where the sizes of the two sides differ least.
+// halfwayPoint returns the split point at which the sizes of the two sides differ least.
 func (s *splitter) half() (at int, ok bool) { return midpoint(s.n.count()+1, s.entry) }
 
 // midpoint returns how many of count entries to put on the left so that both sides have nearly the
@@ -146,7 +149,7 @@ func midpoint(count int, entry func(j int) (entry, bool)) (at int, ok bool) {
 	return count - 1, true
 }
 
-// splitOff copies the entries from index at on to a new page.
+// splitOff copies the entries at index leftCount and above to a new page.
 func (t *Tree) splitOff(s splitter, at int) (node, error) {
 	_, right, err := t.newPage(page.KindOf(s.n))
 	if err != nil {
@@ -168,8 +171,8 @@ func (t *Tree) splitOff(s splitter, at int) (node, error) {
 	return right, nil
 }
 
-// parentEntry returns the parent's entry for the new page right: the separator key at index at, and
-// the page number.
+// parentEntry returns the parent's entry for the new page right: the separator key at index
+// leftCount, and the page number.
 func (t *Tree) parentEntry(s splitter, at int, right page.No) entry {
 	t.sepIndex = 1 - t.sepIndex
 	last, _ := s.entry(at - 1) // both were validated by splitOff and splitPoint

@@ -40,8 +40,8 @@ func (t *Tree) State() State { return t.state }
 // View returns a read-only view of the tree, which is valid until the next change.
 func (t *Tree) View() View { return View{pages: t.pages, state: t.state} }
 
-// lookup caches the result of the last Get. If the next operation is for the same key, it need not
-// descend again: Tree.path is still valid, because only modifications move entries.
+// cachedLookup holds the result of the last Get. If the next operation is for the same key, it need
+// not descend again: Tree.path is still valid, because only modifications move entries.
 type lookup struct {
 	key   []byte // empty if the tree has been modified since
 	found bool
@@ -315,7 +315,7 @@ func (t *Tree) withoutGaps(n node, i int) (node, int, error) {
 	return n, i, nil
 }
 
-// insertCopied copies page no and inserts e at index i. The page must have enough free space,
+// copyAndInsert copies page no and inserts e at index i. The page must have enough free space,
 // though it may be fragmented.
 func (t *Tree) insertCopied(no page.No, i int, e entry) error {
 	n, err := t.copyAny(no)
@@ -337,8 +337,8 @@ func (t *Tree) insertDefragmenting(n node, i int, e entry) error {
 	return nil
 }
 
-// growRoot creates a new root above the old root and up, the entry for the page that was split off
-// from it.
+// growRoot creates a new root above the old root and parentEntry, the entry for the page that was
+// split off from it.
 func (t *Tree) growRoot(up entry) error {
 	no, n, err := t.newPage(page.Branch)
 	if err != nil {
@@ -387,7 +387,7 @@ func (t *Tree) copyNode(no page.No, kind page.Kind) (node, error) {
 	return asNode(p, no, kind)
 }
 
-// copyAny is like copyNode, for a page whose header was already validated.
+// copyValidated is like copyNode, for a page whose header was already validated.
 func (t *Tree) copyAny(no page.No) (node, error) {
 	p, err := t.pages.Copy(no)
 	if err != nil {

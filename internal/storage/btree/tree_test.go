@@ -39,7 +39,7 @@ func wantValid(t testing.TB, pages *memPages, state btree.State) {
 	t.Helper()
 	reached := map[page.No]int{}
 	for err := range btree.Check(btree.NewView(pages, state), func(no page.No, n int) { reached[no] += n }) {
-		t.Errorf("check: %v", err)
+		t.Errorf("Check found a problem: %v", err)
 	}
 	allocated := map[page.No]int{}
 	for no, run := range pages.runs {
@@ -58,7 +58,7 @@ func wantContents(t testing.TB, view btree.View, model map[string]string) {
 	i := 0
 	for ok := c.First(); ok; ok = c.Next() {
 		if i >= len(keys) || string(c.Key()) != keys[i] || string(c.Value()) != model[keys[i]] {
-			t.Fatalf("forwards: entry %d is %.40q (value of %d bytes)", i, c.Key(), len(c.Value()))
+			t.Fatalf("forward scan: entry %d has key %.40q and a value of %d bytes, and does not match the model", i, c.Key(), len(c.Value()))
 		}
 		i++
 	}
@@ -68,7 +68,7 @@ func wantContents(t testing.TB, view btree.View, model map[string]string) {
 	for ok := c.Prev(); ok; ok = c.Prev() {
 		i--
 		if i < 0 || string(c.Key()) != keys[i] || string(c.Value()) != model[keys[i]] {
-			t.Fatalf("backwards: entry %d is %.40q", i, c.Key())
+			t.Fatalf("backward scan: entry %d has key %.40q, and does not match the model", i, c.Key())
 		}
 	}
 	if i != 0 || c.Err() != nil {
@@ -105,7 +105,7 @@ func drawValue(t *rapid.T) string {
 	size := 0
 	switch rapid.IntRange(0, 9).Draw(t, "value kind") {
 	case 0:
-		size = rapid.IntRange(2000, 2100).Draw(t, "near the bound") // 2032 is the longest inline value
+		size = rapid.IntRange(2000, 2100).Draw(t, "near the inline limit") // 2032 is the longest inline value
 	case 1:
 		size = rapid.IntRange(8000, 40_000).Draw(t, "large")
 	case 2, 3, 4:
@@ -174,7 +174,7 @@ func TestTree_MatchesMap(t *testing.T) {
 			mustDelete(t, tree, key)
 		}
 		if got, want := tree.State(), (btree.State{}); got != want || len(pages.runs) != 0 {
-			rt.Fatalf("after deleting all: %+v and %d pages", got, len(pages.runs))
+			rt.Fatalf("after deleting all keys: state %+v and %d pages, want an empty tree", got, len(pages.runs))
 		}
 	})
 }
@@ -214,7 +214,7 @@ func TestPut_RefusesKeysAndValuesOutOfBounds(t *testing.T) {
 	f(0, fault.Invalid)
 	f(btree.KeyBytesMax+1, fault.TooLarge)
 	if debug.SetMemoryLimit(-1) < 2*btree.ValueBytesMax {
-		t.Skip("a value that is too long takes more memory than there is here")
+		t.Skip("the memory limit is too low to allocate an oversized value")
 	}
 	var sizeErr *btree.ValueSizeError
 	if err := tree.Put([]byte("k"), make([]byte, btree.ValueBytesMax+1)); !errors.As(err, &sizeErr) || fault.Of(err) != fault.TooLarge {
@@ -230,10 +230,10 @@ func TestGet_InvalidKeysAreNotFound(t *testing.T) {
 	mustPut(t, tree, "k", "v")
 	for _, key := range [][]byte{nil, make([]byte, 10_000)} {
 		if _, ok, err := tree.Get(key); ok || err != nil {
-			t.Errorf("Get of %d bytes: %v, %v", len(key), ok, err)
+			t.Errorf("Get(key of %d bytes) = %v, %v, want false, nil", len(key), ok, err)
 		}
 		if ok, err := tree.Delete(key); ok || err != nil {
-			t.Errorf("Delete of %d bytes: %v, %v", len(key), ok, err)
+			t.Errorf("Delete(key of %d bytes) = %v, %v, want false, nil", len(key), ok, err)
 		}
 	}
 }
@@ -256,7 +256,7 @@ func TestPut_SequentialInsertsFillPages(t *testing.T) {
 	f("ascending", func(i int) uint64 { return uint64(i) })
 	f("descending", func(i int) uint64 { return uint64(count - i) })
 	f("four interleaved ascending sequences", func(i int) uint64 { return uint64(i%4)<<40 + uint64(i/4) })
-	f("eight ascending runs one after the other, from the last", func(i int) uint64 { return uint64(8-i/2500)<<40 + uint64(i) })
+	f("eight ascending runs in descending order", func(i int) uint64 { return uint64(8-i/2500)<<40 + uint64(i) })
 }
 
 func TestPut_TouchesFewPagesAndBytes(t *testing.T) {
@@ -331,7 +331,7 @@ func TestDecodeState_RejectsInvalidState(t *testing.T) {
 	}
 	data := btree.AppendFixedState(nil, valid)
 	if got, rest, err := btree.DecodeFixedState(append(data, 9)); err != nil || got != valid || !bytes.Equal(rest, []byte{9}) {
-		t.Errorf("got %+v, rest %v, %v", got, rest, err)
+		t.Errorf("DecodeFixedState = %+v, rest %v, %v, want the encoded state and rest [9]", got, rest, err)
 	}
 	f := func(name string, data []byte) {
 		t.Helper()
@@ -357,7 +357,7 @@ func TestErrors_IncludeDetails(t *testing.T) {
 	f := func(err error, want string) {
 		t.Helper()
 		if got := err.Error(); !strings.Contains(got, want) {
-			t.Errorf("%q does not say %q", got, want)
+			t.Errorf("Error() = %q, want it to contain %q", got, want)
 		}
 	}
 	f(&btree.KeySizeError{Bytes: 3000}, "3000")
@@ -366,7 +366,7 @@ func TestErrors_IncludeDetails(t *testing.T) {
 	f(&btree.CorruptError{Page: 7, Reason: "r"}, "page 7: r")
 	f(&btree.CorruptError{Reason: "r"}, "tree: r")
 	if got := fault.Of(&btree.DepthError{}); got != fault.TooLarge {
-		t.Errorf("DepthError is %v", got)
+		t.Errorf("kind of DepthError = %v, want TooLarge", got)
 	}
 }
 
@@ -455,7 +455,7 @@ func TestDelete_BorrowsNothingWhenTheBranchIsFull(t *testing.T) {
 		put(fmt.Sprintf("b%d", i), "v")
 	}
 	if s := tree.State(); s.Depth != 2 || s.LeafPages != 5 {
-		t.Fatalf("the tree does not have the shape that this test needs: %+v", s)
+		t.Fatalf("test setup produced %+v, want depth 2 and 5 leaves", s)
 	}
 	mustDelete(t, tree, "b2")
 	delete(model, "b2")
@@ -473,7 +473,7 @@ func TestDelete_BorrowsAmongEntriesOfHalfAPage(t *testing.T) {
 			padding := strings.Repeat("k", rapid.SampledFrom([]int{0, 500, 1000, btree.KeyBytesMax - 2}).Draw(rt, "padding"))
 			size := rapid.SampledFrom([]int{0, 500, 1000, 2032}).Draw(rt, "value")
 			key := fmt.Sprintf("%02d%s", i, padding)
-			if rapid.Bool().Draw(rt, "begins alike") { // a shared prefix makes the separators long too
+			if rapid.Bool().Draw(rt, "shared prefix") { // a shared prefix makes the separators long too
 				key = fmt.Sprintf("%s%02d", padding, i)
 			}
 			model[key] = strings.Repeat("v", size)
@@ -498,10 +498,10 @@ func TestDrop_FreesAllPages(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(pages.runs) != 0 {
-		t.Errorf("%d pages are left", len(pages.runs))
+		t.Errorf("%d pages are left after Drop, want 0", len(pages.runs))
 	}
 	if err := btree.Drop(pages, btree.State{}); err != nil {
-		t.Errorf("empty tree: %v", err)
+		t.Errorf("Drop(empty tree) = %v, want nil", err)
 	}
 }
 

@@ -12,7 +12,8 @@ type background struct {
 	done    sync.WaitGroup
 }
 
-// trainSoon makes the goroutine train all names that are due, starting it if necessary.
+// scheduleTraining makes the training goroutine train a dictionary for each name that is due, and
+// starts the goroutine if necessary.
 func (s *Service) trainSoon() {
 	b := &s.background
 	b.mu.Lock()

@@ -56,11 +56,11 @@ func TestService_ReadsDuringBackgroundTraining(t *testing.T) {
 		})
 	}
 	orders := compressiontest.NewOrders(1)
-	for era := range 2 { // write until the background has trained a dictionary for each era
+	for era := range 2 { // write until background training has produced a dictionary for this era
 		orders.Era = era
 		for n := 0; s.highestDictionary() <= era; n++ {
 			if n == 50_000 {
-				t.Fatalf("the background has no dictionary for era %d", era)
+				t.Fatalf("background training produced no dictionary for era %d", era)
 			}
 			s.update(t, func(w *writeTx) {
 				for i := range 32 {
@@ -75,7 +75,7 @@ func TestService_ReadsDuringBackgroundTraining(t *testing.T) {
 	s.check(t)
 	s.close(t)
 	if err := svc.Close(); err != nil {
-		t.Errorf("closed twice: %v", err)
+		t.Errorf("second Close = %v, want nil", err)
 	}
 }
 
@@ -100,7 +100,7 @@ func (s *store) readSome(n int) error {
 		}
 		got, err := s.svc.Decompress(tx, nil, stored)
 		if err == nil && !bytes.HasPrefix(got, []byte(`{"`)) {
-			err = fmt.Errorf("read %q", got)
+			err = fmt.Errorf("Decompress returned %q, want a JSON object", got)
 		}
 		return err
 	})
@@ -120,7 +120,7 @@ func TestSession_NextBeginsBeforeCommitted(t *testing.T) {
 			all[key] = orders.Next()
 			w.put(t, "Orders", key, all[key])
 			if got := s.read(t, w.tx, key); !bytes.Equal(got, all[key]) {
-				t.Fatalf("%q reads as %q in its own transaction", key, got)
+				t.Fatalf("%q reads as %q in its own transaction, want the value that was put", key, got)
 			}
 		}
 		finish()
@@ -174,10 +174,10 @@ func TestSession_FailsWithTheCommitItBuildsOn(t *testing.T) {
 	}
 	disk.SetSizeBytesMax(1)
 	if err := pending.Wait(); fault.Of(err) != fault.Unavailable {
-		t.Fatalf("commit on a full disk: %v", err)
+		t.Fatalf("commit on a full disk = %v, want an error of kind Unavailable", err)
 	}
 	if err := second.tx.Commit(); err == nil {
-		t.Fatal("a commit succeeded that builds on one which failed")
+		t.Fatal("the second commit succeeded although the commit that it builds on failed")
 	}
 	first.session.Drop()
 	second.session.Drop()
@@ -234,7 +234,7 @@ func TestService_KeepsABoundedNumberOfCoders(t *testing.T) {
 	s.wantAll(t, all)
 	decoders, encoders := s.svc.CachedCoders()
 	if decoders > compression.DecodersCachedMax+1 || encoders > compression.EncodersMax || decoders < 2 || encoders < 2 {
-		t.Errorf("%d decoders and %d encoders are kept", decoders, encoders)
+		t.Errorf("%d decoders and %d encoders are cached, want at least 2 of each and no more than the limits", decoders, encoders)
 	}
 	s.check(t)
 }

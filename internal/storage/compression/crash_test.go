@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// history is a run on a disk that records its operations.
+// history is a workload that was run on a disk that records its operations.
 type history struct {
 	disk   *memfs.FS
 	states []map[string][]byte // states[n] is the contents after n commits
@@ -68,8 +68,8 @@ func recordHistory(t *testing.T) *history {
 	return h
 }
 
-// allowed returns the range of commit counts that recovery may find after a power cut at operation
-// op.
+// recoverableRange returns the range of commit counts that recovery may find after a power cut at
+// operation op.
 func (h *history) allowed(op int) (from, to int) {
 	for from < len(h.acked) && h.acked[from] <= op {
 		from++
@@ -103,7 +103,8 @@ func TestCommit_DictionariesSurvivePowerCut(t *testing.T) {
 	t.Logf("%d crash images over %d operations", images, h.disk.OpCount())
 }
 
-// wantOneOf recovers a disk and returns the index of the state that it holds.
+// recoverAndMatchState recovers a disk, checks that it holds one of states, and returns the index
+// of that state.
 func wantOneOf(t *testing.T, image string, disk *memfs.FS, states []map[string][]byte) int {
 	t.Helper()
 	env, err := storage.Open(storagetest.Options(disk))
@@ -141,7 +142,7 @@ func checkCopiesBeforeRepair(t *testing.T, disk *memfs.FS, env *storage.Env) {
 	})
 }
 
-// whichState returns the index of the first state whose values all match tx.
+// findState returns the index of the first state whose values all match tx.
 func whichState(t *testing.T, s *store, tx storage.Tx, states []map[string][]byte) int {
 	t.Helper()
 	for i, state := range states {

@@ -98,16 +98,18 @@ func TestDamage_FallsBackToCopies(t *testing.T) {
 	}
 	t.Logf("%d values read, %d lost with their own pages, %d dictionaries read from a copy", readable, lost, log.count)
 	if log.count == 0 || readable == 0 {
-		t.Error("no copy was needed: nothing was tested")
+		t.Error("no dictionary was read from a copy, or no value was readable, so the fallback was not exercised")
 	}
 }
 
+// readSurvivingValues checks every value whose own pages are intact after page no was destroyed,
+// and returns the numbers of readable and lost values.
 func readAllPossible(t *testing.T, svc *compression.Service, env *storage.Env, all map[string][]byte, no int64) (readable, lost int) {
 	t.Helper()
 	err := env.View(func(tx *storage.ReadTx) error {
 		tree, found := tx.Tree(valuesTree)
 		if !found {
-			return fmt.Errorf("page %d destroyed: the values are gone without an error", no)
+			return fmt.Errorf("page %d destroyed: the values tree is missing, but no error was reported", no)
 		}
 		for key, want := range all {
 			stored, found, err := tree.Get([]byte(key))
@@ -181,14 +183,14 @@ func TestOpen_RepairsCopies(t *testing.T) {
 		corrupt(damaged)
 		_, before := compression.ReadCopies(damaged, storagetest.Dir, nil)
 		if fault.Of(before) != fault.Corrupt && !isMissing(before) {
-			t.Errorf("%s: reading the copies gave %v", what, before)
+			t.Errorf("%s: ReadCopies error = %v, want corruption or a missing file", what, before)
 		}
 		s := openStore(t, damaged, compression.Options{})
 		defer s.close(t)
 		s.wantAll(t, all)
 		s.check(t)
 		if _, err := compression.ReadCopies(damaged, storagetest.Dir, nil); err != nil {
-			t.Errorf("%s: after opening: %v", what, err)
+			t.Errorf("%s: ReadCopies after Open = %v, want nil", what, err)
 		}
 	}
 	remove := func(names ...string) func(*memfs.FS) {
@@ -244,7 +246,7 @@ func TestOpen_LeavesNewerCopiesAlone(t *testing.T) {
 		t.Errorf("got %v, want *NewerFormatError with both versions", err)
 	}
 	if after, err := vfs.ReadFile(disk, name); err != nil || !bytes.Equal(before, after) {
-		t.Errorf("the file was changed, or is gone: %v", err)
+		t.Errorf("Open changed or removed the file in the newer format (read error: %v)", err)
 	}
 }
 

@@ -41,7 +41,7 @@ func TestDrift_RatioRecoversAfterRetraining(t *testing.T) {
 	t.Logf("ratio %.2f without a dictionary, %.2f with one, %.2f after the data changed, %.2f after retraining",
 		without, fitting, drifted, recovered)
 	if fitting < 2*without || drifted > 0.6*fitting || recovered < 0.85*fitting {
-		t.Errorf("ratio %.2f, then %.2f, %.2f, %.2f", without, fitting, drifted, recovered)
+		t.Errorf("ratios: %.2f without a dictionary, %.2f with one, %.2f after drift, %.2f after retraining; want it to double, drop to 0.6 of that, and recover to 0.85 of it", without, fitting, drifted, recovered)
 	}
 	s.wantAll(t, all)
 	if first, last := s.dictionaryOf(t, "fittinga0"), s.dictionaryOf(t, "recovereda0"); first != 1 || last != 2 {
@@ -66,7 +66,7 @@ func TestDrift_BacksOffAfterTrainingWithoutGain(t *testing.T) {
 	}
 	stats := s.svc.Stats()
 	if stats.InVain == 0 || stats.InVain > 3 || stats.Trainings != stats.InVain+1 {
-		t.Errorf("%d trainings, %d of them without gain, for 3840 values of noise", stats.Trainings, stats.InVain)
+		t.Errorf("%d trainings, %d of them without gain, for 3840 values of noise; want 1 to 3 without gain and one with", stats.Trainings, stats.InVain)
 	}
 	s.wantAll(t, all)
 }
@@ -95,7 +95,7 @@ func TestDrift_LearnsFromCommittedValuesOnly(t *testing.T) {
 	w.session.Committed()
 	s.train(t, 0)
 	if stats := s.svc.Stats(); stats.Values != 0 || stats.Trainings != 0 {
-		t.Errorf("%d values and %d trainings of transactions that were rolled back", stats.Values, stats.Trainings)
+		t.Errorf("Stats counts %d values and %d trainings from rolled back transactions, want 0 and 0", stats.Values, stats.Trainings)
 	}
 }
 
@@ -105,8 +105,8 @@ func TestDrift_DictionariesOfANameAreBounded(t *testing.T) {
 	defer s.close(t)
 	orders := compressiontest.NewOrders(1)
 	all := map[string][]byte{}
-	// learn writes orders of the given era for up to rounds rounds, and reports whether a
-	// dictionary was trained.
+	// trainOnEra writes orders of the given era for up to the given number of rounds, and reports
+	// whether a dictionary was trained.
 	learn := func(era, rounds int) bool {
 		t.Helper()
 		orders.Era = era
@@ -129,7 +129,7 @@ func TestDrift_DictionariesOfANameAreBounded(t *testing.T) {
 		}
 	}
 	if learn(8, 20) || s.statsOf(t, "Orders").Dictionary != 8 || s.svc.Stats().Postponed == 0 {
-		t.Errorf("a ninth dictionary, though values need all eight: %+v", s.svc.Stats())
+		t.Errorf("Stats = %+v, want the ninth training postponed while values need all eight dictionaries", s.svc.Stats())
 	}
 	s.wantAll(t, all)
 	// Deleting the values of the early dictionaries makes space for another one.
@@ -142,7 +142,7 @@ func TestDrift_DictionariesOfANameAreBounded(t *testing.T) {
 		}
 	})
 	if !learn(9, 25) {
-		t.Error("no ninth dictionary, though the first ones are unused")
+		t.Error("no ninth dictionary was trained, although the first dictionaries are unused")
 	}
 	s.wantAll(t, all)
 	s.check(t)
@@ -177,7 +177,7 @@ func TestDrift_NamesShareCollectorSlots(t *testing.T) {
 		}
 	}
 	if trained != names || collecting > 16 {
-		t.Errorf("%d of %d names have a dictionary, %d collect", trained, names, collecting)
+		t.Errorf("%d of %d names have a dictionary and %d collect samples, want all and at most 16", trained, names, collecting)
 	}
 	s.check(t)
 }

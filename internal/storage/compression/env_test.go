@@ -30,7 +30,7 @@ type tester interface {
 	Logf(format string, args ...any)
 }
 
-// store is an environment that compresses its values the way a document store would.
+// testStore is an environment that compresses its values the way a document store would.
 type store struct {
 	disk vfs.FS
 	env  *storage.Env
@@ -91,7 +91,7 @@ func (s *store) reopen(t tester) {
 	s.open(t)
 }
 
-// writeTx is a write transaction of a store.
+// writeTx is a write transaction of a testStore.
 type writeTx struct {
 	*store
 	tx      *storage.WriteTx
@@ -145,7 +145,7 @@ func (w *writeTx) putStored(t tester, key string, stored []byte) {
 	}
 }
 
-// remove deletes key without releasing its dictionary.
+// deleteWithoutRelease deletes key without releasing its dictionary.
 func (w *writeTx) remove(t tester, key string) {
 	t.Helper()
 	tree, err := w.tx.WriteTree(valuesTree)
@@ -176,7 +176,7 @@ func (w *writeTx) release(t tester, key string) {
 	}
 }
 
-// storedIn returns a copy of the stored value of key, or nil if there is none.
+// storedValue returns a copy of the stored value of key, or nil if there is none.
 func storedIn(t tester, tx storage.Tx, key string) []byte {
 	t.Helper()
 	tree, found := tx.Tree(valuesTree)
@@ -209,7 +209,8 @@ func (s *store) view(t tester, fn func(tx *storage.ReadTx)) {
 	}
 }
 
-// putMany commits n orders under keys that start with prefix, 64 per transaction.
+// putMany commits n orders, 64 per transaction, and returns them by key. Each key is prefix
+// followed by a letter and a digit, starting with "a0".
 func (s *store) putMany(t tester, name, prefix string, orders *compressiontest.Orders, n int) map[string][]byte {
 	t.Helper()
 	put := map[string][]byte{}
@@ -234,7 +235,7 @@ func (s *store) train(t tester, want int) {
 	}
 }
 
-// wantAll checks that the store holds exactly the values in want.
+// wantValues checks that the store holds exactly the values in want.
 func (s *store) wantAll(t tester, want map[string][]byte) {
 	t.Helper()
 	s.view(t, func(tx *storage.ReadTx) { s.wantAllIn(t, tx, want) })
@@ -278,7 +279,7 @@ func (s *store) check(t tester) {
 			for ok := c.First(); ok; ok = c.Next() {
 				h, _, err := zdict.DecodeHeader(c.Value())
 				if err != nil {
-					t.Errorf("%q: %v", c.Key(), err)
+					t.Errorf("decode the header of %q: %v", c.Key(), err)
 				}
 				if h.Dictionary != 0 {
 					counted[h.Dictionary]++
@@ -301,12 +302,12 @@ func (s *store) checkCopies(t tester, needed map[uint32]uint64) {
 	for _, name := range zdict.CopyNames() {
 		file, err := vfs.ReadFile(s.disk, storagetest.Dir+"/"+name)
 		if err != nil {
-			t.Errorf("copies: %v", err)
+			t.Errorf("read dictionary copies: %v", err)
 			continue
 		}
 		c, err := zdict.DecodeCopies(file, s.opts.Sealer)
 		if err != nil {
-			t.Errorf("copies: %v", err)
+			t.Errorf("read dictionary copies: %v", err)
 		}
 		known := map[uint32]bool{}
 		for _, d := range c.Dictionaries {
@@ -320,7 +321,7 @@ func (s *store) checkCopies(t tester, needed map[uint32]uint64) {
 	}
 }
 
-// dictionaryOf returns the ID of the dictionary that the value of key was compressed with.
+// dictionaryID returns the ID of the dictionary that the value of key was compressed with.
 func (s *store) dictionaryOf(t tester, key string) (id uint32) {
 	t.Helper()
 	s.view(t, func(tx *storage.ReadTx) {
@@ -333,7 +334,7 @@ func (s *store) dictionaryOf(t tester, key string) (id uint32) {
 	return id
 }
 
-// statsOf returns the service's statistics for name.
+// nameStats returns the service's statistics for name.
 func (s *store) statsOf(t tester, name string) compression.NameStats {
 	t.Helper()
 	for _, n := range s.svc.Stats().Names {

@@ -44,6 +44,6 @@ func Dictionaries(tx storage.Tx, fsys vfs.FS, dir string, sealer zdict.Sealer) (
 	if fault.Of(err) == fault.Corrupt || problems != nil {
 		problems = errors.Join(problems, err)
 	}
-	registered.Next = copies.Next // so that the registry is believed
+	registered.Next = copies.Next // so that MergeCopies prefers the registry's dictionaries
 	return zdict.MergeCopies(registered, copies).Dictionaries, problems
 }

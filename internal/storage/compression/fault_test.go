@@ -22,7 +22,7 @@ func seeded() *rand.Rand { return rand.New(rand.NewPCG(1, 2)) }
 
 // If the copies cannot be written, the new dictionary is not used, and nothing else is affected.
 func TestTrain_RetriesAfterDiskError(t *testing.T) {
-	errDisk := errors.New("disk says no")
+	errDisk := errors.New("injected disk error")
 	failed := 0
 	for i := 0; ; i++ {
 		disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
@@ -46,7 +46,7 @@ func TestTrain_RetriesAfterDiskError(t *testing.T) {
 			break // every operation has failed once
 		}
 		if !errors.Is(err, errDisk) || n != 0 {
-			t.Fatalf("operation %d failed: trained %d, %v", i, n, err)
+			t.Fatalf("operation %d failed: Train = %d, %v, want 0 and the injected error", i, n, err)
 		}
 		failed++
 		maps.Copy(all, s.putMany(t, "Orders", "more", orders, 30))
@@ -55,7 +55,7 @@ func TestTrain_RetriesAfterDiskError(t *testing.T) {
 		}
 		for n := 0; s.statsOf(t, "Orders").Dictionary == 0; n++ { // the name retries after a backoff
 			if n == 40 {
-				t.Fatalf("operation %d failed: no dictionary ever after", i)
+				t.Fatalf("operation %d failed: no later training produced a dictionary", i)
 			}
 			maps.Copy(all, s.putMany(t, "Orders", "again", orders, 100))
 			if _, err := s.svc.Train(); err != nil {
@@ -67,7 +67,7 @@ func TestTrain_RetriesAfterDiskError(t *testing.T) {
 		s.close(t)
 	}
 	if failed < 6 {
-		t.Errorf("%d operations failed, want all that write two files", failed)
+		t.Errorf("%d operations were made to fail, want at least the 6 that write the two files", failed)
 	}
 }
 
@@ -87,7 +87,7 @@ func TestCommit_FullDiskLosesNoDictionary(t *testing.T) {
 	disk.SetSizeBytesMax(1)
 	var full *storage.DiskFullError
 	if err := w.tx.Commit(); !errors.As(err, &full) {
-		t.Fatalf("commit on a full disk: %v", err)
+		t.Fatalf("commit on a full disk = %v, want *DiskFullError", err)
 	}
 	w.session.Drop()
 	disk.SetSizeBytesMax(0)
@@ -118,12 +118,12 @@ func TestSealer_CopiesAreEncrypted(t *testing.T) {
 	all := s.putMany(t, "Orders", "old", orders, 300)
 	sealer.err = errors.New("no key")
 	if _, err := s.svc.Train(); !errors.Is(err, sealer.err) {
-		t.Errorf("training without key: got %v", err)
+		t.Errorf("Train without a key = %v, want the sealer's error", err)
 	}
 	sealer.err = nil
 	for n := 0; s.statsOf(t, "Orders").Dictionary == 0; n++ {
 		if n == 40 {
-			t.Fatal("no dictionary, though there is a key again")
+			t.Fatal("no dictionary was trained after the key became available")
 		}
 		maps.Copy(all, s.putMany(t, "Orders", "again", orders, 200))
 		if _, err := s.svc.Train(); err != nil {
@@ -154,7 +154,7 @@ func TestSealer_CopiesAreEncrypted(t *testing.T) {
 	defer env.Close()
 	_, err = compression.Open(compression.Options{Env: env, FS: disk, Dir: storagetest.Dir, Now: storagetest.Options(disk).Now, Rand: seeded()})
 	if _, ok := errors.AsType[*zdict.SealedError](err); !ok || fault.Of(err) != fault.Forbidden {
-		t.Errorf("opened without the key: got %v", err)
+		t.Errorf("Open without the key = %v, want *SealedError", err)
 	}
 }
 
@@ -173,11 +173,11 @@ func TestDecompress_NoDictionaryIsNewerThanTheSnapshot(t *testing.T) {
 	s.view(t, func(tx *storage.ReadTx) { later = storedIn(t, tx, "aftera0") })
 	var unknown *zdict.UnknownDictionaryError
 	if _, err := s.svc.Decompress(before, nil, later); !errors.As(err, &unknown) || unknown.ID != 2 {
-		t.Errorf("an older snapshot, dictionary not in memory: got %v", err)
+		t.Errorf("Decompress in an older snapshot, dictionary not cached: got %v, want *UnknownDictionaryError", err)
 	}
 	s.wantAll(t, all) // loads the dictionary into the cache
 	var corrupt *compression.CorruptError
 	if _, err := s.svc.Decompress(before, nil, later); !errors.As(err, &corrupt) || corrupt.Dictionary != 2 {
-		t.Errorf("an older snapshot, dictionary in memory: got %v", err)
+		t.Errorf("Decompress in an older snapshot, dictionary cached: got %v, want *CorruptError", err)
 	}
 }

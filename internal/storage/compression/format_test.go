@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestFormat_Bytes pins the encoding of the registry, and checks that the documentation describes
-// it.
+// TestFormat_MatchesDocumentedEncoding pins the encoding of the registry, and checks that the
+// documentation describes it.
 func TestFormat_Bytes(t *testing.T) {
 	f := func(what string, got []byte, want string) {
 		t.Helper()
@@ -20,7 +20,7 @@ func TestFormat_Bytes(t *testing.T) {
 	f("state", appendState(nil, 0x01020304), "\x01\x01\x02\x03\x04")
 	f("count", appendUsage(nil, usage{values: 5, registeredTx: 258}), "\x00\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x01\x02")
 	if got := decodeUsage(appendUsage(nil, usage{values: 5, registeredTx: 258})); got.values != 5 || got.registeredTx != 258 {
-		t.Errorf("count became %+v", got)
+		t.Errorf("decodeUsage = %+v, want 5 references and transaction 258", got)
 	}
 	text, err := os.ReadFile("../../../docs/format/compression.md")
 	if err != nil {
@@ -31,7 +31,7 @@ func TestFormat_Bytes(t *testing.T) {
 		"| `" + valuesTree + "`, fixed-size, 16 bytes | id |",
 	} {
 		if !strings.Contains(string(text), phrase) {
-			t.Errorf("the document does not say %q", phrase)
+			t.Errorf("docs/format/compression.md does not contain %q", phrase)
 		}
 	}
 }
@@ -41,10 +41,10 @@ func FuzzDecodeRegistry(f *testing.F) {
 	f.Add([]byte("\x01\x02\x03\x04"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if next, err := decodeState(b); err == nil && string(appendState(nil, next)) != string(b) {
-			t.Errorf("state %q became %d", b, next)
+			t.Errorf("state %q decodes to %d, which encodes to different bytes", b, next)
 		}
 		if id, err := decodeID(b); err == nil && string(appendDictionaryKey(nil, id)[1:]) != string(b) {
-			t.Errorf("id %q became %d", b, id)
+			t.Errorf("ID %q decodes to %d, which encodes to different bytes", b, id)
 		}
 	})
 }

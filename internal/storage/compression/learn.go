@@ -4,7 +4,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// candidateFor returns the trained dictionary that is waiting to replace current, or nil.
+// pendingCandidate returns the trained dictionary that is waiting to replace current, or nil.
 //
 // A candidate is kept until it is known to be committed, because the transaction that registers it
 // may be rolled back.
@@ -56,8 +56,8 @@ func (s *Service) monitorLocked(name string) *monitor {
 	return m
 }
 
-// startCollectingLocked starts collecting samples for m, if m needs them and a collector slot is
-// free. It takes the slots of idle collectors away.
+// startCollectingLocked starts collecting samples for m, if m needs them and one of the
+// collectorsMax slots is free. It first frees the slots of names that have been idle.
 func (s *Service) startCollectingLocked(m *monitor) {
 	if m.collecting || !m.wantsSamples(s.opts.RetrainBelow) {
 		return
@@ -77,7 +77,7 @@ func (s *Service) startCollectingLocked(m *monitor) {
 	}
 }
 
-// learn merges the statistics and samples of a session whose transaction has committed.
+// mergeSession merges the statistics and samples of a session whose transaction has committed.
 func (s *Service) learn(session *Session) {
 	tx, err := s.opts.Env.Read()
 	if err != nil {
@@ -85,7 +85,7 @@ func (s *Service) learn(session *Session) {
 	}
 	defer tx.Close()
 	if tx.ID() < session.id {
-		return // despite the caller's claim, the transaction was rolled back or empty
+		return // Committed was called, but the transaction was rolled back or empty
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

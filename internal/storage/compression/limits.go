@@ -31,12 +31,12 @@ const (
 	// monitorValuesMin is the number of values that a dictionary must compress before its ratio is
 	// evaluated.
 	monitorValuesMin = 2 * averageValues
-	// acceptPercentMax is the largest size, as a percentage of the current dictionary's result, to
-	// which a new dictionary may compress the held-out samples and still be accepted. With so few
-	// samples a smaller gain may be noise, and each dictionary is stored three times at 32 KiB
-	// each.
+	// acceptPercentMax is the threshold for accepting a new dictionary: it must compress the
+	// held-out samples to at most this percentage of the size that the current dictionary achieves.
+	// With so few samples a smaller gain may be noise, and each dictionary is stored three times,
+	// at 32 KiB each.
 	acceptPercentMax = 95
-	// After a training without result, a name waits for backoffFactor times
+	// After a training that produces no dictionary, a name waits for backoffFactor times
 	// Options.TrainAfterValues values. The wait doubles each time that there is nothing to gain, up
 	// to a factor of 2^failuresMax.
 	backoffFactor = 4

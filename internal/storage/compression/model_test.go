@@ -58,7 +58,7 @@ func TestService_MatchesMap(t *testing.T) {
 			},
 			"drift": func(t *rapid.T) {
 				m.orders.Era = rapid.IntRange(0, 3).Draw(t, "era")
-				if rapid.IntRange(0, 3).Draw(t, "for long") == 0 {
+				if rapid.IntRange(0, 3).Draw(t, "long drift") == 0 {
 					seen.trained += m.learn(t, 9)
 				}
 			},
@@ -87,7 +87,7 @@ func TestService_MatchesMap(t *testing.T) {
 	})
 	t.Logf("%+v", seen)
 	if seen.trained == 0 || seen.registered == 0 || seen.rolledBack == 0 {
-		t.Errorf("too little happened: %+v", seen)
+		t.Errorf("the random histories covered too little: %+v, want trainings, registrations and rollbacks", seen)
 	}
 }
 
@@ -118,8 +118,8 @@ func newModel(t *rapid.T) *model {
 	return m
 }
 
-// learn runs the given number of rounds, each of which writes 90 orders and trains. It returns the
-// number of dictionaries trained.
+// writeAndTrain runs the given number of rounds, each of which writes 90 orders and trains. It
+// returns the number of dictionaries trained.
 func (m *model) learn(t *rapid.T, rounds int) (trained int) {
 	t.Helper()
 	for range rounds {
@@ -191,7 +191,7 @@ func (m *model) put(t *rapid.T) {
 		m.pending[key] = m.orders.Next()
 		w.put(t, name, key, m.pending[key])
 		if got := m.store.read(t, w.tx, key); !bytes.Equal(got, m.pending[key]) {
-			t.Fatalf("%q reads as %q in its own transaction", key, got)
+			t.Fatalf("%q reads as %q in its own transaction, want the value that was put", key, got)
 		}
 	}
 }
@@ -222,7 +222,7 @@ func (m *model) move(t *rapid.T) {
 
 func (m *model) pick(t *rapid.T) string {
 	t.Helper()
-	return rapid.SampledFrom(slices.Sorted(maps.Keys(m.pending))).Draw(t, "which")
+	return rapid.SampledFrom(slices.Sorted(maps.Keys(m.pending))).Draw(t, "key")
 }
 
 func (m *model) snapshot(t *rapid.T) {

@@ -2,14 +2,16 @@ package compression
 
 import "math"
 
-// A monitor tracks how well the dictionary of one name compresses, and holds the samples for the
-// next one.
+// A monitor tracks how well the dictionary of one name compresses, and holds the samples for
+// training the next dictionary.
 type monitor struct {
 	current  uint32  // the dictionary being monitored, or 0 for none
 	expected float64 // the ratio that current should maintain: measured at training, or the best since
 	values   uint64  // number of values compressed with current
-	raw      float64 // raw and stored are moving averages of the value size, over averageValues values
-	stored   float64
+	// avgRawBytes and avgStoredBytes are moving averages of the value size, over averageValues
+	// values.
+	raw    float64
+	stored float64
 
 	collecting    bool
 	samples       reservoir
@@ -65,7 +67,7 @@ func (m *monitor) wantsSamples(retrainBelow float64) bool {
 	return m.current == 0 || m.values >= monitorValuesMin && m.ratio() < m.expected*retrainBelow
 }
 
-// due reports whether there are enough samples to train on.
+// isDue reports whether there are enough samples to train on.
 func (m *monitor) due(trainAfter int) bool {
 	return m.collecting && m.samples.seen >= uint64(trainAfter)
 }

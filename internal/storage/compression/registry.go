@@ -10,7 +10,7 @@ import (
 // keyBytesMax is the length of the longest registry key.
 const keyBytesMax = 1 + zdict.NameBytesMax
 
-// dictionaryIn returns a registered dictionary. Its Bytes point into a page of tx.
+// loadDictionary returns a registered dictionary. Its Bytes point into a page of tx.
 func dictionaryIn(tx storage.Tx, id uint32) (d zdict.Dictionary, found bool, err error) {
 	var key [1 + idBytes]byte
 	record, found, err := registryValue(tx, appendDictionaryKey(key[:0], id))
@@ -26,7 +26,7 @@ func dictionaryIn(tx storage.Tx, id uint32) (d zdict.Dictionary, found bool, err
 	return d, true, nil
 }
 
-// currentIn returns the ID of the dictionary for new values of name, or 0 if there is none.
+// loadCurrentID returns the ID of the dictionary for new values of name, or 0 if there is none.
 func currentIn(tx storage.Tx, name string) (uint32, error) {
 	var key [keyBytesMax]byte
 	value, found, err := registryValue(tx, appendNameKey(key[:0], name))
@@ -36,7 +36,7 @@ func currentIn(tx storage.Tx, name string) (uint32, error) {
 	return decodeID(value)
 }
 
-// nextIDIn returns the lowest ID that is above all IDs ever registered.
+// loadNextID returns the lowest ID that is above all IDs ever registered.
 func nextIDIn(tx storage.Tx) (uint32, error) {
 	value, found, err := registryValue(tx, []byte(stateKey))
 	if err != nil || !found {
@@ -45,7 +45,7 @@ func nextIDIn(tx storage.Tx) (uint32, error) {
 	return decodeState(value)
 }
 
-// usageIn returns the usage of a dictionary. found is false if it is not registered.
+// loadUsage returns the usage of a dictionary. found is false if it is not registered.
 func usageIn(tx storage.Tx, id uint32) (u usage, found bool, err error) {
 	tree, found := tx.FixedTree(valuesTree)
 	if !found {
@@ -69,9 +69,9 @@ func registryValue(tx storage.Tx, key []byte) (value []byte, found bool, err err
 	return tree.Get(key)
 }
 
-// dictionariesIn yields the registered dictionaries in ID order. Their Bytes point into pages of
-// tx. It yields an error for a corrupt dictionary and continues; after an error from the tree
-// itself, it stops.
+// registeredDictionaries yields the registered dictionaries in ID order. Their Bytes point into
+// pages of tx. It yields an error for a corrupt dictionary and continues; after an error from the
+// tree itself, it stops.
 func dictionariesIn(tx storage.Tx) iter.Seq2[zdict.Dictionary, error] {
 	return func(yield func(zdict.Dictionary, error) bool) {
 		tree, found := tx.Tree(registryTree)
@@ -173,7 +173,7 @@ func dropUnused(tx *storage.WriteTx) (int, error) {
 	return len(unused), nil
 }
 
-// unusedIn returns the IDs of the dictionaries that dropUnused would remove.
+// listUnused returns the IDs of the dictionaries that dropUnused would remove.
 func unusedIn(tx storage.Tx) ([]uint32, error) {
 	var unused []uint32
 	for d, err := range dictionariesIn(tx) {

@@ -33,8 +33,8 @@ func (r *reservoir) offer(value []byte, rng rand.Source) {
 	r.items[slot] = append(r.items[slot][:0], value...)
 }
 
-// merge moves the samples of t into s, and leaves t empty. Once s is full, each of its slots is
-// replaced with a probability equal to t's share of all values seen.
+// merge moves the samples of other into r, and leaves other empty. Once r is full, each of its
+// slots is replaced with a probability equal to other's share of all values seen.
 func (r *reservoir) merge(t *reservoir, rng rand.Source) {
 	seen := r.seen + t.seen
 	for len(r.items) < samplesMax && len(t.items) > 0 {
@@ -61,7 +61,7 @@ func (r *reservoir) popRandom(rng rand.Source) []byte {
 	return taken
 }
 
-// shuffled shuffles the samples and returns them. Without that, the earliest values would come
+// shuffle shuffles the samples and returns them. Without that, the earliest values would come
 // first.
 func (r *reservoir) shuffled(rng rand.Source) [][]byte {
 	rand.New(rng).Shuffle(len(r.items), func(i, j int) { r.items[i], r.items[j] = r.items[j], r.items[i] })

@@ -29,14 +29,14 @@ func TestOptions_GiveTheSameAnswer(t *testing.T) {
 			t.Run(fmt.Sprintf("seed=%d/%s", seed, name), func(t *testing.T) {
 				trained := playOrders(t, opts, seed)
 				if never := opts.TrainAfterValues > 64; never == (trained > 0) {
-					t.Errorf("%d dictionaries were trained", trained)
+					t.Errorf("%d dictionaries were trained, want some if TrainAfterValues is 64, and otherwise none", trained)
 				}
 			})
 		}
 	}
 }
 
-// playOrders runs the history for seed, and returns the number of dictionaries trained.
+// runRandomHistory runs the history for seed, and returns the number of dictionaries trained.
 func playOrders(t *testing.T, opts compression.Options, seed uint64) (trained int) {
 	t.Helper()
 	s := openStore(t, memfs.New(memfs.WithoutCrashes()), opts)

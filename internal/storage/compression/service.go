@@ -19,12 +19,13 @@ type Service struct {
 
 	trainMu sync.Mutex // held while a dictionary is trained and the copies are written
 
-	mu              sync.Mutex // guards the fields below
-	names           map[string]*monitor
-	candidates      map[string]*candidate // by name: trained and saved in the copies, but not yet known to be committed
-	nextID          uint32                // no dictionary with this or a higher ID has ever been created
-	encoders        []*zdict.Encoder      // idle encoders, most recently used last
-	committedValues uint64                // number of values committed under all names
+	mu    sync.Mutex // guards the fields below
+	names map[string]*monitor
+	// by name: trained and saved in the copies, but not yet known to be committed
+	candidates      map[string]*candidate
+	nextID          uint32           // no dictionary with this or a higher ID has ever been created
+	encoders        []*zdict.Encoder // idle encoders, most recently used last
+	committedValues uint64           // number of values committed under all names
 	counts          counters
 }
 
@@ -78,7 +79,7 @@ func (s *Service) openCopies() error {
 		return nil
 	}
 	if _, ok := errors.AsType[*zdict.SealedError](copiesErr); ok {
-		return copiesErr // the key is missing or the files were planted, so there is nothing to repair
+		return copiesErr // the key is missing, or unencrypted files were planted, so there is nothing to repair
 	}
 	if err := s.writeCopies(nil); isNewer(err) {
 		return err

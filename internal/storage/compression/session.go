@@ -66,8 +66,8 @@ func (s *Session) Compress(dst []byte, name string, value []byte) ([]byte, error
 	return dst, nil
 }
 
-// Copied adds a reference to dictionary, because a value compressed with it was stored a second
-// time. It does nothing if dictionary is 0.
+// AddReference adds a reference to dictionary, because a value compressed with it was stored a
+// second time. It does nothing if dictionary is 0.
 func (s *Session) Copied(dictionary uint32) error { return s.count(dictionary, true) }
 
 // Release removes a reference to dictionary, because a value compressed with it was replaced or
@@ -120,7 +120,7 @@ func (s *Session) end() {
 	s.tx, s.names, s.byName, s.encoders = nil, nil, nil, nil
 }
 
-// stateFor returns the session's state for name. On first use, it looks up the current dictionary
+// nameState returns the session's state for name. On first use, it looks up the current dictionary
 // in the transaction, and registers a waiting candidate.
 func (s *Session) stateFor(name string) (*nameState, error) {
 	invariant.Assert(!s.ended, "Compress called after the session ended")

@@ -37,7 +37,7 @@ func TestCompress_UsesADictionaryOnceThereIsOne(t *testing.T) {
 	s.view(t, func(tx *storage.ReadTx) {
 		old, new := len(storedIn(t, tx, "olda0")), len(storedIn(t, tx, "newa0"))
 		if new*2 > old {
-			t.Errorf("%d bytes with the dictionary, %d without", new, old)
+			t.Errorf("%d bytes with the dictionary, %d without, want at most half", new, old)
 		}
 		var dump strings.Builder
 		if err := compression.Dump(&dump, tx); err != nil {
@@ -125,7 +125,7 @@ func TestCompress_MovedValuesKeepTheirBytes(t *testing.T) {
 			w.remove(t, key)
 			w.putStored(t, "moved/"+key, stored)
 			if got := storedIn(t, w.tx, "moved/"+key); !bytes.Equal(got, stored) {
-				t.Errorf("%q changed on its way", key)
+				t.Errorf("the stored bytes of %q changed when it was moved", key)
 			}
 			moved["moved/"+key] = value
 		}
@@ -178,7 +178,7 @@ func TestCompress_RejectsInvalidNames(t *testing.T) {
 		var bad *compression.NameError
 		dst, err := w.session.Compress([]byte("before"), name, []byte("value"))
 		if !errors.As(err, &bad) || bad.Bytes != len(name) || fault.Of(err) != fault.Invalid || string(dst) != "before" {
-			t.Errorf("name of %d bytes: got %q, %v", len(name), dst, err)
+			t.Errorf("name of %d bytes: got %q, %v, want dst unchanged and a *NameError", len(name), dst, err)
 		}
 	}
 	if _, err := w.session.Compress(nil, strings.Repeat("n", zdict.NameBytesMax), []byte("value")); err != nil {
@@ -203,14 +203,14 @@ func TestRelease_CountsDown(t *testing.T) {
 	defer w.rollback()
 	var corrupt *compression.CorruptError
 	if err := w.session.Release(1); !errors.As(err, &corrupt) || corrupt.Dictionary != 1 || fault.Of(err) != fault.Corrupt {
-		t.Errorf("released once too often: got %v", err)
+		t.Errorf("Release with a zero reference count = %v, want *CorruptError", err)
 	}
 	var unknown *zdict.UnknownDictionaryError
 	if err := w.session.Release(99); !errors.As(err, &unknown) || unknown.ID != 99 {
-		t.Errorf("released a value of an unknown dictionary: got %v", err)
+		t.Errorf("Release(99) = %v, want *UnknownDictionaryError", err)
 	}
 	if err := w.session.Release(0); err != nil {
-		t.Errorf("released a value without dictionary: got %v", err)
+		t.Errorf("Release(0) = %v, want nil", err)
 	}
 }
 

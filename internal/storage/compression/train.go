@@ -63,8 +63,8 @@ func (s *Service) dueNames() []string {
 	return due
 }
 
-// trainFor trains a dictionary for name on the samples, and makes it a candidate if it is good
-// enough.
+// trainDictionary trains a dictionary for name on the samples, and makes it a candidate if it is
+// good enough.
 func (s *Service) trainFor(name string, sampled reservoir) (trainOutcome, error) {
 	current, hasCapacity, err := s.currentOf(name)
 	if err != nil || !hasCapacity {
@@ -104,7 +104,8 @@ func (s *Service) takeSamples(name string) reservoir {
 	return sampled
 }
 
-// trainingEnded lets name collect samples again, after a backoff if the training had no result.
+// finishTraining lets name collect samples again, after a backoff if the training produced no
+// dictionary.
 func (s *Service) trainingEnded(name string, result trainOutcome) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -125,8 +126,8 @@ func (s *Service) trainingEnded(name string, result trainOutcome) {
 	}
 }
 
-// currentOf returns name's committed dictionary, or nil if it has none, and whether the registry
-// has capacity for another.
+// committedDictionary returns name's committed dictionary, or nil if it has none, and reports
+// whether the registry has capacity for another.
 func (s *Service) currentOf(name string) (current *zdict.Dictionary, hasCapacity bool, err error) {
 	err = s.opts.Env.View(func(tx *storage.ReadTx) error {
 		id, err := currentIn(tx, name)

@@ -10,7 +10,7 @@ import (
 
 var algorithms = []crypt.Algorithm{crypt.AESGCM, crypt.ChaCha20Poly1305}
 
-// eachAlgorithm runs f as a subtest for each algorithm.
+// forEachAlgorithm runs f as a subtest for each algorithm.
 func eachAlgorithm(t *testing.T, f func(t *testing.T, k *crypt.Keys)) {
 	t.Helper()
 	for _, a := range algorithms {
@@ -23,7 +23,7 @@ func newKeys(a crypt.Algorithm) *crypt.Keys {
 	return crypt.NewKeys(a, numbered(32, 0), numbered(16, 100))
 }
 
-// numbered returns n bytes that count up from first.
+// sequentialBytes returns n bytes that count up from first.
 func numbered(n int, first byte) []byte {
 	b := make([]byte, n)
 	for i := range b {

@@ -16,7 +16,7 @@ type eraser struct {
 	bytes uintptr
 }
 
-// eraserFor returns the eraser for ciphers of the same type as example.
+// newEraser returns the eraser for ciphers of the same type as example.
 func eraserFor(example any) eraser {
 	typ := reflect.TypeOf(example)
 	if typ == nil || typ.Kind() != reflect.Pointer || !isFlat(typ.Elem()) {
@@ -33,8 +33,8 @@ func (e eraser) erase(cipher any) {
 	wipe(unsafe.Slice((*byte)(reflect.ValueOf(cipher).UnsafePointer()), e.bytes))
 }
 
-// erasers returns the erasers for an algorithm's ciphers. blocks does nothing unless the algorithm
-// is AES.
+// algorithmErasers returns the erasers for an algorithm's ciphers. blocks does nothing unless the
+// algorithm is AES.
 func erasers(a Algorithm) (blocks, aeads eraser) {
 	if a == AESGCM {
 		return aesErasers()
@@ -50,14 +50,15 @@ var (
 	chachaEraser = sync.OnceValue(func() eraser { return exampleEraser(ChaCha20Poly1305) })
 )
 
-// exampleEraser returns the eraser for a's AEAD type, by inspecting a cipher with an all-zero key.
+// aeadEraser returns the eraser for the AEAD type of algorithm a, by inspecting a cipher with an
+// all-zero key.
 func exampleEraser(a Algorithm) eraser {
 	k := &Keys{algorithm: a}
 	return eraserFor(k.newAEAD(new(scratch)))
 }
 
-// isFlat reports whether t contains no pointers, so that it can be zeroed without involving the
-// garbage collector.
+// isPointerFree reports whether t contains no pointers, so that it can be zeroed without involving
+// the garbage collector.
 func isFlat(t reflect.Type) bool {
 	switch t.Kind() {
 	case reflect.Bool, reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64,

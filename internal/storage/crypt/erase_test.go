@@ -22,7 +22,7 @@ func TestErase_SupportsCurrentCipherTypes(t *testing.T) {
 		t.Helper()
 		memory, erase := k.SealingCipher(7)
 		if len(memory) < crypt.KeyBytes {
-			t.Fatalf("erases %d bytes of the cipher", len(memory))
+			t.Fatalf("the eraser covers %d bytes of the cipher, want at least KeyBytes", len(memory))
 		}
 		wantErased(t, memory, erase)
 		if k.Algorithm() != crypt.AESGCM {
@@ -37,8 +37,8 @@ func TestErase_SupportsCurrentCipherTypes(t *testing.T) {
 	})
 }
 
-// swapped returns b with the bytes of each 32-bit word reversed, as key schedules store them on
-// some CPUs.
+// swapWordBytes returns b with the bytes of each 32-bit word reversed, as key schedules store them
+// on some CPUs.
 func swapped(b []byte) []byte {
 	var s []byte
 	for i := 0; i < len(b); i += 4 {
@@ -50,11 +50,11 @@ func swapped(b []byte) []byte {
 func wantErased(t *testing.T, memory []byte, erase func()) {
 	t.Helper()
 	if bytes.Count(memory, []byte{0}) > len(memory)/2 {
-		t.Errorf("before: mostly zeros, %x", memory)
+		t.Errorf("memory before erasing = %x, want key material", memory)
 	}
 	erase()
 	if bytes.Count(memory, []byte{0}) != len(memory) {
-		t.Errorf("after: not all zeros, %x", memory)
+		t.Errorf("memory after erasing = %x, want all zeros", memory)
 	}
 }
 
@@ -63,14 +63,14 @@ func TestWipe_LeavesNoKey(t *testing.T) {
 		t.Helper()
 		for name, memory := range k.Secrets() {
 			if len(memory) < crypt.KeyBytes || bytes.Count(memory, []byte{0}) > len(memory)/2 {
-				t.Errorf("%s before: %x", name, memory)
+				t.Errorf("%s before Wipe = %x, want key material", name, memory)
 			}
 		}
 		secrets := k.Secrets()
 		k.Wipe()
 		for name, memory := range secrets {
 			if bytes.Count(memory, []byte{0}) != len(memory) {
-				t.Errorf("%s after: %x", name, memory)
+				t.Errorf("%s after Wipe = %x, want all zeros", name, memory)
 			}
 		}
 	})
@@ -96,7 +96,7 @@ func TestKeys_StayOutOfTheHeap(t *testing.T) {
 		clear(databaseKey)
 		addPageKey(secrets, fresh, mask)
 		if len(secrets) != 4 {
-			t.Fatal("the cipher's memory does not show its key")
+			t.Fatal("cannot find the page key in the cipher's memory")
 		}
 		run := sealedRun(fresh, 7, 1)
 		if err := fresh.OpenPage(run, run, 7); err != nil {
@@ -140,7 +140,7 @@ func maskedCopy(b []byte, mask byte) []byte {
 	return masked
 }
 
-// inHeap returns the names of the secrets that occur in the heap.
+// findInHeap returns the names of the secrets that occur in the heap.
 func inHeap(t *testing.T, secrets map[string][]byte, mask byte) (found []string) {
 	t.Helper()
 	file, err := os.Create(filepath.Join(t.TempDir(), "heap"))
@@ -171,6 +171,6 @@ func TestKeyBytes_MatchesCiphers(t *testing.T) {
 		t.Error(err)
 	}
 	if chacha20poly1305.KeySize != crypt.KeyBytes || chacha20poly1305.Overhead != crypt.TagBytes || chacha20poly1305.NonceSize != crypt.NonceBytes {
-		t.Error("ChaCha20-Poly1305 has other lengths")
+		t.Error("the key, tag or nonce size of ChaCha20-Poly1305 differs from this package's constants")
 	}
 }

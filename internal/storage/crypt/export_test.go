@@ -29,7 +29,7 @@ func AddIntermediateSecrets(secrets map[string][]byte, databaseKey, envID []byte
 	wipe(extracted[:])
 }
 
-// AddIntermediateWrapSecrets does the same for key wrapping.
+// AddIntermediateWrapSecrets is like AddIntermediateSecrets for key wrapping.
 func AddIntermediateWrapSecrets(secrets map[string][]byte, master *[KeyBytes]byte, nonce *[WrapNonceBytes]byte, mask func(b []byte) []byte) {
 	var wrapping [KeyBytes]byte
 	deriveFromMaster(&wrapping, master, wrapInfo)
@@ -53,7 +53,7 @@ func NewAEAD(a Algorithm, key [KeyBytes]byte) cipher.AEAD {
 	return k.newAEAD(&scratch{key: key})
 }
 
-// NewNoncesUpTo returns a generator that is exhausted after limit flushes.
+// NewLimitedNonces returns a generator that is exhausted after limit flushes.
 func NewNoncesUpTo(limit uint32, random io.Reader) *Nonces {
 	return &Nonces{random: random, limit: limit}
 }
@@ -80,13 +80,14 @@ func (k *Keys) SealingCipher(number uint64) (memory []byte, erase func()) {
 	return memoryOf(k.aeads, aead), func() { k.aeads.erase(aead) }
 }
 
-// DerivingBlock does the same for the block cipher from which GCM is created.
+// DerivingBlock is like SealingCipher for the block cipher from which GCM is created.
 func (k *Keys) DerivingBlock(key [KeyBytes]byte) (memory []byte, erase func()) {
 	block := mustAES(key[:])
 	return memoryOf(k.blocks, block), func() { k.blocks.erase(block) }
 }
 
-// memoryOf returns the memory that e would clear, or nil if e does not support the cipher's type.
+// erasableMemory returns the memory that e would clear, or nil if e does not support the cipher's
+// type.
 func memoryOf(e eraser, cipher any) []byte {
 	if e.typ == nil {
 		return nil

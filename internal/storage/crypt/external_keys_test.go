@@ -64,27 +64,27 @@ func TestExternalKeys_DetectTampering(t *testing.T) {
 		plain := numbered(length, 3)
 		name, value := o.AppendName(nil, plain), o.AppendValue(nil, plain, &nonce, []byte("name"))
 		if got, ok := o.OpenName([]byte("x"), name); !ok || !bytes.Equal(got, append([]byte("x"), plain...)) {
-			t.Errorf("name of %d bytes: got %x, %v", length, got, ok)
+			t.Errorf("OpenName for %d bytes = %x, %v, want the plaintext", length, got, ok)
 		}
 		if got, ok := o.OpenValue([]byte("x"), value, []byte("name")); !ok || !bytes.Equal(got, append([]byte("x"), plain...)) {
-			t.Errorf("value of %d bytes: got %x, %v", length, got, ok)
+			t.Errorf("OpenValue for %d bytes = %x, %v, want the plaintext", length, got, ok)
 		}
 	}
 	name, value := o.AppendName(nil, []byte("users/1")), o.AppendValue(nil, []byte("Ada"), &nonce, []byte("name"))
 	refused := func(what string, o *crypt.ExternalKeys, name, value, associated []byte) {
 		t.Helper()
 		if got, ok := o.OpenName([]byte("x"), name); name != nil && (ok || string(got) != "x") {
-			t.Errorf("%s: a name opens: %q", what, got)
+			t.Errorf("%s: OpenName = %q, want failure with dst unchanged", what, got)
 		}
 		if got, ok := o.OpenValue([]byte("x"), value, associated); value != nil && (ok || string(got) != "x") {
-			t.Errorf("%s: a value opens: %q", what, got)
+			t.Errorf("%s: OpenValue = %q, want failure with dst unchanged", what, got)
 		}
 	}
 	refused("another key", newExternalKeys(t, [32]byte(numbered(32, 2)), "an id"), name, value, []byte("name"))
 	refused("another database", newExternalKeys(t, key, "no id"), name, value, []byte("name"))
 	refused("another name", o, nil, value, []byte("eman"))
 	refused("too short", o, name[:15], value[:39], []byte("name"))
-	refused("cut", o, name[:len(name)-1], value[:len(value)-1], []byte("name"))
+	refused("truncated", o, name[:len(name)-1], value[:len(value)-1], []byte("name"))
 	for bit := range len(name) * 8 {
 		changed := slices.Clone(name)
 		changed[bit/8] ^= 1 << (bit % 8)

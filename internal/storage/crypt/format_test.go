@@ -166,7 +166,7 @@ func TestFormat_AgreesWithTheDocument(t *testing.T) {
 		"`rookery pages 1`", "`rookery journal 1`", "`rookery header 1`", "| 1 | " + crypt.AESGCM.String(), "| 2 | " + crypt.ChaCha20Poly1305.String(),
 	} {
 		if !strings.Contains(string(text), words) {
-			t.Errorf("the document does not say %s", words)
+			t.Errorf("docs/format/encryption.md does not contain %s", words)
 		}
 	}
 }

@@ -27,7 +27,7 @@ var scratchPool sync.Pool
 //
 // NewKeys does not retain databaseKey. The caller must call Wipe when it is done.
 func NewKeys(a Algorithm, databaseKey, envID []byte) *Keys {
-	invariant.Assert(a.Known(), "%v", a)
+	invariant.Assert(a.Known(), "unknown encryption algorithm: %v", a)
 	invariant.Assert(len(databaseKey) == KeyBytes, "a database key of %d bytes", len(databaseKey))
 	var extracted, pages, journal [KeyBytes]byte
 	defer wipe(extracted[:])
@@ -121,6 +121,7 @@ func (k *Keys) open(d *deriver, number uint64, dst, sealed, tag, nonce, associat
 	return err == nil
 }
 
+// deriveAEAD returns the cipher for one page or record number. The caller must erase it after use.
 func (k *Keys) cipherOf(s *scratch, d *deriver, number uint64) cipher.AEAD {
 	d.derive(s, number)
 	return k.newAEAD(s)

@@ -16,10 +16,10 @@ func TestAlgorithm_RecognizesKnownCiphers(t *testing.T) {
 		}
 	}
 	if got := crypt.Algorithm(9); got.Known() || got.String() != "algorithm 9" {
-		t.Errorf("got %v, known %v", got, got.Known())
+		t.Errorf("Algorithm(9): String() = %v, Known() = %v, want an unknown algorithm 9", got, got.Known())
 	}
 	if !crypt.Preferred().Known() {
-		t.Errorf("this machine prefers %v", crypt.Preferred())
+		t.Errorf("Preferred() = %v, want a known algorithm", crypt.Preferred())
 	}
 }
 
@@ -34,7 +34,7 @@ func TestKeys_AreSafeForConcurrentUse(t *testing.T) {
 					pages := 1 + round%3
 					run := sealedRun(k, no, pages)
 					if err := k.OpenPage(run, run, no); err != nil || !bytes.Equal(run, plainRun(no, pages)) {
-						t.Errorf("page %d: %v, or other bytes", no, err)
+						t.Errorf("page %d does not round-trip (error: %v)", no, err)
 					}
 				}
 			})
@@ -48,7 +48,7 @@ func TestKeys_PanicOnMisuse(t *testing.T) {
 		t.Helper()
 		defer func() {
 			if recover() == nil {
-				t.Errorf("%s: accepted", name)
+				t.Errorf("%s: got no panic", name)
 			}
 		}()
 		misuse()
@@ -85,18 +85,18 @@ func FuzzOpenPage(f *testing.F) {
 			sealed := append([]byte(nil), plain...)
 			k.SealPage(sealed, nonce(byte(bit)))
 			if err := k.OpenPage(dst, sealed, page.No(no)); err != nil || !bytes.Equal(dst[:len(plain)], plain) {
-				t.Fatalf("as sealed: %v, or other bytes", err)
+				t.Fatalf("unmodified data does not round-trip (error: %v)", err)
 			}
 			at := int(bit) % (len(sealed) * 8)
 			sealed[at/8] ^= 1 << (at % 8)
 			if k.OpenPage(dst, sealed, page.No(no)) == nil {
-				t.Fatalf("flipped bit %d was not found", at)
+				t.Fatalf("flipped bit %d was not detected", at)
 			}
 		}
 	})
 }
 
-// FuzzOpenRecord checks the same for records of any length.
+// FuzzOpenRecord is like FuzzOpenPage for records of any length.
 func FuzzOpenRecord(f *testing.F) {
 	f.Add([]byte{}, []byte{}, uint64(0), uint32(0))
 	f.Add([]byte("payload"), []byte("header"), uint64(7), uint32(3))
@@ -110,7 +110,7 @@ func FuzzOpenRecord(f *testing.F) {
 			k.SealRecord(sealed, &tag, nonce(1), tx, associated)
 			opened := append([]byte(nil), sealed...)
 			if err := k.OpenRecord(opened, tag, nonce(1), tx, associated); err != nil || !bytes.Equal(opened, plain) {
-				t.Fatalf("as sealed: %v, or other bytes", err)
+				t.Fatalf("unmodified data does not round-trip (error: %v)", err)
 			}
 			if len(sealed) == 0 {
 				continue
@@ -118,7 +118,7 @@ func FuzzOpenRecord(f *testing.F) {
 			at := int(bit) % (len(sealed) * 8)
 			sealed[at/8] ^= 1 << (at % 8)
 			if k.OpenRecord(sealed, tag, nonce(1), tx, associated) == nil {
-				t.Fatalf("flipped bit %d was not found", at)
+				t.Fatalf("flipped bit %d was not detected", at)
 			}
 		}
 	})

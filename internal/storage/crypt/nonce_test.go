@@ -24,7 +24,7 @@ func TestNonces_AreRandomBytesAndTheCount(t *testing.T) {
 	} {
 		got, err := n.Next()
 		if diff := cmp.Diff(want, got); diff != "" || err != nil {
-			t.Errorf("%v, %s", err, diff)
+			t.Errorf("Next: error %v, nonce (-want +got):\n%s", err, diff)
 		}
 	}
 	if _, err := n.Next(); !errors.Is(err, io.EOF) {
@@ -53,7 +53,7 @@ func TestNonces_FailWhenEntropyFails(t *testing.T) {
 	broken := errors.New("no entropy")
 	n := crypt.NewNonces(io.MultiReader(bytes.NewReader(numbered(3, 1)), iotest.ErrReader(broken)))
 	if got, err := n.Next(); !errors.Is(err, broken) || got != [12]byte{} {
-		t.Errorf("got %x, %v", got, err)
+		t.Errorf("Next = %x, %v, want a zero nonce and the source's error", got, err)
 	}
 }
 
@@ -97,7 +97,7 @@ func TestNonces_NeverRepeatForAPage(t *testing.T) {
 		nextPage -= uint64(rng.IntN(8))
 	}
 	if opened < opens*9/10 {
-		t.Errorf("only %d of %d openings", opened, opens)
+		t.Errorf("simulated only %d of %d opens, want at least nine tenths", opened, opens)
 	}
 	slices.Sort(seals)
 	if distinct := len(slices.Compact(seals)); distinct != writes {

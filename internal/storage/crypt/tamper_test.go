@@ -18,7 +18,7 @@ func TestOpenPage_RoundTrips(t *testing.T) {
 		for _, pages := range []int{1, 2, 5, 200} { // 200 pages exceed the pooled scratch buffer
 			plain, sealed := plainRun(7, pages), sealedRun(k, 7, pages)
 			if bytes.Contains(sealed, plain[64:96]) {
-				t.Errorf("%d pages: sealed bytes hold plain ones", pages)
+				t.Errorf("%d pages: the sealed run contains plaintext", pages)
 			}
 			dst := bytes.Repeat([]byte{0xEE}, len(sealed)+3)
 			if err := k.OpenPage(dst, append(slices.Clone(sealed), 1, 2, 3), 7); err != nil {
@@ -28,7 +28,7 @@ func TestOpenPage_RoundTrips(t *testing.T) {
 				t.Errorf("%d pages: opened bytes differ", pages)
 			}
 			if err := k.OpenPage(sealed, sealed, 7); err != nil || !bytes.Equal(sealed, plain) {
-				t.Errorf("%d pages in place: %v, or other bytes", pages, err)
+				t.Errorf("%d pages do not round-trip in place (error: %v)", pages, err)
 			}
 		}
 	})
@@ -47,12 +47,12 @@ func TestOpenPage_FindsEveryFlippedBit(t *testing.T) {
 				run[bit/8] ^= 1 << (bit % 8)
 				var tampered *crypt.TamperError
 				if err := k.OpenPage(dst, run, 7); !errors.As(err, &tampered) {
-					t.Fatalf("%d pages: flipped bit %d: %v", pages, bit, err)
+					t.Fatalf("%d pages: flipped bit %d: got %v, want *TamperError", pages, bit, err)
 				}
 				run[bit/8] ^= 1 << (bit % 8)
 			}
 			if err := k.OpenPage(dst, run, 7); err != nil {
-				t.Fatalf("%d pages as sealed: %v", pages, err)
+				t.Fatalf("%d pages, unmodified: got %v, want nil", pages, err)
 			}
 		}
 	})
@@ -111,10 +111,10 @@ func TestOpenPage_LeavesNothingOfATamperedPage(t *testing.T) {
 		run, dst := sealedRun(k, 7, 1), make([]byte, page.SizeBytes)
 		run[page.SizeBytes-1] ^= 1
 		if err := k.OpenPage(dst, run, 7); err == nil {
-			t.Fatal("opened")
+			t.Fatal("OpenPage succeeded on a tampered page")
 		}
 		if !bytes.Equal(dst, make([]byte, page.SizeBytes)) {
-			t.Error("bytes of a page whose tag does not agree were handed out")
+			t.Error("dst is not all zeros after authentication failed")
 		}
 	})
 }
@@ -129,7 +129,7 @@ func TestOpenRecord_FindsEveryFlippedBit(t *testing.T) {
 			payload := slices.Clone(sealed)
 			err := k.OpenRecord(payload, tag, nonce, tx, associated)
 			if want := plain; err == nil && !bytes.Equal(payload, want) || err != nil && !bytes.Equal(payload, make([]byte, len(plain))) {
-				t.Fatalf("%v, and payload %x", err, payload)
+				t.Fatalf("OpenRecord = %v with payload %x, want the plaintext on success and zeros on error", err, payload)
 			}
 			return err
 		}
@@ -138,16 +138,16 @@ func TestOpenRecord_FindsEveryFlippedBit(t *testing.T) {
 				part[bit/8] ^= 1 << (bit % 8)
 				var tampered *crypt.TamperError
 				if err := open(55); !errors.As(err, &tampered) {
-					t.Fatalf("flipped bit %d of the %s: %v", bit, name, err)
+					t.Fatalf("flipped bit %d of the %s: got %v, want *TamperError", bit, name, err)
 				}
 				part[bit/8] ^= 1 << (bit % 8)
 			}
 		}
 		if err := open(55); err != nil {
-			t.Errorf("as sealed: %v", err)
+			t.Errorf("unmodified record: got %v, want nil", err)
 		}
 		if err := open(56); err == nil || err.Error() != "encrypted record of transaction 56: the tag does not agree" {
-			t.Errorf("opened as another transaction: %v", err)
+			t.Errorf("OpenRecord with another transaction ID = %v, want a tag mismatch", err)
 		}
 	})
 }

@@ -79,7 +79,7 @@ func TestDerive_DiffersByEveryBitOfTheNumber(t *testing.T) {
 			seen[crypt.Derive(a, [32]byte{1}, 1<<bit)] = true
 		}
 		if len(seen) != 65 {
-			t.Errorf("%v: %d keys for 65 numbers", a, len(seen))
+			t.Errorf("%v: %d distinct keys for 65 numbers, want 65", a, len(seen))
 		}
 	}
 }

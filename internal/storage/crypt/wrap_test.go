@@ -36,7 +36,7 @@ func TestAppendWrapped_IsXChaCha20Poly1305(t *testing.T) {
 		t.Errorf("id: got %x, want %x", got, id[:8])
 	}
 	if got := hex.EncodeToString(want[:8]); got != "24e0ed6649cba561" {
-		t.Errorf("the format has changed: %s", got)
+		t.Errorf("the wrapped key starts with %s, which differs from the golden value: the format has changed", got)
 	}
 }
 
@@ -47,7 +47,7 @@ func TestUnwrap_FindsEveryFlippedBit(t *testing.T) {
 		got := [32]byte(numbered(32, 7))
 		ok := crypt.Unwrap(&got, &master, &nonce, slices.Clone(wrapped), name)
 		if ok && got != key || !ok && got != [32]byte{} {
-			t.Errorf("ok is %v, key %x", ok, got)
+			t.Errorf("Unwrap = %v with key %x, want the key on success and zeros on failure", ok, got)
 		}
 		return ok
 	}
@@ -55,13 +55,13 @@ func TestUnwrap_FindsEveryFlippedBit(t *testing.T) {
 		for bit := range len(part) * 8 {
 			part[bit/8] ^= 1 << (bit % 8)
 			if unwrap() {
-				t.Errorf("flipped bit %d of the %s was not found", bit, what)
+				t.Errorf("flipped bit %d of the %s was not detected", bit, what)
 			}
 			part[bit/8] ^= 1 << (bit % 8)
 		}
 	}
 	if !unwrap() {
-		t.Error("does not unwrap as it was wrapped")
+		t.Error("Unwrap failed on unmodified input")
 	}
 }
 
@@ -81,7 +81,7 @@ func TestWrap_LeavesNoKeyInTheHeap(t *testing.T) {
 		t.Error("the search misses keys that are known to be in the heap")
 	}
 	if !crypt.Unwrap(key, master, &nonce, wrapped, nil) {
-		t.Error("does not unwrap")
+		t.Error("Unwrap failed on unmodified input")
 	}
 	crypt.MasterID(master)
 	clear(master[:])

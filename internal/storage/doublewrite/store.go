@@ -29,7 +29,8 @@ const (
 	hashOff  = 8  // u64, XXH3-64 of the rest of the header, the entries and the images
 	envOff   = 16 // 16 bytes, environment ID
 	txOff    = 32 // u64, the transaction whose state the flush writes
-	// u64, hash of the previous batch in the file, or 0; exposes stale batches in a reused file
+	// prevOff holds a u64: the hash of the previous batch in the file, or 0. It exposes stale
+	// batches in a reused file.
 	prevOff     = 40
 	bytesOff    = 48 // u64, total size of the images
 	countOff    = 56 // u32, number of images
@@ -52,14 +53,14 @@ type Options struct {
 	Dir      string   // the environment's directory
 	EnvID    [16]byte // batches of other environments are ignored
 	ReadOnly bool
-	// NewerFormat returns the error for a batch whose format version is found, when this build
-	// reads versions up to readable.
+	// NewerFormat returns the error to report for a batch in a newer format. found is the version
+	// of the batch, and readable is the newest version that this build supports.
 	NewerFormat func(found, readable uint32) error
 }
 
-// Store manages the two image files. Batches are appended to the current file, which is
-// rewound once all its pages are durable in the data file. While they are not, a flush switches to
-// the other file if that one is free.
+// Store manages the two image files. Batches are appended to the current file, which is rewound
+// once all its pages are durable in the data file. Until then, a flush switches to the other file
+// if that one is free.
 type Store struct {
 	opts    Options
 	tx      uint64 // the transaction being flushed
@@ -284,8 +285,8 @@ type decodedBatch struct {
 	images     []Image // Image.Off is relative to the start of the batch
 }
 
-// readBatch reads the batch at off. If there is no valid batch, it returns the zero decodedBatch and
-// no error. A batch in a newer format causes the error of Options.NewerFormat.
+// readBatch reads the batch at off. If there is no valid batch, it returns the zero decodedBatch
+// and no error. A batch in a newer format causes the error of Options.NewerFormat.
 func (s *Store) readBatch(f vfs.File, off, size int64) (decodedBatch, error) {
 	var head [headerBytes]byte
 	if size-off < page.SizeBytes {
@@ -346,7 +347,7 @@ func decodeBatch(b []byte, count int) decodedBatch {
 	return batch
 }
 
-// Read fills p with the image that recovery found of page no.
+// Read fills p with the image of page no that Open found, and reports whether there is one.
 func (s *Store) Read(p []byte, no page.No) (found bool, err error) {
 	image, found := s.found[no]
 	if !found || image.Pages*page.SizeBytes != len(p) {

@@ -2,13 +2,15 @@ package freespace
 
 import "math/bits"
 
-// Run is a range of consecutive free cells: Start and the Count-1 cells after it.
+// Run is a range of consecutive free cells: Start and the Count-1 cells after it. A cell is the bit
+// of one page in a bitmap; see Cells.
 type Run struct{ Start, Count int }
 
 // end returns the first cell after the run.
 func (r Run) end() int { return r.Start + r.Count }
 
-// noRun is the value of an "open run" position while no run extends into the next word.
+// noRun marks that no run is open, that is, none extends from the previous word into the current
+// one.
 const noRun = -1
 
 // Runs iterates over the free runs of a bitmap in ascending order, reading one word at a time. It
@@ -17,8 +19,8 @@ const noRun = -1
 type Runs struct {
 	Cells Cells
 	At    int // next cell to examine
-	// number of cells in the bitmap, at most those in Cells; 0 if Cells is a prefix of a bitmap of
-	// unknown length
+	// Total is the number of cells in the bitmap, and is capped at the number in Cells. It is 0 if
+	// Cells is a prefix of a bitmap of unknown length.
 	Total     int
 	WordsRead int // words read so far, a measure of the cost of the search
 }
@@ -76,7 +78,7 @@ func (r *Runs) end() int {
 	return r.Total
 }
 
-// freeBits returns word i with a bit set for each free cell, excluding the cells before At and
+// freeBits returns word i with a bit set for each free cell, excluding the cells before Pos and
 // those at or after end.
 func (r *Runs) freeBits(i, end int) uint64 {
 	r.WordsRead++
@@ -96,8 +98,9 @@ const allFree = ^uint64(0)
 // runStarts returns the bits at which n consecutive free cells begin within one word. free has a
 // bit set for each free cell.
 //
-// After each step, a bit is still set only if it starts a run of at least have free cells. ANDing
-// the word with itself shifted by have doubles that length, so the loop takes about log2(n) steps.
+// After each step, a bit is still set only if it starts a run of at least length free cells. ANDing
+// the word with itself shifted by length doubles that length, so the loop takes about log2(n)
+// steps.
 func runStarts(n int, free uint64) uint64 {
 	if n > wordBits {
 		return 0
@@ -110,9 +113,9 @@ func runStarts(n int, free uint64) uint64 {
 	return free
 }
 
-// Finder splits the free runs of a bitmap into non-overlapping pieces of N cells, in ascending
-// order, and skips the remainder of each run. It is a plain value: a copy continues from the same
-// position. FinderBack works in the opposite direction.
+// Finder splits the free runs of a bitmap into non-overlapping pieces of PieceCells cells, in
+// ascending order, and skips the remainder of each run. It is a plain value: a copy continues from
+// the same position. FinderBack works in the opposite direction.
 type Finder struct {
 	Runs Runs
 	N    int // cells per piece, at least 1

@@ -12,8 +12,8 @@ type RunsBack struct {
 	WordsRead int  // words read so far, a measure of the cost of the search
 }
 
-// Next returns the next maximal run. If the start of the bitmap is unknown (Open is set), a run
-// that reaches the start of Cells is not returned, because it might continue.
+// Next returns the next maximal run. If UnknownStart is set, a run that reaches the start of Cells
+// is not returned, because it might continue.
 func (r *RunsBack) Next() (Run, bool) { return r.next(1, 0) }
 
 // next returns the next run of at least n cells that ends in a word above cell limit. It reads each
@@ -59,7 +59,7 @@ func (r *RunsBack) next(n, limit int) (Run, bool) {
 	return Run{0, open}, true
 }
 
-// freeBits returns word i with a bit set for each free cell, excluding the cells at or after At.
+// freeBits returns word i with a bit set for each free cell, excluding the cells at or after Pos.
 func (r *RunsBack) freeBits(i int) uint64 {
 	r.WordsRead++
 	free := ^r.Cells.word(i)
@@ -69,9 +69,9 @@ func (r *RunsBack) freeBits(i int) uint64 {
 	return free
 }
 
-// FinderBack splits the free runs of a bitmap into non-overlapping pieces of N cells, in descending
-// order. It starts at the end of each run and skips the remainder. It is a plain value: a copy
-// continues from the same position. Finder works in the opposite direction.
+// FinderBack splits the free runs of a bitmap into non-overlapping pieces of PieceCells cells, in
+// descending order. It starts at the end of each run and skips the remainder. It is a plain value:
+// a copy continues from the same position. Finder works in the opposite direction.
 type FinderBack struct {
 	Runs RunsBack
 	N    int // cells per piece, at least 1

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// piecesBack returns every piece that a FinderBack yields.
+// collectPiecesBack returns every piece that a FinderBack yields.
 func piecesBack(runs freespace.RunsBack, n int) []int {
 	var found []int
 	finder := freespace.FinderBack{Runs: runs, N: n}
@@ -53,9 +53,9 @@ func TestFinderBack_CrossesWordBoundaries(t *testing.T) {
 	f("from the middle of a run", freespace.RunsBack{Cells: cells, At: 100}, 12, 88, 73, 57)
 	all := cellsOf(0, 0, 0)
 	f("three free words", freespace.RunsBack{Cells: all, At: 192}, 96, 96, 0)
-	f("three free words, from too far", freespace.RunsBack{Cells: all, At: 1 << 30}, 96, 96, 0)
+	f("three free words, starting past the end", freespace.RunsBack{Cells: all, At: 1 << 30}, 96, 96, 0)
 	f("three free words without a known start", freespace.RunsBack{Cells: all, At: 192, Open: true}, 1)
-	f("nothing", freespace.RunsBack{}, 1)
+	f("empty bitmap", freespace.RunsBack{}, 1)
 }
 
 func TestFinderBack_CopyResumesAtSamePosition(t *testing.T) {
@@ -71,7 +71,7 @@ func TestFinderBack_CopyResumesAtSamePosition(t *testing.T) {
 	}
 }
 
-// naiveRunsBack finds the runs below cell at by scanning downward one cell at a time.
+// naiveRunsBack finds the runs below the cell pos by scanning downward one cell at a time.
 func naiveRunsBack(cells freespace.Cells, at int, open bool) []freespace.Run {
 	var runs []freespace.Run
 	within := false
@@ -109,7 +109,7 @@ func TestRunsBack_MatchesNaiveBackwardScan(t *testing.T) {
 			t.Fatalf("runs below %d: got %v, want %v", at, got, want)
 		}
 		if _, ok := runs.Next(); ok {
-			t.Fatal("a run after the last")
+			t.Fatal("Next returned a run after reporting the end")
 		}
 
 		n := rapid.IntRange(1, 150).Draw(t, "n")
@@ -151,7 +151,7 @@ func TestRuns_MatchesNaiveScanFromAnyPosition(t *testing.T) {
 	})
 }
 
-// mirrored returns the cells in reverse order.
+// reverseCells returns the cells in reverse order.
 func mirrored(cells freespace.Cells) freespace.Cells {
 	var words []uint64
 	for i := 0; i < len(cells); i += 8 {
@@ -177,7 +177,7 @@ func TestFinderBack_MirrorsFinder(t *testing.T) {
 		}
 		got := piecesBack(freespace.RunsBack{Cells: cells, At: all, Open: !known}, n)
 		if !slices.Equal(want, got) {
-			t.Fatalf("pieces of %d: got %v, in the mirror %v", n, got, want)
+			t.Fatalf("pieces of %d: got %v, want %v as Finder yields on the reversed bitmap", n, got, want)
 		}
 	})
 }

@@ -19,7 +19,7 @@ func cellsOf(words ...uint64) freespace.Cells {
 	return cells
 }
 
-// pieces returns every piece that a Finder yields.
+// collectPieces returns every piece that a Finder yields.
 func pieces(cells freespace.Cells, total, n int) []int {
 	found := []int{}
 	finder := freespace.Finder{Runs: freespace.Runs{Cells: cells, Total: total}, N: n}
@@ -74,7 +74,7 @@ func TestFinder_CrossesWordBoundaries(t *testing.T) {
 		t.Errorf("pieces of 96 in three free words:\n%s", diff)
 	}
 	if got := pieces(all, 0, 1); len(got) != 0 {
-		t.Errorf("three free words without a known end: got %v", got)
+		t.Errorf("three free words without a known end: got %v, want no pieces", got)
 	}
 }
 
@@ -151,7 +151,7 @@ func TestFinderAndFit_MatchNaiveScan(t *testing.T) {
 		near := rapid.IntRange(0, total).Draw(t, "near")
 		cell, ok := freespace.Fit(cells, total, n, near)
 		if ok != (longest >= n) {
-			t.Fatalf("Fit(%d) = %v, longest run is %d", n, ok, longest)
+			t.Fatalf("Fit(%d) reports %v, but the longest run has %d cells", n, ok, longest)
 		}
 		if ok && !slices.ContainsFunc(naiveRuns(cells, total), func(r freespace.Run) bool {
 			return cell >= r.Start && cell+n <= r.Start+r.Count

@@ -30,14 +30,14 @@ func fit(cells Cells, total, n, near int) (best Run, wordsRead int, ok bool) {
 	if ok {
 		return best, above.WordsRead, true
 	}
-	// A run that straddles from has fewer than n cells at or above from; otherwise the upward
+	// A run that straddles origin has fewer than n cells at or above origin; otherwise the upward
 	// search would have found it.
 	below := RunsBack{Cells: cells, At: min(total, from+n)}
 	best, ok = tightestBelow(&below, n, from)
 	return best, above.WordsRead + below.WordsRead, ok
 }
 
-// tightestAbove returns the best run of at least n cells at or after runs.At.
+// tightestAbove returns the best run of at least n cells at or after runs.Pos.
 func tightestAbove(runs *Runs, n int) (best Run, found bool) {
 	from, limit := runs.At, runs.end()
 	for {
@@ -60,8 +60,8 @@ func tightestAbove(runs *Runs, n int) (best Run, found bool) {
 	}
 }
 
-// tightestBelow returns the best run of at least n cells, measuring distance downward from cell
-// from.
+// tightestBelow returns the best run of at least n cells, measuring distance downward from the cell
+// origin.
 func tightestBelow(runs *RunsBack, n, from int) (best Run, found bool) {
 	limit := 0
 	for {

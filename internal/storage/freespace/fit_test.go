@@ -116,9 +116,9 @@ func TestFit_ReadsBoundedNumberOfWords(t *testing.T) {
 		for _, near := range positions {
 			f("all free", make(freespace.Cells, freespace.SpanPages/8), n, near)
 			f("all busy", allBusyCells(freespace.SpanPages), n, near)
-			f("every other", alternatingCells(), n, near)
-			f("always too long, upwards", worstCaseCells(n, near, 1), n, near)
-			f("always too long, downwards", worstCaseCells(n, near, -1), n, near)
+			f("every other cell free", alternatingCells(), n, near)
+			f("worst case upward", worstCaseCells(n, near, 1), n, near)
+			f("worst case downward", worstCaseCells(n, near, -1), n, near)
 		}
 	}
 	random := rand.New(rand.NewPCG(3, 4))

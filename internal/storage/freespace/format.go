@@ -23,13 +23,13 @@ const (
 	wordBytes = 8
 )
 
-// spanOf returns the index of the span that contains page no, which must not be below FirstPage.
+// spanIndex returns the index of the span that contains page no, which must not be below FirstPage.
 func spanOf(no page.No) int { return int((no - FirstPage) / SpanPages) }
 
-// cellOf returns the index of page no within its span.
+// cellIndex returns the index of page no within its span.
 func cellOf(no page.No) int { return int((no - FirstPage) % SpanPages) }
 
-// bitmapOf returns the page number of a span's bitmap page.
+// bitmapPage returns the page number of a span's bitmap page.
 func bitmapOf(span int) page.No { return FirstPage + page.No(span)*SpanPages }
 
 // Cells is a bitmap with one bit (cell) per page, such as the payload of a bitmap page. Its length
@@ -44,10 +44,10 @@ func (c Cells) word(i int) uint64 { return binary.LittleEndian.Uint64(c[i*wordBy
 
 func (c Cells) setWord(i int, w uint64) { binary.LittleEndian.PutUint64(c[i*wordBytes:], w) }
 
-// busy reports whether a cell is set.
+// isBusy reports whether a cell is set.
 func (c Cells) busy(cell int) bool { return c[cell/8]&(1<<(cell%8)) != 0 }
 
-// nextBusy returns the first busy cell at or after at, or the number of cells if there is none.
+// nextBusy returns the first busy cell at or after start, or the number of cells if there is none.
 func (c Cells) nextBusy(at int) int {
 	for i := at / wordBits; i < c.words(); i++ {
 		w := c.word(i)

@@ -17,7 +17,7 @@ type hint struct {
 // Drop discards all hints.
 func (h *Hints) Drop() { h.spans = h.spans[:0] }
 
-// forSpan returns the hint for a span. The pointer is valid until the next call.
+// spanHint returns the hint for a span. The pointer is valid until the next call.
 func (h *Hints) forSpan(span int) *hint {
 	for len(h.spans) <= span {
 		h.spans = append(h.spans, hint{runMax: SpanPages})
@@ -28,15 +28,15 @@ func (h *Hints) forSpan(span int) *hint {
 // recordMiss records that the span has no free run of n cells.
 func (h *hint) recordMiss(n int) { h.runMax = min(h.runMax, n-1) }
 
-// recordAlloc advances fullWords after some of cells were marked busy.
+// recordAlloc advances fullWords after an allocation in the span, whose bitmap is cells.
 func (h *hint) recordAlloc(cells Cells) {
 	for h.fullWords < cells.words() && cells.word(h.fullWords) == ^uint64(0) {
 		h.fullWords++
 	}
 }
 
-// recordFree records that the n cells starting at cell are now free. They may join two runs of the
-// maximum length.
+// recordFree records that the n cells starting at cell are now free. In the worst case they join
+// two runs of length runMax, which gives the new upper bound.
 func (h *hint) recordFree(cell, n int) {
 	h.fullWords = min(h.fullWords, cell/wordBits)
 	h.runMax = min(2*h.runMax+n, SpanPages)

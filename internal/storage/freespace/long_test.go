@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// ledger is the reference model for a long history: a busy flag per page, and the list of allocated
-// runs.
+// historyModel is the reference model for a long history: a busy flag per page, and the list of
+// allocated runs.
 type ledger struct {
 	space *freespace.Space
 	pages *flatPages
@@ -37,7 +37,7 @@ func (l *ledger) freeCount() int {
 	return int(l.space.NextPage()) - int(freespace.FirstPage) - l.pages.created - l.count
 }
 
-// fits reports whether some span has n consecutive free pages below page next.
+// hasFreeRun reports whether some span has n consecutive free pages below page next.
 func (l *ledger) fits(n int, next page.No) bool {
 	count := 0
 	for no := freespace.FirstPage; no < next; no++ {
@@ -79,7 +79,7 @@ func (l *ledger) alloc(t *testing.T, n int, near page.No) {
 	}
 }
 
-// freeOne frees the whole i-th run.
+// freeRun frees all pages of the i-th run.
 func (l *ledger) freeOne(t *testing.T, i int) {
 	t.Helper()
 	run, next, bitmaps := l.runs[i], l.space.NextPage(), l.pages.created

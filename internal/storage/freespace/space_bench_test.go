@@ -35,7 +35,7 @@ func (m *flatPages) Create(no page.No) ([]byte, error) {
 	return m.bitmaps[no], nil
 }
 
-// fragmented returns the Space of a four-span file in which only every gap-th page is free.
+// newFragmentedSpace returns the Space of a four-span file in which only every gap-th page is free.
 func fragmented(b *testing.B, gap int) *freespace.Space {
 	b.Helper()
 	s, err := freespace.Create(&flatPages{bitmaps: map[page.No][]byte{}})
@@ -97,7 +97,7 @@ func BenchmarkAlloc_LastRun(b *testing.B) {
 		b.Run(fmt.Sprintf("near=%d", near), func(b *testing.B) {
 			for b.Loop() {
 				if _, ok := freespace.Fit(cells, freespace.SpanPages, 8, near); !ok {
-					b.Fatal("no run")
+					b.Fatal("Fit found no run")
 				}
 			}
 		})

@@ -301,8 +301,8 @@ func (m *model) clone() *model {
 	return &model{busy: maps.Clone(m.busy), next: m.next, runs: maps.Clone(m.runs)}
 }
 
-// fits reports whether some span has n consecutive free pages below next. It scans one page at a
-// time.
+// hasFreeRun reports whether some span has n consecutive free pages below next. It scans one page
+// at a time.
 func (m *model) fits(n int) bool {
 	count := 0
 	for no := freespace.FirstPage; no < m.next; no++ {

@@ -81,7 +81,7 @@ func (v View) BitmapPages() iter.Seq[page.No] {
 	}
 }
 
-// spans returns the number of spans that begin below Next. Each of them has a bitmap page.
+// spanCount returns the number of spans that begin below Next. Each of them has a bitmap page.
 func (v View) spans() int {
 	if v.Next <= FirstPage {
 		return 0
@@ -89,7 +89,7 @@ func (v View) spans() int {
 	return spanOf(v.Next-1) + 1
 }
 
-// total returns the number of a span's cells that are below Next.
+// cellCount returns the number of a span's cells that are below Next.
 func (v View) total(span int) int { return int(min(v.Next-bitmapOf(span), SpanPages)) }
 
 // cells returns the read-only cells of a span, or a *BitmapError if its bitmap page is invalid.
@@ -102,7 +102,7 @@ func (v View) cells(span int) (Cells, error) {
 	return cellsIn(p, no)
 }
 
-// cellsIn verifies that p is bitmap page no, and returns its cells.
+// decodeBitmap verifies that p is bitmap page no, and returns its cells.
 func cellsIn(p []byte, no page.No) (Cells, error) {
 	if len(p) != page.SizeBytes || page.Number(p) != no || page.KindOf(p) != page.Bitmap {
 		return nil, &BitmapError{No: no}

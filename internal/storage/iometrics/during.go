@@ -5,9 +5,9 @@ import "time"
 // BusyTime holds, for each Kind, the time that operations of that kind were running.
 type BusyTime [kindEnd]time.Duration
 
-// During returns how much of the interval between from and to was spent in each kind of operation.
-// It includes operations that are still running, but not events that have already left the ring
-// buffer.
+// BusyTimeBetween returns how much of the interval between from and to was spent in each kind of
+// operation. It includes operations that are still running, but not events that have already left
+// the ring buffer.
 func (r *Recorder) During(from, to time.Time) (spent BusyTime) {
 	add := func(kind Kind, start, end time.Time) {
 		spent[kind] += max(0, min(end.Sub(from), to.Sub(from))-max(0, start.Sub(from)))

@@ -23,6 +23,6 @@ func TestDuring_CountsOnlyTimeWithinInterval(t *testing.T) {
 	var want iometrics.BusyTime
 	want[iometrics.JournalWrite], want[iometrics.Sync] = 149500*time.Microsecond, 50*time.Millisecond
 	if got := r.During(at(50).Add(time.Millisecond/2), at(350)); got != want {
-		t.Errorf("got %v, want %v", got, want)
+		t.Errorf("BusyTimeBetween = %v, want %v", got, want)
 	}
 }

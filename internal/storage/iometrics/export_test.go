@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// sample returns an Export that uses every field.
+// sampleExport returns an Export that uses every field.
 func sample() iometrics.Export {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 123456789, time.UTC)
 	return iometrics.Export{
@@ -34,7 +34,7 @@ func sample() iometrics.Export {
 	}
 }
 
-// The example in docs/format/iometrics.md must be exactly the encoding of sample.
+// The example in docs/format/iometrics.md must be exactly the encoding of sampleExport.
 func TestExport_MatchesDocumentedFormat(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/format/iometrics.md")
 	if err != nil {
@@ -60,10 +60,10 @@ func TestExport_RoundTrips(t *testing.T) {
 		t.Helper()
 		got, err := iometrics.ReadExport(bytes.NewReader(appendExport(nil, x)))
 		if err != nil {
-			t.Fatalf("%v", err)
+			t.Fatalf("ReadExport failed: %v", err)
 		}
 		if diff := cmp.Diff(x, got); diff != "" {
-			t.Fatalf("%s", diff)
+			t.Fatalf("export after a round trip (-want +got):\n%s", diff)
 		}
 	}
 	check(t, sample())
@@ -144,7 +144,7 @@ func FuzzReadExport(f *testing.F) {
 		}
 		again, err := iometrics.ReadExport(bytes.NewReader(appendExport(nil, x)))
 		if diff := cmp.Diff(x, again); err != nil || diff != "" {
-			t.Errorf("%v: %s", err, diff)
+			t.Errorf("round trip: error %v, export (-want +got):\n%s", err, diff)
 		}
 		var picture strings.Builder
 		if err := (iometrics.Timeline{}).Draw(&picture, x); err != nil {
@@ -153,7 +153,7 @@ func FuzzReadExport(f *testing.F) {
 	})
 }
 
-// appendExport appends x as a file.
+// appendExport appends the complete file encoding of export to dst.
 func appendExport(dst []byte, x iometrics.Export) []byte {
 	dst = iometrics.AppendHead(dst, x)
 	n := 0

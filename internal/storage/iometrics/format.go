@@ -94,7 +94,7 @@ func appendString(dst []byte, s string) []byte {
 	return append(dst, quoted...)
 }
 
-// event converts the line to an Event. If the line is invalid, it returns the reason instead.
+// toEvent converts the line to an Event. If the line is invalid, it returns the reason instead.
 func (l *bodyLine) event() (e Event, reason string) {
 	kind, ok := parseKind(l.Type)
 	took := math.Round(l.Duration * float64(time.Millisecond))
@@ -116,7 +116,7 @@ func (l *bodyLine) event() (e Event, reason string) {
 	}, ""
 }
 
-// validTime reports whether t, and the end of any event that starts at t, can be represented as
+// isValidTime reports whether t, and the end of any event that starts at t, can be represented as
 // nanoseconds since 1970.
 func validTime(t time.Time) bool {
 	const yearMin, yearMax = 1970, 2200

@@ -53,8 +53,9 @@ func parseKind(name string) (Kind, bool) {
 	return 0, false
 }
 
-// IsSingleCall reports whether operations of this kind are a single file system call. Only these
-// can count as slow or hanging, because the duration of a flush mostly reflects the amount of work.
+// IsSingleCall reports whether an operation of this kind is a single file system call. Only such
+// operations can count as slow or hanging, because the duration of a flush mostly reflects the
+// amount of work.
 func (k Kind) IsSingleCall() bool { return k < Flush }
 
 // Track identifies the row of a timeline on which a kind is drawn.

@@ -11,14 +11,15 @@ const (
 	// eventsMin is the initial capacity of the ring buffer. It keeps the cost at 12 KiB per
 	// database on a node with hundreds of idle databases.
 	eventsMin = 256
-	// copyEventsMax is the maximum number of events copied while holding the lock once.
+	// copyEventsMax is the maximum number of events that are copied per acquisition of the lock.
 	copyEventsMax = 32
 	// MinutesMax is the number of minutes for which per-minute statistics are kept.
 	MinutesMax = 60
 	// runningMax is the number of concurrent operations that can be tracked. An environment has
 	// only its writer and three background goroutines.
 	runningMax = 16
-	// SlowMax is the number of slow operations that are listed. Older ones are only counted.
+	// SlowMax is the number of slow operations that are listed. Older slow operations are only
+	// counted.
 	SlowMax = 32
 	// histogramBuckets covers durations up to 2^31 µs, about 35 minutes.
 	histogramBuckets = 32

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// clock is a fake clock that tests advance manually.
+// fakeClock is a clock that tests advance manually.
 type clock struct{ now time.Time }
 
 func newClock() *clock { return &clock{time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)} }
@@ -56,15 +56,15 @@ func (m *model) begin(t *rapid.T) {
 
 func (m *model) end(t *rapid.T) {
 	if len(m.running) == 0 {
-		t.Skip("nothing runs")
+		t.Skip("no operation is running")
 	}
-	i := rapid.IntRange(0, len(m.running)-1).Draw(t, "which")
-	m.clock.advance(time.Duration(rapid.Int64Range(0, int64(3*time.Second)).Draw(t, "passes")))
+	i := rapid.IntRange(0, len(m.running)-1).Draw(t, "operation")
+	m.clock.advance(time.Duration(rapid.Int64Range(0, int64(3*time.Second)).Draw(t, "elapsed")))
 	r := m.running[i]
 	m.running = append(m.running[:i], m.running[i+1:]...)
 	var err error
 	if r.event.Failed = rapid.Bool().Draw(t, "fails"); r.event.Failed {
-		err = errors.New("disk on fire")
+		err = errors.New("injected error")
 	}
 	r.op.Done(err)
 	m.ended(r.event)
@@ -140,7 +140,7 @@ func (m *model) check(t *rapid.T) {
 		}
 	}
 	if n := len(m.recorder.Running()); n != watched {
-		t.Fatalf("%d operations run, want %d", n, watched)
+		t.Fatalf("%d operations are running, want %d", n, watched)
 	}
 }
 
@@ -216,10 +216,10 @@ func TestRecorder_IsSafeForConcurrentUse(t *testing.T) {
 	close(stop)
 	reading.Wait()
 	if total := r.Totals()[0]; total.Count != writers*each || total.Bytes != each*writers*(writers+1)/2 {
-		t.Errorf("%d events of %d bytes in all", total.Count, total.Bytes)
+		t.Errorf("Totals = %d events and %d bytes, want all that the writers recorded", total.Count, total.Bytes)
 	}
 	if running := r.Running(); len(running) != 0 {
-		t.Errorf("still running: %v", running)
+		t.Errorf("Running() = %v, want none", running)
 	}
 }
 
@@ -231,7 +231,7 @@ func TestRecorder_DoesNotAllocate(t *testing.T) {
 		record()
 	}
 	if n := testing.AllocsPerRun(1000, record); n != 0 {
-		t.Errorf("%v allocations an event", n)
+		t.Errorf("%v allocations per event, want 0", n)
 	}
 }
 
@@ -257,7 +257,7 @@ func TestWatch_ReportsEachSlowOperationOnce(t *testing.T) {
 	poll(1, 0)
 	poll(0, 0)
 	if r.SlowCount() != 1 {
-		t.Errorf("%d slow operations, one hangs", r.SlowCount())
+		t.Errorf("SlowCount() = %d while one operation hangs, want 1", r.SlowCount())
 	}
 	hangs.Done(nil)
 	flush.Done(nil) // a flush never counts as slow: its duration depends on the amount of work
@@ -274,6 +274,6 @@ func TestWatch_ReportsEachSlowOperationOnce(t *testing.T) {
 	}
 	slow := r.Slow()
 	if len(slow) != iometrics.SlowMax || slow[0].Sequence != 2+6 || slow[len(slow)-1].Sequence != r.Last() {
-		t.Errorf("%d slow ones listed, from %d", len(slow), slow[0].Sequence)
+		t.Errorf("Slow() has %d events starting at sequence %d, want the last SlowMax, starting at 8", len(slow), slow[0].Sequence)
 	}
 }

@@ -9,7 +9,8 @@ type ring struct {
 	last  uint64 // sequence number of the newest event; 0 if there is none
 }
 
-// slot is a compact form of Event. The sequence number is implied by the slot's position.
+// compactEvent is a compact form of Event. The sequence number is implied by its position in the
+// ring.
 type slot struct {
 	start, duration, bytes int64 // in nanoseconds since 1970, nanoseconds and bytes
 	file                   string
@@ -18,7 +19,7 @@ type slot struct {
 }
 
 func (r *ring) add(s slot) {
-	// the ring has not wrapped yet, so slots keep their indexes
+	// The ring only grows before it has wrapped, so the events keep their indexes.
 	if int(r.last) == len(r.slots) && len(r.slots) < EventsMax {
 		grown := make([]slot, min(EventsMax, max(eventsMin, 2*len(r.slots))))
 		copy(grown, r.slots)
@@ -36,7 +37,7 @@ func (r *ring) oldest() uint64 {
 	return 1
 }
 
-// at returns the event with the given sequence number, which must be between oldest and last.
+// event returns the event with the given sequence number, which must be between oldest and last.
 func (r *ring) at(sequence uint64) Event {
 	s := r.slots[(sequence-1)%uint64(len(r.slots))]
 	return Event{

@@ -68,8 +68,7 @@ func (l *slowList) add(e Event) {
 	l.count++
 }
 
-// since skips the first seen events ever added, and returns the rest that are still retained,
-// oldest first.
+// since returns the retained events that were added after the first seen events, oldest first.
 func (l *slowList) since(seen uint64) []Event {
 	if l.count > SlowMax {
 		seen = max(seen, l.count-SlowMax)

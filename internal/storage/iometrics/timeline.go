@@ -18,11 +18,11 @@ type Timeline struct {
 	Last  time.Duration // draw only this much time before the end of the last event; 0 means the whole recording
 }
 
-// shades shows the fraction of a column's time during which an operation was running: none, then in
-// eighths.
+// shades holds the characters that show the fraction of a column's time during which an operation
+// was running: none, then in eighths.
 var shades = []rune(" ▁▂▃▄▅▆▇█")
 
-// Draw writes x to w as text. For each environment it writes one row per track, in which each
+// Draw writes export to w as text. For each environment it writes one row per track, in which each
 // column covers an equal time slice and shows how busy the disk was. The rows are followed by
 // statistics per kind of operation, and by the longest and the failed operations.
 func (t Timeline) Draw(w io.Writer, x Export) error {
@@ -96,7 +96,7 @@ func (t Timeline) drawTracks(b *strings.Builder, events []Event, from, to time.T
 	}
 }
 
-// drawTrack returns the row for one track. busy is false if the track has no events.
+// drawTrack returns the row for one track, and reports whether the track has any events.
 func drawTrack(events []Event, track Track, from time.Time, column time.Duration, width int) (line string, busy bool) {
 	used := make([]time.Duration, width)
 	// offset up to which earlier events cover the track, so that overlapping time counts once
@@ -210,7 +210,7 @@ func formatThreeDigits(x float64) string {
 	}
 }
 
-// printable replaces unprintable characters, so that strings from an untrusted file cannot send
+// sanitize replaces unprintable characters, so that strings from an untrusted file cannot send
 // escape sequences to the terminal.
 func printable(s string) string {
 	return strings.Map(func(r rune) rune {

@@ -24,7 +24,8 @@ func TestTimeline_DrawsKnownWorkload(t *testing.T) {
 	}
 	add(iometrics.DataWrite, "data", 295*ms, 105*ms, 1<<20)
 	add(iometrics.DataWrite, "data", 400*ms, 150*ms, 1<<20)
-	// contains the two writes; the overlap counts once, and the first 10 ms are visible
+	// The flush spans the two writes. Their overlap counts once, and the flush's first 10 ms are
+	// visible in the drawing.
 	add(iometrics.Flush, "data", 290*ms, 270*ms, 2<<20)
 	add(iometrics.Sync, "data", 560*ms, 440*ms, 0)
 	events[len(events)-1].Failed = true

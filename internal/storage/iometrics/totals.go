@@ -58,7 +58,7 @@ type kindStats struct {
 	minutes *[MinutesMax]minute // allocated on the first event, because most kinds are rare
 }
 
-// minute is a compact form of Minute. number is in minutes since 1970.
+// minuteStats is a compact form of Minute. number is in minutes since 1970.
 type minute struct {
 	number        int64
 	count         uint64
@@ -125,7 +125,7 @@ func (r *Recorder) Minutes() []Minute {
 	return list
 }
 
-// minute returns a copy of one minute's statistics, or false if that minute had no events.
+// loadMinute returns a copy of one minute's statistics, or false if that minute had no events.
 func (r *Recorder) minute(kind Kind, number int64) (minute, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -8,7 +8,7 @@ type ChangeKind uint8
 // The kinds of changes.
 const (
 	Diff ChangeKind = iota // the ranges apply to the previous version of the page
-	New                    // the ranges apply to zeros; any previous page with this number is gone
+	New                    // the ranges apply to zeros; any previous page with this number is discarded
 	Free                   // the page or run was freed; the change has no ranges and no hash
 )
 

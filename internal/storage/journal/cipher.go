@@ -24,7 +24,7 @@ type Cipher interface {
 	OpenRecord(payload []byte, tag [TagBytes]byte, nonce [NonceBytes]byte, tx uint64, associated []byte) error
 }
 
-// encrypt encrypts payload in place and stores the tag, nonce and algorithm in head. All other
+// encrypt encrypts payload in place and stores the tag, nonce and algorithm in header. All other
 // header fields except the hash must already be set.
 func encrypt(head, payload []byte, tx uint64, c Cipher) error {
 	nonce, err := c.Nonce()
@@ -34,7 +34,7 @@ func encrypt(head, payload []byte, tx uint64, c Cipher) error {
 	copy(head[nonceOff:], nonce[:])
 	head[cipherOff] = c.Algorithm()
 	var tag [TagBytes]byte
-	c.SealRecord(payload, &tag, nonce, tx, head) // the hash and tag in head are still zero
+	c.SealRecord(payload, &tag, nonce, tx, head) // the hash and tag in header are still zero
 	copy(head[tagOff:], tag[:])
 	return nil
 }

@@ -14,9 +14,9 @@ import (
 // ranges are slow to apply.
 const mergeGapBytes = 16
 
-// A difference that has reached longDiffBytes is usually a row, and is likely to continue. From
-// there on, only one word every strideBytes is compared, until one is equal. The bytes in between
-// are written whether or not they changed.
+// A difference that has reached longDiffBytes is usually a table row, and is likely to continue.
+// Beyond that length, only one word every strideBytes is compared, until an equal word is found.
+// The bytes in between are written whether or not they changed.
 const (
 	longDiffBytes = 128
 	strideBytes   = 64

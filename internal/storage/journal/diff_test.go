@@ -59,7 +59,7 @@ func TestDiff_IsSmallForSmallChanges(t *testing.T) {
 		before, after := make([]byte, journal.PageBytes), make([]byte, journal.PageBytes)
 		change(after)
 		if got := len(journal.AppendDiff(nil, before, after)); got != want {
-			t.Errorf("%d bytes, want %d", got, want)
+			t.Errorf("the encoded ranges have %d bytes, want %d", got, want)
 		}
 	}
 	f(1, func([]byte) {})                             // only the terminator
@@ -75,7 +75,7 @@ func TestAppendNew_EncodesRunUpToLastNonzeroByte(t *testing.T) {
 	run[5], run[9000] = 1, 2
 	ranges := journal.AppendNew(nil, run)
 	if got, want := len(ranges), 1+2+1+9001; got != want {
-		t.Errorf("%d bytes, want %d", got, want)
+		t.Errorf("the encoded ranges have %d bytes, want %d", got, want)
 	}
 	wantApplies(t, ranges, make([]byte, len(run)), run)
 }

@@ -17,7 +17,7 @@ const (
 	nameDigits  = 19           // digits of the largest int64, so that names sort numerically
 )
 
-// file describes one journal file, either in use or spare.
+// fileInfo describes one journal file, either in use or spare.
 type file struct {
 	Number    uint64
 	SizeBytes int64

@@ -33,7 +33,7 @@ func Follow(opts Options, from Start, end Position) *Follower {
 	return &Follower{opts: opts, at: from, end: end, window: fileWindow{mode: vfs.ReadOnce}}
 }
 
-// At returns the point just after the last record read.
+// Current returns the point just after the last record read.
 func (f *Follower) At() Start { return f.at }
 
 // Close closes the Follower's open file, if any.
@@ -56,7 +56,7 @@ func (f *Follower) Next() (Header, []byte, error) {
 			return Header{}, nil, err
 		}
 		i, _ := slices.BinarySearch(f.numbers, p.Journal+1)
-		// skip files that never held a record, but stop at any other record
+		// Skip files that never held a record, but stop at a record that is not the successor.
 		if i == len(f.numbers) || record != nil {
 			return Header{}, nil, ErrNoSuccessor
 		}
@@ -85,8 +85,8 @@ func (f *Follower) Seek(tx uint64) error {
 	return ErrNoSuccessor
 }
 
-// Skip reads forward until it has passed the record of transaction tx. It returns ErrNoSuccessor if
-// the records end before that.
+// SkipPast reads forward until it has passed the record of transaction tx. It returns
+// ErrNoSuccessor if the records end before that.
 func (f *Follower) Skip(tx uint64) error {
 	for f.at.Tx < tx {
 		if _, _, err := f.Next(); err != nil {
@@ -125,8 +125,8 @@ func (f *Follower) read(p Position) (Header, []byte, error) {
 	return h, record, nil
 }
 
-// loadFileNumbers loads f.numbers on first use. It looks only at file names, because files may be
-// created and renamed concurrently.
+// loadFileNumbers loads f.fileNumbers on first use. It looks only at file names, because files may
+// be created and renamed concurrently.
 func (f *Follower) loadFileNumbers() error {
 	if f.numbers != nil {
 		return nil

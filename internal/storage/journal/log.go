@@ -21,7 +21,8 @@ type Options struct {
 	Dir string // must exist
 	Env EnvID
 
-	// size of the first file, and the limit up to which file sizes double; multiples of BlockBytes
+	// BytesMin is the size of the first file, and BytesMax is the limit up to which file sizes
+	// double. Both are multiples of BlockBytes.
 	BytesMin, BytesMax int64
 	CompressAbove      int    // payloads longer than this many bytes are compressed
 	IgnoreInvalid      bool   // Replay stops at the first invalid record, even if valid records follow
@@ -53,8 +54,8 @@ type AppendResult struct {
 	Bytes int // bytes written, including padding
 }
 
-// Create starts a log in a new file, whose number is above those of all existing files. prev is the
-// hash that the first record stores as its predecessor's.
+// Create starts a log in a new file, whose number is above those of all existing files. prevHash is
+// the hash that the first record stores as its predecessor's.
 //
 // Existing journals remain until they are retired, and existing spares are reused. If the returned
 // error is transient according to vfs.IsTransient, Create may be called again.
@@ -77,9 +78,9 @@ func (l *Log) End() Position { return Position{Journal: l.number, Off: l.off} }
 // Append writes one record with the changes in payload, and returns once it is durable. It fills in
 // the header's Env, Journal, Prev and Hash.
 //
-// If the error is transient according to vfs.IsTransient and is not a *WriteError, nothing was written
-// and Append may be called again. After a *WriteError the contents of the disk are unknown. The log
-// must not be used after any error that is not transient.
+// If the error is transient according to vfs.IsTransient and is not a *WriteError, nothing was
+// written and Append may be called again. After a *WriteError the contents of the disk are unknown.
+// The log must not be used after any error that is not transient.
 func (l *Log) Append(h Header, payload []byte) (AppendResult, error) {
 	if len(payload) > PayloadBytesMax {
 		return AppendResult{}, &TooLargeError{Bytes: len(payload)}
@@ -115,7 +116,7 @@ func (l *Log) Append(h Header, payload []byte) (AppendResult, error) {
 	return AppendResult{End: l.End(), Hash: hash, Bytes: len(record)}, nil
 }
 
-// rotate switches to the next file, which must hold at least need bytes. If no such file can be
+// rotate switches to the next file, which must hold at least minBytes bytes. If no such file can be
 // obtained, the current file stays in use.
 func (l *Log) rotate(need int64) error {
 	next, err := l.pool.takeNext(need)
@@ -136,8 +137,8 @@ func (l *Log) rotate(need int64) error {
 // other than the writer. It is cheap when there is nothing to do.
 func (l *Log) Prepare() error { return l.pool.prepare() }
 
-// Retire turns the files whose numbers are below before into spares, or deletes them. Calls must
-// not be concurrent with each other.
+// Retire turns the files whose numbers are less than before into spares, or deletes them. Calls
+// must not be concurrent with each other.
 func (l *Log) Retire(before uint64) error { return l.pool.retire(before) }
 
 // Close closes the log's files. No other method may be running.

@@ -39,7 +39,7 @@ func create(t *testing.T, opts journal.Options) *journal.Log {
 	return log
 }
 
-// write appends a record whose payload is size bytes of text.
+// appendRecord appends a record whose payload is size bytes of text.
 func write(t *testing.T, log *journal.Log, tx, size int) journal.AppendResult {
 	t.Helper()
 	a, err := log.Append(journal.Header{Tx: uint64(tx), NextPage: 3, State: fmt.Append(nil, "state ", tx)}, payload(tx, size))
@@ -152,7 +152,7 @@ func TestReplay_RejectsGapInLog(t *testing.T) {
 		ignoring.IgnoreInvalid = true
 		_, end, err := replay(ignoring, start)
 		if err != nil || end.Ignored == nil {
-			t.Errorf("%s: ignoring it gave %v, ignored %v", name, err, end.Ignored)
+			t.Errorf("%s: Replay with IgnoreInvalid: error %v, Ignored %v; want nil and the suppressed error", name, err, end.Ignored)
 		}
 		if end.TxSeen != 9 {
 			t.Errorf("%s: newest transaction seen is %d, want 9", name, end.TxSeen)
@@ -190,10 +190,10 @@ func TestRetire_RecyclesUsedFiles(t *testing.T) {
 	}
 	s := log.Stats()
 	if s.Recycled < 10 || s.Spares > journal.SparesMax || s.Files > 8 {
-		t.Errorf("%+v: want many recycled, few kept", s)
+		t.Errorf("Stats = %+v, want at least 10 files recycled, at most SparesMax spares and at most 8 files in use", s)
 	}
 	if used := disk.UsedBytes(); used > 8*32<<10 {
-		t.Errorf("%d bytes on disk", used)
+		t.Errorf("%d bytes on disk, want at most 8 files of 32 KiB", used)
 	}
 	// Stale records in a recycled file must not be replayed.
 	got, _, err := replay(options(disk), journal.Start{
@@ -203,7 +203,7 @@ func TestRetire_RecyclesUsedFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	if last := got[len(got)-1]; last != "400 state 400 3000" {
-		t.Errorf("the last record is %q", last)
+		t.Errorf("the last record is %q, want transaction 400", last)
 	}
 }
 
@@ -245,7 +245,7 @@ func TestAppend_RecoversFromFullDisk(t *testing.T) {
 	write(t, log, 3, 3000)
 	got, _, err := replay(options(disk), journal.Start{Position: journal.Position{Journal: 1}})
 	if err != nil || len(got) != 3 {
-		t.Errorf("%q, %v: want 3 records", got, err)
+		t.Errorf("replay = %q, %v, want 3 records", got, err)
 	}
 }
 
@@ -266,7 +266,7 @@ func TestAppend_KeepsTheNextFileForSmallerRecords(t *testing.T) {
 	write(t, log, 3, 3000)
 	got, _, err := replay(options(disk), journal.Start{Position: journal.Position{Journal: 1}})
 	if err != nil || len(got) != 3 {
-		t.Errorf("%q, %v: want 3 records", got, err)
+		t.Errorf("replay = %q, %v, want 3 records", got, err)
 	}
 }
 
@@ -320,7 +320,7 @@ func TestReplay_AfterPowerCut(t *testing.T) {
 				t.Fatalf("op %d, %v, %d acknowledged: %v", i, mode, acked, err)
 			}
 			if len(got) != acked && len(got) != acked+1 {
-				t.Fatalf("op %d, %v: %d records, %d were acknowledged", i, mode, len(got), acked)
+				t.Fatalf("op %d, %v: replayed %d records, want the %d acknowledged ones and at most one more", i, mode, len(got), acked)
 			}
 		}
 	}

@@ -75,7 +75,7 @@ func (p *pool) recycleUnused() error {
 	return nil
 }
 
-// takeNext returns the next file. If no prepared file can hold need bytes, it creates one now.
+// takeNext returns the next file. If no prepared file can hold minBytes bytes, it creates one now.
 func (p *pool) takeNext(need int64) (*preparedFile, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -129,8 +129,8 @@ func (p *pool) replaceNextLocked(need int64) error {
 	return small.handle.Close()
 }
 
-// createNextLocked creates the next file with space for at least need bytes, reusing a spare if one
-// is large enough. It releases mu while it works.
+// createNextLocked creates the next file with space for at least minBytes bytes, reusing a spare if
+// one is large enough. It releases mu while it works.
 func (p *pool) createNextLocked(need int64) error {
 	size := p.nextSizeLocked(need)
 	p.lastNumber++
@@ -169,7 +169,7 @@ func (p *pool) nextSizeLocked(need int64) int64 {
 }
 
 // minFileSize returns the smallest file size, BytesMin times a power of two, that holds a record of
-// need bytes.
+// minBytes bytes.
 func (p *pool) minFileSize(need int64) int64 {
 	size := p.opts.BytesMin
 	for size < need {
@@ -178,7 +178,7 @@ func (p *pool) minFileSize(need int64) int64 {
 	return size
 }
 
-// takeSpareLocked removes and returns the largest spare that holds need bytes and is at least a
+// takeSpareLocked removes and returns the largest spare that holds minBytes bytes and is at least a
 // quarter of the wanted size. Files therefore stop growing while spares are available. That is
 // intended: filling a new file with zeros costs as much as writing the records that it will hold.
 func (p *pool) takeSpareLocked(size, need int64) (file, bool) {
@@ -196,6 +196,8 @@ func (p *pool) takeSpareLocked(size, need int64) (file, bool) {
 	return spare, true
 }
 
+// createFile prepares the journal file with the given number: by renaming spare if recycle is set,
+// and otherwise by filling a new file of the given size with zeros.
 func (p *pool) createFile(number uint64, size int64, spare file, recycle bool) (*preparedFile, error) {
 	name := p.opts.path(fileName(number))
 	from := p.opts.path(tempName)
@@ -238,8 +240,8 @@ func (p *pool) revertToSpare(f file) {
 	p.files = append(p.files, f)
 }
 
-// fill creates a file and writes zeros to all its blocks, because a write to blocks that are only
-// preallocated costs twice as much.
+// createZeroed creates a file and writes zeros to all its blocks, because a write to blocks that
+// are only preallocated costs twice as much.
 func (p *pool) fill(name string, size int64) (err error) {
 	f, err := p.opts.FS.Open(name, vfs.Write|vfs.Create)
 	if err != nil {
@@ -265,8 +267,8 @@ func (p *pool) removeIfExists(name string) error {
 	return p.opts.FS.Remove(name)
 }
 
-// retire turns the files whose numbers are below before into spares. It keeps the largest SparesMax
-// of them and deletes the others.
+// retire turns the files whose numbers are less than before into spares. It keeps the largest
+// SparesMax spares and deletes the others.
 func (p *pool) retire(before uint64) error {
 	for {
 		used, keep, ok := p.popRetirable(before)
@@ -279,7 +281,7 @@ func (p *pool) retire(before uint64) error {
 	}
 }
 
-// popRetirable removes the first file from the list if its number is below before. keep reports
+// popRetirable removes the first file from the list if its number is less than before. keep reports
 // whether the file is worth keeping as a spare.
 func (p *pool) popRetirable(before uint64) (used file, keep, ok bool) {
 	p.mu.Lock()
@@ -302,8 +304,8 @@ func (p *pool) smallestSpareLocked() int64 {
 	return smallest
 }
 
-// retireFile deletes used or, if keep is set, renames it to a spare. If that makes too many spares,
-// it deletes the smallest.
+// retireFile deletes a retired file or, if keep is set, renames it to a spare. If that makes too
+// many spares, it deletes the smallest.
 func (p *pool) retireFile(used file, keep bool) error {
 	name := p.opts.path(fileName(used.Number))
 	if !keep {

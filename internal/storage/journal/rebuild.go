@@ -54,6 +54,8 @@ func (r *Rebuilder) Add(record []byte) error {
 	return err
 }
 
+// checkFollows returns a *DecodeError unless h belongs to env and is the successor of the record
+// that ends at previous.
 func checkFollows(h Header, env EnvID, before Start) error {
 	switch {
 	case h.Env != env:

@@ -111,7 +111,7 @@ func ReadHeader(src []byte) (h Header, size int, err error) {
 	return decodeHeader(src), size, nil
 }
 
-// NewerVersion returns the version of the record that starts with head if a newer version of the
+// NewerVersion returns the version of the record that starts with header if a newer version of the
 // program wrote it, and 0 otherwise.
 //
 // A record of the current version whose version field alone is corrupt is not reported as newer:

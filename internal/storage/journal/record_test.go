@@ -53,7 +53,7 @@ func TestDecodeRecord_DetectsEveryFlippedBit(t *testing.T) {
 	for bit := range (journal.HeaderBytes + len("a payload")) * 8 {
 		record[bit/8] ^= 1 << (bit % 8)
 		if _, err := journal.DecodeRecord(record); err == nil {
-			t.Fatalf("flipped bit %d was not found", bit)
+			t.Fatalf("flipped bit %d was not detected", bit)
 		}
 		record[bit/8] ^= 1 << (bit % 8)
 	}

@@ -81,7 +81,7 @@ func (r *replayer) run(apply func(Record) error) error {
 		if err := r.corrupt("the file is missing"); err != nil {
 			return err
 		}
-		return r.checkEnd() // find the highest transaction
+		return r.checkEnd() // still scan the later files, to find the highest transaction
 	}
 	waitApplied := noWait
 	for {
@@ -106,9 +106,9 @@ func (r *replayer) run(apply func(Record) error) error {
 
 func noWait() error { return nil }
 
-// apply starts applying record in another goroutine, and returns a function that waits for the
-// result. Reading the next record in the meantime halves the recovery time if a second processor is
-// idle. With a cipher, apply runs synchronously, because the cipher must not be used concurrently.
+// startApply starts applying record in another goroutine, and returns a function that waits for the
+// result. Reading the next record in the meantime halves the recovery time if a second CPU is idle.
+// With a cipher, apply runs synchronously, because the cipher must not be used concurrently.
 func (r *replayer) apply(record Record, apply func(Record) error) (wait func() error) {
 	run := func() error {
 		if err := apply(record); err != nil {
@@ -127,9 +127,9 @@ func (r *replayer) apply(record Record, apply func(Record) error) (wait func() e
 	return func() error { return <-done }
 }
 
-// successor returns the valid record that follows the last one, either directly after it or at the
-// start of a later file. It skips files that never held a record, such as one that was too small
-// for a large record.
+// readSuccessor returns the valid record that follows the last one, either directly after it or at
+// the start of a later file. It skips files that never held a record, such as one that was too
+// small for a large record.
 func (r *replayer) successor() (Record, bool, error) {
 	record, ok, err := r.recordAt(r.end.Position)
 	if err != nil || (ok && r.follows(record)) {
@@ -153,8 +153,8 @@ func (r *replayer) follows(next Record) bool {
 	return next.Tx == r.end.Tx+1 && next.Prev == r.end.Hash
 }
 
-// recordAt reads the record at p. It returns false if there is no valid record for this environment
-// and file.
+// readRecord reads the record at p. It returns false if there is no valid record for this
+// environment and file.
 func (r *replayer) recordAt(p Position) (Record, bool, error) {
 	if err := r.window.open(&r.opts, p.Journal); err != nil {
 		return Record{}, false, err
@@ -178,8 +178,8 @@ func (r *replayer) recordAt(p Position) (Record, bool, error) {
 	return record, err == nil, nil
 }
 
-// checkNewerVersion returns a *NewerVersionError if the record at p, which starts with head, has a
-// newer version. Such a record holds a committed transaction, so it must not be mistaken for the
+// checkNewerVersion returns a *NewerVersionError if the record at p, which starts with header, has
+// a newer version. Such a record holds a committed transaction, so it must not be mistaken for the
 // end of the log.
 func (r *replayer) checkNewerVersion(head []byte, p Position) error {
 	found, err := NewerVersion(head, func(n int) ([]byte, error) { return r.window.bytes(p.Off, n) })
@@ -189,8 +189,8 @@ func (r *replayer) checkNewerVersion(head []byte, p Position) error {
 	return err
 }
 
-// matchesHeader reports whether head claims to start a record of this environment and of the given
-// file. It is the cheap part of validation and does not check the hash.
+// matchesHeader reports whether header claims to start a record of this environment and of the
+// given file. It is the cheap part of validation and does not check the hash.
 func (o *Options) matchesHeader(head []byte, number uint64) bool {
 	return len(head) >= HeaderBytes && binary.LittleEndian.Uint64(head) == magic &&
 		EnvID(head[envOff:envOff+16]) == o.Env && binary.LittleEndian.Uint64(head[journalOff:]) == number
@@ -221,7 +221,7 @@ func (r *replayer) checkEnd() error {
 	return nil
 }
 
-// scan searches from p to the end of its file for a valid record of a later transaction.
+// findLaterRecord searches from p to the end of its file for a valid record of a later transaction.
 //
 // With IgnoreInvalid it continues past the first match, to find the highest transaction.
 func (r *replayer) scan(p Position) (tx uint64, found bool, err error) {
@@ -244,8 +244,8 @@ func (r *replayer) scan(p Position) (tx uint64, found bool, err error) {
 	return tx, found, nil
 }
 
-// corrupt returns a *CorruptError for the current position. With IgnoreInvalid, it records the
-// first such error and returns nil instead.
+// reportCorrupt returns a *CorruptError for the current position. With IgnoreInvalid, it records
+// the first such error and returns nil instead.
 func (r *replayer) corrupt(reason string) error {
 	e := &CorruptError{At: r.end.Position, Reason: reason}
 	if !r.opts.IgnoreInvalid {

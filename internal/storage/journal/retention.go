@@ -42,8 +42,8 @@ func (l *Log) Remove(before uint64) error {
 	}
 }
 
-// RemoveBefore deletes the journals in dir whose numbers are below before, and returns how many it
-// deleted. No Log may be open on dir.
+// RemoveBefore deletes the journals in dir whose numbers are less than before, and returns how many
+// it deleted. No Log may be open on dir.
 func RemoveBefore(fsys vfs.FS, dir string, before uint64) (removed int, err error) {
 	found, err := listFiles(fsys, dir)
 	if err != nil {

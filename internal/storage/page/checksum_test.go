@@ -31,7 +31,7 @@ func TestVerify_DetectsEveryFlippedBit(t *testing.T) {
 	for _, pages := range []int{1, 2, 5} {
 		run := sealedRun(7, pages)
 		if err := page.Verify(run, 7); err != nil {
-			t.Fatalf("%d pages as sealed: %v", pages, err)
+			t.Fatalf("%d pages, unmodified: Verify = %v, want nil", pages, err)
 		}
 		step := 1
 		if testing.Short() || pages > 2 {
@@ -40,7 +40,7 @@ func TestVerify_DetectsEveryFlippedBit(t *testing.T) {
 		for bit := 0; bit < len(run)*8; bit += step {
 			run[bit/8] ^= 1 << (bit % 8)
 			if page.Verify(run, 7) == nil {
-				t.Fatalf("%d pages: flipped bit %d was not found", pages, bit)
+				t.Fatalf("%d pages: flipped bit %d was not detected", pages, bit)
 			}
 			run[bit/8] ^= 1 << (bit % 8)
 		}
@@ -126,12 +126,12 @@ func FuzzVerify(f *testing.F) {
 		}
 		page.Seal(run)
 		if err := page.Verify(run, page.No(no)); err != nil {
-			t.Fatalf("as sealed: %v", err)
+			t.Fatalf("Verify of an unmodified run = %v, want nil", err)
 		}
 		at := int(bit) % (len(run) * 8)
 		run[at/8] ^= 1 << (at % 8)
 		if page.Verify(run, page.No(no)) == nil {
-			t.Fatalf("flipped bit %d was not found", at)
+			t.Fatalf("flipped bit %d was not detected", at)
 		}
 	})
 }

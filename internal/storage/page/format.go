@@ -4,9 +4,11 @@ import "encoding/binary"
 
 // Sizes of a page and its parts.
 const (
-	// the unit covered by one checksum; any offset within a page fits in 16 bits
+	// SizeBytes is the size of a page, which is the unit covered by one checksum. Any offset within
+	// a page fits in 16 bits.
 	SizeBytes = 8192
-	// at the start of every page; an overflow run has a header only in its first page
+	// HeaderBytes is the size of the header at the start of every page. An overflow run has a
+	// header only in its first page.
 	HeaderBytes  = 64
 	PayloadBytes = SizeBytes - HeaderBytes // 8128
 )

@@ -79,12 +79,12 @@ func TestKinds_MatchDocumentedFormat(t *testing.T) {
 		}
 	}
 	if got, want := page.Kind(len(rows)+1).String(), "unknown"; got != want {
-		t.Errorf("code has a kind %d, %q, that the document does not know", len(rows)+1, got)
+		t.Errorf("kind %d, %q, exists in the code but is not documented", len(rows)+1, got)
 	}
 }
 
-// tableRows returns the cells of the table in the Markdown file name whose first column has the
-// heading first.
+// tableRows returns the cells of the table in the Markdown file at path whose first column has the
+// given heading.
 func tableRows(t *testing.T, name, first string) [][]string {
 	t.Helper()
 	file, err := os.Open(name)

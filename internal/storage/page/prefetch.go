@@ -7,7 +7,7 @@ type Prefetcher interface {
 	InMemory() bool
 	// Prefetch loads the start of each page and the byte at its Off. It issues all loads before it
 	// waits for any, so that their cache misses overlap. It skips pages that do not exist. The
-	// result has no meaning.
+	// result has no meaning; it only keeps the loads from being optimized away.
 	Prefetch(at []Location) (seen uint64)
 }
 

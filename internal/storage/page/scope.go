@@ -11,7 +11,7 @@ type Scope interface {
 	Release(mark int)
 }
 
-// Within calls fn. If reader is a Scope, it then releases the pages that fn obtained from it.
+// WithScope calls fn. If reader is a Scope, it then releases the pages that fn obtained from it.
 func Within(reader any, fn func()) {
 	if s, ok := reader.(Scope); ok {
 		defer s.Release(s.Mark())

@@ -30,9 +30,11 @@ type Stats struct {
 // NewArena returns an empty Arena.
 func NewArena(o Options) *Arena { return &Arena{options: o} }
 
-// Alloc lends n bytes, a multiple of FrameBytes above zero. What they hold is of no meaning. The
-// borrower owns them until Give. Errors are of kind fault.Unavailable, and *LockError when
-// Options.MustLock.
+// Alloc allocates n bytes, which must be a positive multiple of FrameBytes. Their contents are
+// unspecified. The caller owns them until it calls Free.
+//
+// Errors are of kind fault.Unavailable. If Options.MustLock is set and the memory cannot be locked,
+// the error is a *LockError.
 func (a *Arena) Alloc(n int) ([]byte, error) {
 	invariant.Assert(n > 0 && n%FrameBytes == 0, "allocation size is not a positive multiple of the frame size")
 	a.chunksMu.Lock()
@@ -83,7 +85,8 @@ func (a *Arena) Free(b []byte) {
 	invariant.Assert(i >= 0, "freed memory does not belong to this arena")
 	c := a.chunks[i]
 	a.usedFrames -= int64(c.freeRun(b))
-	// the chunk was sized for one long run, and the next such run will have a different length
+	// Release an oversized chunk at once: it was sized for one long run, and the next such run will
+	// have a different length.
 	if c.isEmpty() && c.frames() > chunkFrames {
 		a.releaseChunk(i)
 	}
@@ -135,8 +138,8 @@ func (a *Arena) releaseChunk(i int) {
 	a.chunks = slices.Delete(a.chunks, i, i+1)
 }
 
-// find returns the index of the first chunk at or after address, and whether it starts exactly at
-// address.
+// findChunk returns the index of the first chunk at or after address, and whether it starts exactly
+// at address.
 func (a *Arena) find(address uintptr) (i int, exact bool) {
 	return slices.BinarySearchFunc(a.chunks, address, func(c *chunk, address uintptr) int {
 		switch {

@@ -58,7 +58,7 @@ func TestArena_ReportsStats(t *testing.T) {
 		}
 		locked := got.LockedBytes
 		if diff := cmp.Diff(secret.Stats{Bytes: bytes, UsedBytes: used, LockedBytes: locked}, got); diff != "" {
-			t.Errorf("(-want +got):\n%s", diff)
+			t.Errorf("Stats (-want +got):\n%s", diff)
 		}
 	}
 	want(0, 0)
@@ -85,11 +85,11 @@ func TestArena_ReusesMemoryBeforeGrowing(t *testing.T) {
 	run := mustAlloc(t, a, 3*frame)
 	single := mustAlloc(t, a, frame)
 	if got := a.Stats().Bytes; got != secret.ChunkBytes {
-		t.Errorf("%d bytes for what fits in %d", got, secret.ChunkBytes)
+		t.Errorf("Stats().Bytes = %d after reusing freed frames, want %d", got, secret.ChunkBytes)
 	}
 	another := mustAlloc(t, a, frame)
 	if got := a.Stats().Bytes; got != 2*secret.ChunkBytes {
-		t.Errorf("%d bytes for more than fits in a chunk", got)
+		t.Errorf("Stats().Bytes = %d after outgrowing one chunk, want two chunks", got)
 	}
 	for i, b := range allocated {
 		if i < 3 || i > 5 && i != 9 {
@@ -133,13 +133,13 @@ func TestArena_PanicsOnMisuse(t *testing.T) {
 	wantPanic(t, "less than was allocated", func() { a.Free(three[:frame]) })
 	wantPanic(t, "not the start of a frame", func() { a.Free(three[1:]) })
 	wantPanic(t, "foreign memory", func() { a.Free(make([]byte, frame)) })
-	wantPanic(t, "no whole frame", func() { _, _ = a.Alloc(frame + 1) })
-	wantPanic(t, "nothing", func() { _, _ = a.Alloc(0) })
-	wantPanic(t, "an arena that is in use", a.Close)
+	wantPanic(t, "size is not a multiple of a frame", func() { _, _ = a.Alloc(frame + 1) })
+	wantPanic(t, "zero size", func() { _, _ = a.Alloc(0) })
+	wantPanic(t, "Close while in use", a.Close)
 	a.Free(one)
-	wantPanic(t, "the same twice", func() { a.Free(one) })
+	wantPanic(t, "double free of a frame", func() { a.Free(one) })
 	a.Free(three)
-	wantPanic(t, "the same run twice", func() { a.Free(three) })
+	wantPanic(t, "double free of a run", func() { a.Free(three) })
 }
 
 // A slice used after Free must not read as zeros, which would look like a new page.
@@ -151,7 +151,7 @@ func TestArena_PoisonsUnderInvariants(t *testing.T) {
 	kept, b := mustAlloc(t, a, frame), mustAlloc(t, a, frame)
 	a.Free(b)
 	if b[0] != 0xDB || b[frame-1] != 0xDB {
-		t.Errorf("%x", b[0])
+		t.Errorf("first byte of freed memory = %x, want the poison value db at both ends", b[0])
 	}
 	a.Free(kept)
 }
@@ -172,7 +172,7 @@ func TestArena_AllocationsDoNotOverlap(t *testing.T) {
 			b := allocated[i].bytes
 			for off := 0; off < len(b); off += frame {
 				if b[off] != allocated[i].mark || b[off+frame-1] != allocated[i].mark {
-					t.Fatalf("loan %d of %d bytes was overwritten at %d", allocated[i].mark, len(b), off)
+					t.Fatalf("allocation %d of %d bytes was overwritten at %d", allocated[i].mark, len(b), off)
 				}
 			}
 			used -= int64(len(b))
@@ -186,7 +186,7 @@ func TestArena_AllocationsDoNotOverlap(t *testing.T) {
 		}()
 		mark := byte(0)
 		t.Repeat(map[string]func(*rapid.T){
-			"take": func(t *rapid.T) {
+			"alloc": func(t *rapid.T) {
 				frames := rapid.OneOf(rapid.IntRange(1, 4), rapid.IntRange(1, 140)).Draw(t, "frames")
 				b, err := a.Alloc(frames * frame)
 				if err != nil {
@@ -198,16 +198,16 @@ func TestArena_AllocationsDoNotOverlap(t *testing.T) {
 				}
 				allocated, used = append(allocated, loan{b, mark}), used+int64(len(b))
 			},
-			"give": func(t *rapid.T) {
+			"free": func(t *rapid.T) {
 				if len(allocated) == 0 {
 					t.Skip("nothing is allocated")
 				}
-				free(rapid.IntRange(0, len(allocated)-1).Draw(t, "loan"))
+				free(rapid.IntRange(0, len(allocated)-1).Draw(t, "allocation"))
 			},
 			"shrink": func(*rapid.T) { a.Shrink() },
 			"": func(t *rapid.T) {
 				if got := a.Stats(); got.UsedBytes != used || got.Bytes < used {
-					t.Fatalf("%+v, want %d bytes used", got, used)
+					t.Fatalf("Stats = %+v, want %d bytes used", got, used)
 				}
 			},
 		})

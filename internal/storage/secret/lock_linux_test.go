@@ -26,11 +26,13 @@ func mappingFlags(t *testing.T, b []byte) string {
 	return flags
 }
 
+// flagsAtAddress returns the kernel's flags of the mapping that contains address, or "" if the
+// address is not mapped.
 func flagsOf(t *testing.T, address uintptr) string {
 	t.Helper()
 	maps, err := os.Open("/proc/self/smaps")
 	if err != nil {
-		t.Skipf("no view of our own mappings: %v", err)
+		t.Skipf("cannot read the process's mappings: %v", err)
 	}
 	defer maps.Close()
 	inside := false
@@ -79,13 +81,13 @@ func TestSealed_IsDestroyedWhenUnreachable(t *testing.T) {
 			return
 		}
 	}
-	t.Error("its memory is still there")
+	t.Error("the memory of the unreachable key is still mapped")
 }
 
 // TestMemory_WithLowLockLimit runs each of the TestChild tests below in a process that may lock
 // little or no memory.
 func TestMemory_WithLowLockLimit(t *testing.T) {
-	for _, name := range []string{"TestChild_WorksOnWithoutLocks", "TestChild_RefusesWhenItMustLock", "TestChild_LeavesHeadroomForKeys"} {
+	for _, name := range []string{"TestChild_WorksWithoutLocking", "TestChild_FailsWithMustLock", "TestChild_LeavesHeadroomForKeys"} {
 		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+name+"$", "-test.v")
 		child.Env = append(os.Environ(), "ROOKERY_TEST_LOCK=little")
 		out, err := child.CombinedOutput()
@@ -123,10 +125,10 @@ func TestChild_WorksOnWithoutLocks(t *testing.T) {
 	b := mustAlloc(t, a, frame)
 	defer a.Free(b)
 	if got := a.Stats(); got.LockedBytes != 0 || got.LockFailures != 1 || got.Bytes != secret.ChunkBytes {
-		t.Errorf("%+v", got)
+		t.Errorf("Stats = %+v, which does not match the expected locked bytes and lock failures", got)
 	}
 	if *s.Open() != *newKey() || s.Locked() {
-		t.Errorf("locked is %v", s.Locked())
+		t.Errorf("Locked() = %v, want an intact key that is not locked", s.Locked())
 	}
 	s.Close()
 }
@@ -150,10 +152,10 @@ func TestChild_RefusesWhenItMustLock(t *testing.T) {
 		}
 	}
 	if got := a.Stats(); got != (secret.Stats{LockFailures: 1}) {
-		t.Errorf("%+v", got)
+		t.Errorf("Stats = %+v, which does not match the expected locked bytes and lock failures", got)
 	}
 	if *key != [secret.KeyBytes]byte{} {
-		t.Errorf("left %x", *key)
+		t.Errorf("source key = %x after Seal failed, want zeros", *key)
 	}
 }
 
@@ -166,7 +168,7 @@ func TestChild_LeavesHeadroomForKeys(t *testing.T) {
 		defer a.Free(mustAlloc(t, a, secret.ChunkBytes))
 	}
 	if got := a.Stats(); got.Bytes != 4*secret.ChunkBytes || got.LockedBytes != secret.ChunkBytes || got.LockFailures != 3 {
-		t.Errorf("%+v", got)
+		t.Errorf("Stats = %+v, which does not match the expected locked bytes and lock failures", got)
 	}
 	for range 60 {
 		s, err := secret.Seal(newKey(), fixedPad(), secret.Options{MustLock: true})

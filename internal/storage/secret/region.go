@@ -9,8 +9,12 @@ type region struct {
 	lockErr error // nil if the memory is locked
 }
 
-// allocRegion takes n bytes, rounded up to pages of the system. fault.Unavailable, or *LockError
-// when o.MustLock; of the latter the region without bytes tells too.
+// allocRegion allocates n bytes, rounded up to the system's page size. Errors are of kind
+// fault.Unavailable.
+//
+// If the memory cannot be locked, the region's lockErr is set. With o.MustLock, allocRegion then
+// releases the memory and returns the *LockError, together with a region that has no bytes but
+// still has lockErr set.
 func allocRegion(n int, o Options) (region, error) {
 	page := systemPageBytes()
 	n = (n + page - 1) / page * page

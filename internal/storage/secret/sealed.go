@@ -27,10 +27,12 @@ const (
 	plaintextOff = 64
 )
 
-// Seal takes over key: it is wiped. The pad is drawn from random, which must be fit for keys.
-// Errors are of kind fault.Unavailable, *LockError when o.MustLock, and those of random; key is
-// wiped then, too. End with Destroy, or leave it to the collector, which destroys what nobody
-// refers to any more.
+// Seal stores key in a new Sealed, and wipes key even if it returns an error. The pad is read from
+// random, which must be cryptographically secure. The caller should call Destroy; otherwise the key
+// is destroyed when the garbage collector finds the Sealed unreachable.
+//
+// Seal returns errors from random, and errors of kind fault.Unavailable. If o.MustLock is set and
+// the memory cannot be locked, the error is a *LockError.
 func Seal(key *[KeyBytes]byte, random io.Reader, o Options) (*Sealed, error) {
 	defer clear(key[:])
 	s := &Sealed{pad: new([KeyBytes]byte)}

@@ -37,7 +37,7 @@ func wantPanic(t *testing.T, mistake string, f func()) {
 	t.Helper()
 	defer func() {
 		if recover() == nil {
-			t.Errorf("%s: accepted", mistake)
+			t.Errorf("%s: got no panic", mistake)
 		}
 	}()
 	f()
@@ -64,7 +64,7 @@ func TestSealed_HoldsPlaintextOnlyWhileOpen(t *testing.T) {
 		t.Error("plaintext key present after the last Close")
 	}
 	if key := s.Open(); *key != *newKey() {
-		t.Errorf("opened again: got %x", *key)
+		t.Errorf("key after reopening = %x, want the original key", *key)
 	}
 	s.Close()
 }
@@ -77,14 +77,14 @@ func TestSeal_WipesSourceKey(t *testing.T) {
 	}
 	defer s.Destroy()
 	if *key != [secret.KeyBytes]byte{} {
-		t.Errorf("left %x", *key)
+		t.Errorf("source key = %x after Seal, want zeros", *key)
 	}
 	key = newKey()
 	if _, err := secret.Seal(key, bytes.NewReader([]byte{1}), secret.Options{}); !errors.Is(err, io.ErrUnexpectedEOF) {
-		t.Errorf("with too few random bytes: got %v", err)
+		t.Errorf("Seal with too few random bytes = %v, want ErrUnexpectedEOF", err)
 	}
 	if *key != [secret.KeyBytes]byte{} {
-		t.Errorf("left %x after an error", *key)
+		t.Errorf("source key = %x after Seal failed, want zeros", *key)
 	}
 }
 
@@ -93,13 +93,13 @@ func TestDestroy_IsDeferredUntilLastClose(t *testing.T) {
 	key := s.Open()
 	s.Destroy()
 	if *key != *newKey() {
-		t.Error("gone while open")
+		t.Error("Destroy wiped a key that is still open")
 	}
 	wantPanic(t, "open after Destroy", func() { s.Open() })
 	s.Close()
 	_, pad := s.Memory()
 	if !s.IsReleased() || *pad != [secret.KeyBytes]byte{} {
-		t.Error("still there after the last Close")
+		t.Error("the destroyed key's memory or pad remains after the last Close")
 	}
 	s.Destroy() // Destroy is idempotent
 	wantPanic(t, "one Close too many", s.Close)
@@ -112,7 +112,7 @@ func TestSealed_IsSafeForConcurrentUse(t *testing.T) {
 		users.Go(func() {
 			for range 1000 {
 				if key := s.Open(); *key != *newKey() {
-					t.Errorf("got %x", *key)
+					t.Errorf("Open = %x, want the original key", *key)
 				}
 				s.Close()
 			}

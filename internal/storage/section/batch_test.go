@@ -41,7 +41,7 @@ func TestGetBatch_MatchesGet(t *testing.T) {
 		copy(g.IDs[:], ids)
 		got, err := view.GetBatch(&g, n)
 		if err != nil || got != n {
-			t.Fatalf("%d rows: got %d, %v", n, got, err)
+			t.Fatalf("GetBatch of %d rows = %d, %v, want all rows and no error", n, got, err)
 		}
 		for i, id := range ids[:n] {
 			if want, err := f.Get(id); err != nil || !bytes.Equal(g.Rows[i], want) {

@@ -28,11 +28,12 @@ func Check(v View, visit func(no page.No, pages int)) iter.Seq[error] {
 
 // checker holds the state of one call to Check.
 type checker struct {
-	view          View
-	visit         func(no page.No, pages int)
-	yield         func(error) bool
-	stopped       bool              // yield has returned false
-	damaged       bool              // a problem was found, so the walk may be incomplete and its counts are meaningless
+	view    View
+	visit   func(no page.No, pages int)
+	yield   func(error) bool
+	stopped bool // yield has returned false
+	// a problem was found, so the walk may be incomplete and its counts are meaningless
+	damaged       bool
 	pendingLevels map[page.No]uint8 // highest level of each section that has not yet been seen in a free list
 	found         State
 }
@@ -57,7 +58,7 @@ func (c *checker) reached(no page.No, pages int) {
 	}
 }
 
-// sections walks the list of all sections.
+// checkSections walks the list of all sections.
 func (c *checker) sections() {
 	prev := page.No(0)
 	c.found.First, c.found.FreeLists = c.view.state.First, c.view.state.FreeLists
@@ -118,8 +119,8 @@ func (c *checker) data(h headerPage, header page.No, i int) {
 	c.freeSlots(d, no)
 }
 
-// cells checks that the cells of a page are within bounds, do not overlap, and match the page's
-// counts.
+// checkCells checks that the cells of a page are within bounds, do not overlap, and match the
+// page's counts.
 func (c *checker) cells(d dataPage, no page.No) {
 	var spans [][2]int
 	rows, bytes := 0, 0
@@ -168,7 +169,7 @@ func (c *checker) row(d dataPage, no page.No, cell []byte, stub bool) {
 	c.expect(n > CellBytesMax, runNo, "run of a row that is short")
 }
 
-// freeSlots checks that the free slot chain contains each free slot exactly once.
+// checkFreeSlots checks that the free slot chain contains each free slot exactly once.
 func (c *checker) freeSlots(d dataPage, no page.No) {
 	next := d.firstFree()
 	for range d.slotCount() - min(d.rows(), d.slotCount()) {
@@ -186,7 +187,7 @@ func (c *checker) freeSlots(d dataPage, no page.No) {
 	c.expect(next == 0, no, "the chain of free slots does not end")
 }
 
-// freeList walks the list of sections with the given free space level.
+// checkFreeList walks the list of sections with the given free space level.
 func (c *checker) freeList(level uint8) {
 	prev := page.No(0)
 	for no := c.view.state.FreeLists[level-level1KiB]; no != 0 && !c.stopped; {

@@ -7,10 +7,10 @@ import (
 )
 
 // dataPage is a slotted data page; format.go describes its layout. Its methods rely on the fields
-// that checkData has validated, and validate everything else themselves.
+// that asDataPage has validated, and validate everything else themselves.
 type dataPage []byte
 
-// checkData validates the header fields that the methods of dataPage rely on, and returns p as a
+// asDataPage validates the header fields that the methods of dataPage rely on, and returns p as a
 // dataPage.
 func checkData(p []byte, no page.No) (dataPage, error) {
 	if len(p) != page.SizeBytes || page.KindOf(p) != page.SectionData {
@@ -29,7 +29,7 @@ func checkData(p []byte, no page.No) (dataPage, error) {
 	return d, nil
 }
 
-// initData initializes p as an empty data page of the section whose header page is header.
+// initDataPage initializes p as an empty data page of the section whose header page is header.
 func initData(p []byte, no, header page.No) dataPage {
 	page.Init(p, no, page.SectionData)
 	page.SetOwner(p, uint64(header))
@@ -70,8 +70,8 @@ func (d dataPage) setSlot(i, off, length int) {
 	binary.LittleEndian.PutUint16(s[slotLengthOff:], uint16(length))
 }
 
-// cell returns the bytes in slot i, and whether they are a stub. ok is false if the slot holds no
-// row, or if its cell is out of bounds.
+// cell returns the bytes in slot i, and whether they are a stub, which points to the overflow run
+// of a large row. ok is false if the slot holds no row, or if its cell is out of bounds.
 func (d dataPage) cell(i int) (cell []byte, stub, ok bool) {
 	if i >= d.slotCount() {
 		return nil, false, false

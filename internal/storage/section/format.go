@@ -62,15 +62,15 @@ const (
 	levelAnyCell        // enough for the largest cell
 	levelEmpty          // no rows
 
-	// one free list each for level1KiB, level2KiB and levelAnyCell; empty pages count as
-	// levelAnyCell
+	// listCount is the number of free lists: one each for level1KiB, level2KiB and levelAnyCell.
+	// Empty pages count as levelAnyCell.
 	listCount = levelAnyCell
 )
 
 // levelBytes is the minimum free space of a page at each level.
 var levelBytes = [...]int{levelFull: 0, level1KiB: 1 << 10, level2KiB: 2 << 10, levelAnyCell: CellBytesMax + slotBytes}
 
-// levelFor returns the lowest level at which a cell of n bytes is guaranteed to fit.
+// requiredLevel returns the lowest level at which a cell of n bytes is guaranteed to fit.
 func levelFor(n int) uint8 {
 	level := uint8(level1KiB)
 	for levelBytes[level] < n+slotBytes {

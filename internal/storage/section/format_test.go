@@ -49,9 +49,11 @@ func TestFormat_DataPage(t *testing.T) {
 		"cells":              p[8192-14:],
 	}
 	want := map[string][]byte{
-		"lower, upper, dead": {80, 0, 0xF2, 0x1F, 4, 0}, // 80; 8192-14; "gone"
-		"first free, rows":   {2, 0, 2, 0},              // slot 1; two rows
-		// 8192-5; free, end of the chain; 8192-14
+		// lower is 80, upper is 8192-14, and the removed row has 4 bytes
+		"lower, upper, dead": {80, 0, 0xF2, 0x1F, 4, 0},
+		"first free, rows":   {2, 0, 2, 0}, // the first free slot is slot 1; there are two rows
+		// Slot 0 points to 8192-5. Slot 1 is free and ends the chain of free slots. Slot 2 points
+		// to 8192-14.
 		"slots": {0xFB, 0x1F, 5, 0, 0, 0, 0, 0, 0xF2, 0x1F, 5, 0},
 		"cells": []byte("thirdgonefirst"),
 	}

@@ -2,7 +2,7 @@ package section
 
 import "github.com/rookerydb/rookery/internal/storage/page"
 
-// activePageFor returns the active page, writable and with space for a cell of n bytes. If the
+// ensureActivePage returns the active page, writable and with space for a cell of n bytes. If the
 // current active page is too full, it activates another.
 func (s *Sections) activePageFor(n int) (dataPage, error) {
 	if s.state.Active == 0 {
@@ -33,7 +33,7 @@ func (s *Sections) retireActive(d dataPage) error {
 }
 
 // activate makes a page with at least the given free space level the active page. It first tries
-// the section preferred, because its pages are nearby and its header is being modified anyway. Next
+// the preferred section, because its pages are nearby and its header is being modified anyway. Next
 // it tries the first section of the lowest sufficient free list, and finally it creates a new
 // section.
 func (s *Sections) activate(preferred page.No, level uint8) (dataPage, error) {
@@ -108,7 +108,7 @@ func (s *Sections) updateLevel(no page.No, d dataPage) error {
 	return s.setLevel(h.no(), i, d.level())
 }
 
-// headerOf returns the read-only header of a data page's section, and the page's index in that
+// findHeader returns the read-only header of a data page's section, and the page's index in that
 // section.
 func (s *Sections) headerOf(no page.No, d dataPage) (headerPage, int, error) {
 	h, err := readHeader(s.pages, d.header())
@@ -142,7 +142,7 @@ func (s *Sections) setLevel(header page.No, i int, level uint8) error {
 	return s.relist(h)
 }
 
-// relist moves a section to the free list for its highest level.
+// updateFreeList moves a section to the free list for its highest level.
 func (s *Sections) relist(h headerPage) error {
 	best := h.highestLevel()
 	if best == h.listLevel() {
@@ -158,7 +158,7 @@ func (s *Sections) relist(h headerPage) error {
 	return s.link(h, &s.state.FreeLists[best-level1KiB], nextInListOff, prevInListOff)
 }
 
-// unlist removes a section from its free list, if it is in one.
+// removeFromFreeList removes a section from its free list, if it is in one.
 func (s *Sections) unlist(h headerPage) error {
 	listed := h.listLevel()
 	if listed == levelFull {
@@ -200,8 +200,8 @@ func (s *Sections) freeSection(h headerPage) error {
 	return s.pages.FreeRun(h.no(), h.pages())
 }
 
-// link inserts a section at the head of a list. next and previous are the header offsets of that
-// list's links.
+// link inserts a section at the head of a list. nextLinkOff and prevLinkOff are the header offsets
+// of that list's links.
 func (s *Sections) link(h headerPage, head *page.No, next, previous int) error {
 	if *head != 0 {
 		second, err := s.copyHeader(*head)

@@ -9,7 +9,7 @@ import (
 // headerPage is the header page of a section; format.go describes its layout.
 type headerPage []byte
 
-// checkHeader validates the fields that the methods of headerPage rely on, and returns p as a
+// asHeaderPage validates the fields that the methods of headerPage rely on, and returns p as a
 // headerPage.
 func checkHeader(p []byte, no page.No) (headerPage, error) {
 	if len(p) != page.SizeBytes || page.KindOf(p) != page.SectionHeader {
@@ -33,23 +33,23 @@ func initHeader(p []byte, no page.No, pages int) headerPage {
 
 func (h headerPage) no() page.No { return page.Number(h) }
 
-// pages returns the number of pages in the section, including the header.
+// pageCount returns the number of pages in the section, including the header.
 func (h headerPage) pages() int { return int(binary.LittleEndian.Uint16(h[pagesOff:])) }
 
-// created returns the number of data pages created so far.
+// createdCount returns the number of data pages created so far.
 func (h headerPage) created() int     { return int(binary.LittleEndian.Uint16(h[createdOff:])) }
 func (h headerPage) setCreated(n int) { binary.LittleEndian.PutUint16(h[createdOff:], uint16(n)) }
 
 // allCreated reports whether all data pages have been created.
 func (h headerPage) allCreated() bool { return h.created() == h.pages()-1 }
 
-// data returns the page number of the i-th data page, counting from 0.
+// dataPageNo returns the page number of the i-th data page, counting from 0.
 func (h headerPage) data(i int) page.No { return h.no() + 1 + page.No(i) }
 
-// indexOf returns the index of page no among the data pages, or false if it is not a created data
-// page of this section.
+// dataPageIndex returns the index of page no among the data pages, or false if it is not a created
+// data page of this section.
 func (h headerPage) indexOf(no page.No) (int, bool) {
-	i := no - h.no() - 1 // wraps around if no precedes the first data page
+	i := no - h.no() - 1 // wraps around if the page precedes the first data page
 	return int(i), i < page.No(h.created())
 }
 
@@ -67,7 +67,7 @@ func (h headerPage) setLink(off int, no page.No) {
 	binary.LittleEndian.PutUint64(h[off:], uint64(no))
 }
 
-// find returns the index of the first data page with at least the given level. Failing that, it
+// findPage returns the index of the first data page with at least the given level. Failing that, it
 // returns the index of the next page to be created, or -1 if all have been created.
 func (h headerPage) find(level uint8) int {
 	for i, l := range h.levels() {
@@ -94,8 +94,8 @@ func (h headerPage) highestLevel() uint8 {
 	return min(best, levelAnyCell)
 }
 
-// empty reports whether no data page has rows. The active page has level 0, so it counts as having
-// rows.
+// isEmpty reports whether no data page has rows. The active page has level 0, so it counts as
+// having rows.
 func (h headerPage) empty() bool {
 	for _, l := range h.levels() {
 		if l != levelEmpty {

@@ -52,9 +52,9 @@ func TestSections_MatchMap(t *testing.T) {
 			var none *section.NoRowError
 			var freed *section.CorruptError
 			if _, err := s.Get(id); err == nil {
-				t.Fatalf("row %v is still there", id)
+				t.Fatalf("Get(%v) succeeded after Delete, want an error", id)
 			} else if pages.committed[id.Page()] != nil && !errors.As(err, &none) && !errors.As(err, &freed) {
-				t.Fatalf("deleted row %v: got %v", id, err)
+				t.Fatalf("Get of deleted row %v = %v, want *NoRowError or *CorruptError", id, err)
 			}
 		}
 		t.Repeat(map[string]func(*rapid.T){
@@ -77,7 +77,7 @@ func TestSections_MatchMap(t *testing.T) {
 				must(t, err)
 				before := len(model[id])
 				if newID != id && (n <= before && before <= section.CellBytesMax || model[newID] != nil) {
-					t.Fatalf("a row of %d bytes moved from %v to %v for %d", before, id, newID, n)
+					t.Fatalf("a row of %d bytes moved from %v to %v when replaced by %d bytes, want no move if it fits, and an unused ID otherwise", before, id, newID, n)
 				}
 				delete(model, id)
 				model[newID] = data
@@ -101,7 +101,7 @@ func TestSections_MatchMap(t *testing.T) {
 				state, rest, err := section.DecodeState(append(encoded[1:], 'y'))
 				must(t, err)
 				if !bytes.Equal(rest, []byte("y")) || len(encoded) != 1+section.StateBytes {
-					t.Fatalf("decoding left %q of %d bytes", rest, len(encoded))
+					t.Fatalf("DecodeState left %q of %d bytes, want only the byte after the state", rest, len(encoded))
 				}
 				s = section.New(pages, state)
 			},
@@ -112,7 +112,7 @@ func TestSections_MatchMap(t *testing.T) {
 		})
 		must(t, section.Drop(pages, s.State()))
 		if len(pages.allocated) != 0 {
-			t.Fatalf("after Drop, runs are left: %v", pages.allocated)
+			t.Fatalf("allocated runs after Drop = %v, want none", pages.allocated)
 		}
 	})
 }
@@ -155,7 +155,7 @@ func TestSections_PropagatesPageErrors(t *testing.T) {
 		broken := newMemPages()
 		broken.failAt = i
 		if err := workload(broken); !errors.Is(err, errInjected) {
-			t.Fatalf("page operation %d of %d failed: got error %v", i, clean.ops, err)
+			t.Fatalf("page operation %d of %d failed: got error %v, want the injected error", i, clean.ops, err)
 		}
 	}
 }

@@ -145,7 +145,7 @@ func (m *memPages) commit(t failer) {
 	m.created = 0
 }
 
-// failer is *testing.T or *rapid.T.
+// testingT is *testing.T or *rapid.T.
 type failer interface {
 	Helper()
 	Fatal(args ...any)
@@ -167,11 +167,11 @@ func wantValid(t failer, m *memPages, v section.View) {
 		t.Fatalf("Check: %v", err)
 	}
 	if !maps.Equal(reached, m.allocated) {
-		t.Fatalf("reached runs %v, allocated are %v", reached, m.allocated)
+		t.Fatalf("Check reached the runs %v, want the allocated runs %v", reached, m.allocated)
 	}
 }
 
-// row returns n bytes whose contents depend on seed.
+// newRow returns n bytes whose contents depend on seed.
 func row(seed, n int) []byte {
 	r := make([]byte, n)
 	for i := range r {
@@ -200,7 +200,7 @@ func wantRows(t failer, v section.View, want map[section.RowID][]byte) {
 		seen++
 	}
 	if seen != len(want) || int(v.State().Rows) != len(want) {
-		t.Fatalf("%d rows, %d by the state, want %d", seen, v.State().Rows, len(want))
+		t.Fatalf("Rows yielded %d rows and State counts %d, want %d", seen, v.State().Rows, len(want))
 	}
 }
 

@@ -180,8 +180,8 @@ func (s *Sections) resize(id RowID, n int) ([]byte, error) {
 	return buf, s.updateLevel(id.Page(), d)
 }
 
-// release frees a row's overflow run, if it has one. It returns the row's data page, writable, and
-// the row's length.
+// prepareRowChange frees a row's overflow run, if it has one. It returns the row's data page,
+// writable, and the row's length.
 func (s *Sections) release(id RowID) (dataPage, int, error) {
 	_, cell, stub, err := findCell(s.pages, id)
 	if err != nil {

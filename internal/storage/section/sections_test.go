@@ -33,11 +33,13 @@ func newFixture(t *testing.T) *fixture {
 	return f
 }
 
+// insert inserts a row of n bytes, whose contents depend on n.
 func (f *fixture) insert(n int) section.RowID {
 	f.Helper()
 	return insert(f, f.Sections, row(n, n))
 }
 
+// wantRow checks that the row with the given ID is the one that insert(n) writes.
 func (f *fixture) want(id section.RowID, n int) {
 	f.Helper()
 	wantRow(f, f.View, id, row(n, n))
@@ -102,7 +104,7 @@ func TestInsert_LongestCellsFillPages(t *testing.T) {
 		t.Errorf("got ids %v and %v, want both in one page", first, second)
 	}
 	if f.insert(0).Page() == first.Page() {
-		t.Error("a full page took another row")
+		t.Error("a row was inserted into a full page, want a new page")
 	}
 }
 
@@ -114,7 +116,7 @@ func TestInsert_EmptyRowsUseAllSlots(t *testing.T) {
 	}
 	last := f.insert(0)
 	if first.Page() == last.Page() || last.Slot() != 0 {
-		t.Errorf("row 1024 got id %v, the first one is %v", last, first)
+		t.Errorf("row 1024 has ID %v and the first row has %v, want slot 0 of another page", last, first)
 	}
 	must(t, f.Delete(first))
 	wantRow(t, f.View, last, nil)
@@ -141,7 +143,7 @@ func TestReplace_KeepsIDWhileRowFitsPage(t *testing.T) {
 		got, err := f.Replace(id, row(n, n))
 		must(t, err)
 		if got != id {
-			t.Fatalf("a row of %d bytes moved from %v to %v", n, id, got)
+			t.Fatalf("a row of %d bytes moved from %v to %v, want it to keep its ID", n, id, got)
 		}
 		f.want(id, n)
 		f.want(neighbour, 3000)
@@ -156,7 +158,7 @@ func TestReplace_MovesWhenThePageIsFull(t *testing.T) {
 	moved, err := f.Replace(id, row(2000, 2000))
 	must(t, err)
 	if moved.Page() == id.Page() {
-		t.Errorf("%v stayed in its page as %v", id, moved)
+		t.Errorf("row %v stayed in its page as %v, want it moved to another page", id, moved)
 	}
 	f.want(moved, 2000)
 	f.want(neighbour, section.CellBytesMax)
@@ -180,7 +182,7 @@ func TestReplace_LongRowInPlaceChangesItsRunOnly(t *testing.T) {
 	must(t, err)
 	for _, run := range f.pages.changed {
 		if !bytes.Equal(run[page.HeaderBytes+20_000:], make([]byte, len(run)-page.HeaderBytes-20_000)) {
-			t.Error("the end of the longer row is still there")
+			t.Error("the run still holds the end of the longer row, want zeros")
 		}
 	}
 }
@@ -193,13 +195,13 @@ func TestReplace_UsesLastFreeByteOfPage(t *testing.T) {
 	grown, err := f.Replace(id, row(600, 600))
 	must(t, err)
 	if grown != id {
-		t.Errorf("%v moved to %v, though 500 bytes were left for 500 more", id, grown)
+		t.Errorf("row %v moved to %v, want it to grow by 500 bytes into the 500 free bytes of its page", id, grown)
 	}
 	f.want(id, 600)
 	moved, err := f.Replace(id, row(601, 601))
 	must(t, err)
 	if moved == id {
-		t.Error("a full page had room for one more byte")
+		t.Error("a row in a full page grew by one byte in place, want it moved")
 	}
 	f.want(moved, 601)
 	f.want(neighbour, 3500)
@@ -222,7 +224,7 @@ func TestReplace_CompactsCellsAndStubs(t *testing.T) {
 	got, err := f.Replace(ids[6], row(4000, 4000))
 	must(t, err)
 	if got != ids[6] {
-		t.Fatalf("%v moved to %v", ids[6], got)
+		t.Fatalf("row %v moved to %v, want it to keep its ID", ids[6], got)
 	}
 	for i, id := range ids {
 		f.want(id, lengths[i])
@@ -251,7 +253,7 @@ func TestDelete_MakesSpaceReusable(t *testing.T) {
 			}
 		}
 		if got := f.State().Pages; got > pages {
-			t.Errorf("rows of %d bytes: %d pages for as many rows as were in %d", n, got, pages)
+			t.Errorf("rows of %d bytes: %d pages after deleting and reinserting, want at most %d", n, got, pages)
 		}
 		for _, id := range ids {
 			f.want(id, n)
@@ -269,7 +271,7 @@ func TestDelete_FreesEmptySectionsExceptActive(t *testing.T) {
 		must(t, f.Delete(id))
 	}
 	if got := f.State(); got.Sections != 1 || got.Rows != 0 || got.Bytes != 0 || len(f.pages.allocated) != 1 {
-		t.Errorf("after deleting all rows: %+v", got)
+		t.Errorf("state after deleting all rows = %+v, want one empty section", got)
 	}
 	f.want(f.insert(10), 10)
 }
@@ -334,12 +336,12 @@ func TestDecodeState_RejectsInconsistentState(t *testing.T) {
 	encoded := section.AppendState(nil, good)
 	got, rest, err := section.DecodeState(encoded)
 	if err != nil || len(rest) != 0 || got != good {
-		t.Errorf("got %+v, %d bytes left, %v", got, len(rest), err)
+		t.Errorf("DecodeState = %+v, %d bytes left, %v, want the encoded state and nothing left", got, len(rest), err)
 	}
 	bad := func(src []byte) {
 		t.Helper()
 		if _, _, err := section.DecodeState(src); fault.Of(err) != fault.Corrupt {
-			t.Errorf("got %v, want an error", err)
+			t.Errorf("DecodeState = %v, want an error of kind Corrupt", err)
 		}
 	}
 	bad(nil)

@@ -35,7 +35,7 @@ func (v View) Get(id RowID) ([]byte, error) {
 	return v.rowIn(p, id)
 }
 
-// rowIn returns the row with the given ID, whose data page is p.
+// rowFromPage returns the row with the given ID, whose data page is p.
 func (v View) rowIn(p []byte, id RowID) ([]byte, error) {
 	d, err := checkData(p, id.Page())
 	if err != nil {
@@ -99,10 +99,10 @@ func checkRun(p []byte, no page.No) error {
 	return nil
 }
 
-// stubRun returns the page number of the overflow run that a stub points to.
+// stubTarget returns the page number of the overflow run that a stub points to.
 func stubRun(cell []byte) page.No { return page.No(binary.LittleEndian.Uint64(cell)) }
 
-// runRow returns the row stored in an overflow run.
+// overflowRow returns the row stored in an overflow run.
 func runRow(run []byte) []byte {
 	end := page.HeaderBytes + page.OverflowBytes(run)
 	return run[page.HeaderBytes:end:end]
@@ -133,7 +133,7 @@ func (v View) Rows() iter.Seq2[Row, error] {
 	}
 }
 
-// pageRows yields the rows of one page. It returns errStop if yield returns false.
+// yieldPageRows yields the rows of one page. It returns errStop if yield returns false.
 func (v View) pageRows(no page.No, yield func(Row, error) bool) error {
 	d, err := readData(v.reader, no)
 	if err != nil {
@@ -155,7 +155,7 @@ func (v View) pageRows(no page.No, yield func(Row, error) bool) error {
 	return nil
 }
 
-// eachSection calls fn with each section header until fn returns an error. It terminates even if
+// forEachSection calls fn with each section header until fn returns an error. It terminates even if
 // the list has a cycle.
 func (v View) eachSection(fn func(h headerPage) error) error {
 	no := v.state.First

@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Env wraps an environment for tests of the data stored in it. The tests close, reopen and check it
-// themselves.
+// Env wraps an environment for tests of the data stored in it. Unlike with Open, nothing happens
+// when the test ends: the test itself closes, reopens and checks the environment.
 type Env struct {
 	*storage.Env
 	Options storage.Options // the options with which it was opened
@@ -80,7 +80,7 @@ func (e *Env) MustUpdate(t rapid.TB, fn func(tx *storage.WriteTx) error) {
 // MustRollBack runs fn in a write transaction and rolls it back.
 func (e *Env) MustRollBack(t rapid.TB, fn func(tx *storage.WriteTx)) {
 	t.Helper()
-	errDropped := errors.New("dropped by the test")
+	errDropped := errors.New("rolled back by the test")
 	if err := e.Update(func(tx *storage.WriteTx) error { fn(tx); return errDropped }); !errors.Is(err, errDropped) {
 		t.Fatal(err)
 	}

@@ -8,8 +8,9 @@ import (
 type SlowFS struct {
 	vfs.FS
 	// Delay is called before each write with the number of bytes, and before each sync with 0. name
-	// is the file or directory. It should sleep for as long as the operation is to take, and return
-	// the error with which it is to fail, or nil. It is called concurrently, without a lock.
+	// is the file or directory. Delay should sleep for as long as the operation should take. If it
+	// returns an error, the operation fails with that error. It is called concurrently, without a
+	// lock.
 	Delay func(name string, bytes int) error
 }
 

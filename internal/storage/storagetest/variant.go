@@ -36,8 +36,8 @@ func (s *sharedRandom) Read(p []byte) (int, error) {
 	return s.random.Read(p)
 }
 
-// PlainOnly skips the test if the helpers create encrypted environments. It is for tests that count
-// something that encryption changes.
+// SkipIfEncrypted skips the test if the helpers create encrypted environments. It is for tests that
+// count something that encryption changes.
 func PlainOnly(t testing.TB, reason string) {
 	t.Helper()
 	if Encrypted {

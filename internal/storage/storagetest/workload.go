@@ -36,7 +36,7 @@ type Workload struct {
 	rows  map[string]row
 }
 
-// row is the expected ID and content of an indexed row.
+// indexedRow is the expected ID and content of an indexed row.
 type row struct {
 	id   section.RowID
 	text string
@@ -252,6 +252,7 @@ func randomKey[K string | uint64, V any](m map[K]V, random *rand.Rand) (key K, f
 	return keys[random.IntN(len(keys))], true
 }
 
+// requireFound returns err, or a new error if err is nil and the entry was not found.
 func requireFound(found bool, err error) error {
 	if err == nil && !found {
 		return fmt.Errorf("an entry that must be there was not found")
@@ -274,7 +275,7 @@ func (w *Workload) Digest() uint64 {
 	return d.Sum64()
 }
 
-// DigestOf computes the same hash as Workload.Digest from the contents of an environment.
+// ReadDigest computes the same hash as Workload.Digest from the contents of an environment.
 func DigestOf(tx storage.Tx) (uint64, error) {
 	var d digest
 	if err := d.addTree(tx); err != nil {

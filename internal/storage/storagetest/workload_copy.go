@@ -106,6 +106,8 @@ type cursor interface {
 	Next() bool
 }
 
+// resume positions c on the first entry that has not been copied yet, and reports whether there is
+// one.
 func (p *rowsPart) resume(c cursor, entries uint64) bool {
 	if entries == 0 {
 		return false // the index may not even exist

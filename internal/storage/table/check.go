@@ -44,7 +44,7 @@ func (c *checker) report(err error) {
 	}
 }
 
-// rows visits each row through the primary index, and checks that every secondary index has an
+// checkRows visits each row through the primary index, and checks that every secondary index has an
 // entry for it.
 func (c *checker) rows() {
 	ix := &c.table.primary
@@ -58,7 +58,8 @@ func (c *checker) rows() {
 	}
 }
 
-// orphans visits each row in the sections, and checks that the primary index has an entry for it.
+// checkOrphans visits each row in the sections, and checks that the primary index has an entry for
+// it.
 func (c *checker) orphans() {
 	rows, ok := c.tx.Sections(c.table.rows)
 	if !ok {
@@ -79,8 +80,8 @@ func (c *checker) orphans() {
 	}
 }
 
-// entries checks that each entry of a secondary index points to a row that has the entry's key and
-// is also in the primary index.
+// checkEntries checks that each entry of a secondary index points to a row that has the entry's key
+// and is also in the primary index.
 func (c *checker) entries(ix *index) {
 	for e := range c.walk(ix) {
 		row, ok := c.row(ix, e)
@@ -90,7 +91,8 @@ func (c *checker) entries(ix *index) {
 	}
 }
 
-// row loads and verifies the row that an entry points to, and checks that it has the entry's key.
+// loadVerifiedRow loads and verifies the row that an entry points to, and checks that it has the
+// entry's key.
 func (c *checker) row(ix *index, e entry) (row Row, ok bool) {
 	row, err := c.table.loadEntryRow(c.table.sections(c.tx), ix, e.key, e.id)
 	if err == nil {
@@ -108,7 +110,7 @@ func (c *checker) row(ix *index, e entry) (row Row, ok bool) {
 	return row, true
 }
 
-// hasEntry checks that ix has an entry that points to row, whose encoded ID is id.
+// checkHasEntry checks that ix has an entry that points to row, whose encoded ID is id.
 func (c *checker) hasEntry(ix *index, id []byte, row *Row) error {
 	c.key = ix.appendKey(c.key[:0], row)
 	n := len(c.key)
@@ -152,7 +154,7 @@ func (c *checker) isConsistent() bool {
 	return valid
 }
 
-// isOneToOne reports whether ix has exactly rows entries, in strictly ascending order, each
+// isOneToOne reports whether ix has exactly rowCount entries, in strictly ascending order, each
 // pointing to a valid row with the entry's key.
 func (c *checker) isOneToOne(ix *index, rows int) bool {
 	verifier := batchVerifier{checker: c, index: ix, rows: c.table.sections(c.tx)}

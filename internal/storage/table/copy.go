@@ -20,7 +20,9 @@ import (
 func (t *Table) Part() storage.Part {
 	p := &tableCopier{table: t, leading: &t.primary}
 	for i := range t.indexes {
-		if t.indexes[i].Uint64 { // usually the order of writes, so rows that were adjacent stay adjacent
+		// A Uint64 index usually follows the order of writes, so rows that were adjacent stay
+		// adjacent.
+		if t.indexes[i].Uint64 {
 			p.leading = &t.indexes[i]
 			break
 		}
@@ -104,7 +106,7 @@ func (c *tableCopier) checkCounts(from storage.Tx) error {
 	return nil
 }
 
-// entries returns the number of entries in the index.
+// entryCount returns the number of entries in the index.
 func (ix *index) entries(tx storage.Tx) uint64 {
 	if ix.Uint64 {
 		tree, _ := tx.FixedTree(ix.tree)
@@ -124,8 +126,8 @@ type indexCopier struct {
 	tree  indexTree // the tree of ix in the destination
 }
 
-// begin opens the structures needed to copy the current index. It creates them in the destination
-// even if they will stay empty.
+// beginIndex opens the structures needed to copy the current index. It creates them in the
+// destination even if they will stay empty.
 func (c *tableCopier) begin(b *storage.Batch) (*indexCopier, error) {
 	s := &indexCopier{tableCopier: c, batch: b, ix: c.order[c.done], from: c.table.sections(b.From)}
 	var err error
@@ -164,6 +166,8 @@ func (i *indexCopier) run() (ended bool, err error) {
 	return true, c.Err()
 }
 
+// resume positions cursor on the first entry that has not been copied yet, and reports whether
+// there is one.
 func (i *indexCopier) resume(c *btree.Cursor) bool {
 	if i.last == nil {
 		return c.First()

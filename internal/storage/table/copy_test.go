@@ -63,7 +63,7 @@ func wantSameRows(t *rapid.T, a, b *churn, index string) {
 	}
 	x, y := read(a), read(b)
 	if len(x) != len(y) || len(x) != len(a.live) {
-		t.Fatalf("index %q: %d rows were copied to %d, of %d", index, len(x), len(y), len(a.live))
+		t.Fatalf("index %q: the source has %d rows and the copy %d, want %d in both", index, len(x), len(y), len(a.live))
 	}
 	if index == byTown {
 		return
@@ -75,7 +75,8 @@ func wantSameRows(t *rapid.T, a, b *churn, index string) {
 	}
 }
 
-// openSmall opens an environment that makes copies into it use small transactions.
+// openSmallEnv opens an environment with a low limit on unflushed bytes, so that a copy into it
+// uses small transactions.
 func openSmall(t rapid.TB) *storagetest.Env {
 	t.Helper()
 	opts := storagetest.InMemory()
@@ -106,7 +107,7 @@ func TestPart_UsesPrimaryKeyAsLeadingIndex(t *testing.T) {
 			t.Error(problem)
 		}
 		if n := plain().Count(tx); n != 3 {
-			t.Errorf("%d rows", n)
+			t.Errorf("Count = %d, want 3", n)
 		}
 	})
 }
@@ -129,7 +130,7 @@ func TestPart_RejectsCorruptTable(t *testing.T) {
 		to := openSmall(t)
 		defer to.MustClose(t)
 		if err := copyInto(c.Env, to.Env, newPeople().Part()); err == nil {
-			t.Errorf("%s: copied", name)
+			t.Errorf("%s: Copy succeeded, want an error", name)
 		}
 	}
 	f("an index lacks a row", func(tx *storage.WriteTx) error {

@@ -21,7 +21,7 @@ func (t *Table) Get(tx storage.Tx, key []byte) (Row, bool, error) {
 // if the index is not unique.
 func (t *Table) GetBy(tx storage.Tx, index string, key []byte) (Row, bool, error) {
 	ix := t.mustFind(index)
-	invariant.Assert(!ix.allowsDuplicates(), "table %q: GetBy with the repeating index %q", t.schema.Name, index)
+	invariant.Assert(!ix.allowsDuplicates(), "table %q: GetBy with the non-unique index %q", t.schema.Name, index)
 	return t.get(tx, ix, key)
 }
 
@@ -92,7 +92,7 @@ func (s missingSections) Page(storage.PageNo) ([]byte, error) {
 	return nil, &CorruptRowError{Table: s.table, Reason: "the table has indexes, but no rows"}
 }
 
-// load sets row to the row with the given ID.
+// loadRow sets row to the row with the given ID.
 func (t *Table) load(rows section.View, id section.RowID, row *Row) error {
 	b, err := rows.Get(id)
 	if err != nil {
@@ -116,7 +116,7 @@ func (t *Table) parseRow(id section.RowID, b []byte, row *Row) error {
 	return nil
 }
 
-// rowID decodes value, the row ID that ix stores for key.
+// decodeRowID decodes value, the row ID that ix stores for key.
 func (t *Table) rowID(ix *index, key, value []byte) (section.RowID, error) {
 	if len(value) != rowIDBytes {
 		return 0, t.badRowIDError(ix, key)
@@ -137,7 +137,8 @@ func (ix *index) appendKey(dst []byte, row *Row) []byte {
 	return dst
 }
 
-// find returns the index with the given name, or nil if there is none. "" names the primary index.
+// findIndex returns the index with the given name, or nil if there is none. "" names the primary
+// index.
 func (t *Table) find(name string) *index {
 	if name == "" || name == t.primary.Name {
 		return &t.primary

@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// churn is a table whose rows are repeatedly replaced by others with the same size distribution.
+// churnTable is a table whose rows are repeatedly replaced by others with the same size
+// distribution.
 type churn struct {
 	*storagetest.Env
 	table    *table.Table
@@ -95,7 +96,7 @@ func TestTable_ReusesFreedSpace(t *testing.T) {
 		}
 		const sectionPagesMax = 512
 		if last := c.Stats().UsedPages; last > first*3/2+min(first, sectionPagesMax) {
-			t.Errorf("%d pages at first, %d after six rounds", first, last)
+			t.Errorf("%d pages at first, %d after six rounds, want at most 1.5 times as many plus one section", first, last)
 		}
 		c.check(t)
 	})

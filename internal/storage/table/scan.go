@@ -110,7 +110,7 @@ func (s *scanSpec) seek(ix *index, c *btree.Cursor) bool {
 func (s *scanSpec) seekDescending(ix *index, c *btree.Cursor) bool {
 	last := s.from
 	if ix.allowsDuplicates() {
-		// sorts after every row ID
+		// Append a suffix that sorts after every row ID.
 		last = append(bytes.Clone(s.from), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)
 	}
 	if c.Seek(last) && bytes.Equal(c.Key(), last) {

@@ -18,8 +18,8 @@ type Row = row.Row
 // the storage format.
 type Schema struct {
 	Name string
-	// stored in each row's header; must differ between tables whose rows a salvage tool has to
-	// distinguish
+	// Kind is stored in each row's header. It must differ between tables whose rows a salvage tool
+	// has to distinguish.
 	Kind    uint8
 	Fields  int   // number of fields in each row, from 1 to FieldsMax
 	Primary Index // always unique, regardless of its Unique field
@@ -46,12 +46,12 @@ type index struct {
 	Index
 	tree string // name of the index's tree in the environment
 
-	// uniqueness need not be checked, because a duplicate key would also be a duplicate in an
-	// earlier unique index
+	// uniqueImplied is set if uniqueness need not be checked, because a duplicate key would also be
+	// a duplicate in an earlier unique index.
 	uniqueImplied bool
 }
 
-// impliesUnique reports whether the key of in contains all fields of a unique index that t already
+// impliesUnique reports whether the key of def contains all fields of a unique index that t already
 // has.
 func (t *Table) impliesUnique(in Index) bool {
 	for _, ix := range append([]index{t.primary}, t.indexes...) {
@@ -66,7 +66,7 @@ func (t *Table) impliesUnique(in Index) bool {
 // each key.
 func (ix *index) allowsDuplicates() bool { return !ix.Unique && !ix.Uint64 }
 
-// newIndex validates in and derives the name of its tree.
+// newIndex validates def and derives the name of its tree.
 func newIndex(s Schema, in Index) index {
 	where := fmt.Sprintf("table %q, index %q", s.Name, in.Name)
 	invariant.Assert(in.Name != "", "%s: an index needs a name", where)

@@ -39,7 +39,7 @@ func TestSequence_MatchesAscend(t *testing.T) {
 				if !s.Take(last, func(key uint64, row table.Row, err error) bool {
 					must(t, err)
 					if p := personOf(row); p.number != key || key > last {
-						t.Fatalf("the row of %d was yielded under %d, up to %d", p.number, key, last)
+						t.Fatalf("the row with number %d was yielded with key %d, want its own number and at most %d", p.number, key, last)
 					}
 					got = append(got, personOf(row))
 					return true

@@ -106,7 +106,7 @@ type writeOp struct {
 	id      section.RowID
 	idBytes [rowIDBytes]byte // id in the encoding that the trees store
 	oldID   section.RowID
-	// replaces is true if a row with the same primary key exists. oldID is then its ID.
+	// rowExists is true if a row with the same primary key exists. oldID is then its ID.
 	replaces bool
 	err      error
 }
@@ -291,7 +291,7 @@ func (w *writeOp) putIndexes() {
 	}
 }
 
-// putEntry adds an entry from t's new key to the new row.
+// putEntry adds an entry from tree's new key to the new row.
 func (w *writeOp) putEntry(ix *index, t *indexTree) {
 	if w.err != nil {
 		return
@@ -306,7 +306,7 @@ func (w *writeOp) putEntry(ix *index, t *indexTree) {
 	}
 }
 
-// removeEntry removes the old row's entry from t.
+// removeEntry removes the old row's entry from tree.
 func (w *writeOp) removeEntry(ix *index, t *indexTree) {
 	if w.err != nil {
 		return

@@ -68,15 +68,15 @@ func (p person) indexKey(index string) string {
 	return map[string]string{byKey: p.key, byNumber: string(number(p.number)), byTown: p.town, byName: p.town + p.name}[index]
 }
 
-// people is the table under test, its environment, and a model of its expected contents.
+// peopleFixture is the table under test, its environment, and a model of its expected contents.
 type people struct {
 	*storagetest.Env
 	table *table.Table
 	model map[string]person
 }
 
-// expected returns the model's people whose index keys satisfy in, ordered by that index and then
-// by primary key.
+// expected returns the model's people whose index keys satisfy matches, ordered by that index and
+// then by primary key.
 func (s *people) expected(index string, in func(key string) bool) []person {
 	var list []person
 	for _, p := range s.model {
@@ -122,7 +122,7 @@ func (s *people) wantRows(t rapid.TB, index string, rows iter.Seq2[table.Row, er
 	}
 }
 
-// conflict returns the unique index that would reject p.
+// findConflict returns the unique index that would reject p.
 func (s *people) conflict(p person) (index string, rejected bool) {
 	for _, index := range []string{byNumber, byName} {
 		for _, other := range s.model {
@@ -186,7 +186,7 @@ func (s *people) wantRanges(t *rapid.T, tx storage.Tx) {
 		skip := rapid.IntRange(0, len(all)+1).Draw(t, "skip")
 		past, err2 := collect(s.table.DescendPast(tx, index, []byte(key), skip))
 		if err := cmp.Or(err1, err2); err != nil || !slices.Equal(past, all[min(skip, len(all)):]) {
-			t.Fatalf("index %q from %q past %d rows: got %v, %v, of %v", index, key, skip, past, err, all)
+			t.Fatalf("DescendPast(%q, %q, %d) = %v, %v, want the remainder of %v", index, key, skip, past, err, all)
 		}
 		if index != byNumber {
 			s.wantRows(t, index, s.table.AscendPrefix(tx, index, []byte(key[:1])), false, func(k string) bool { return strings.HasPrefix(k, key[:1]) })
@@ -194,7 +194,7 @@ func (s *people) wantRanges(t *rapid.T, tx storage.Tx) {
 	}
 }
 
-// wantFound compares lookups in every unique index with the model.
+// wantLookups compares lookups in every unique index with the model.
 func (s *people) wantFound(t *rapid.T, tx storage.Tx) {
 	p := drawPerson(t)
 	for _, index := range []string{byKey, byNumber, byName} {
@@ -236,12 +236,12 @@ func TestTable_MatchesMap(t *testing.T) {
 			"several": func(t *rapid.T) {
 				s.MustUpdate(t, func(tx *storage.WriteTx) error { s.applySeveral(t, tx); return nil })
 			},
-			"dropped": func(t *rapid.T) {
+			"roll back": func(t *rapid.T) {
 				before := cloneMap(s.model)
 				s.MustRollBack(t, func(tx *storage.WriteTx) { s.applySeveral(t, tx) })
 				s.model = before
 			},
-			"look": func(t *rapid.T) {
+			"read": func(t *rapid.T) {
 				s.MustView(t, func(tx storage.Tx) { s.wantFound(t, tx); s.wantRanges(t, tx) })
 			},
 			"reopen": func(t *rapid.T) { s.Reopen(t); s.table = newPeople() },
@@ -332,9 +332,9 @@ func TestNew_PanicsOnBadSchemas(t *testing.T) {
 	f("too many fields", table.Schema{Name: "t", Fields: table.FieldsMax + 1, Primary: id})
 	f("index without name", table.Schema{Name: "t", Fields: 1, Primary: table.Index{Fields: []int{0}}})
 	f("index without fields", table.Schema{Name: "t", Fields: 1, Primary: table.Index{Name: "id"}})
-	f("field that is not there", table.Schema{Name: "t", Fields: 1, Primary: table.Index{Name: "id", Fields: []int{1}}})
-	f("one name twice", table.Schema{Name: "t", Fields: 1, Primary: id, Indexes: []table.Index{id}})
-	f("number of two fields", table.Schema{Name: "t", Fields: 2, Primary: id, Indexes: []table.Index{{Name: "n", Fields: []int{0, 1}, Uint64: true}}})
+	f("index on a nonexistent field", table.Schema{Name: "t", Fields: 1, Primary: table.Index{Name: "id", Fields: []int{1}}})
+	f("duplicate index name", table.Schema{Name: "t", Fields: 1, Primary: id, Indexes: []table.Index{id}})
+	f("Uint64 index with two fields", table.Schema{Name: "t", Fields: 2, Primary: id, Indexes: []table.Index{{Name: "n", Fields: []int{0, 1}, Uint64: true}}})
 	f("primary in a fixed tree", table.Schema{Name: "t", Fields: 1, Primary: table.Index{Name: "id", Fields: []int{0}, Uint64: true}})
 }
 
@@ -363,7 +363,7 @@ func TestCheck_DetectsInjectedCorruption(t *testing.T) {
 				n++
 			}
 			if n == 0 {
-				t.Errorf("%s was not found", what)
+				t.Errorf("Check did not report %s", what)
 			}
 		})
 	}

@@ -24,7 +24,7 @@ import (
 // is closed.
 func (t *Table) Walk(tx *storage.ReadTx, index string, from []byte) iter.Seq2[Row, error] {
 	ix := t.mustFind(index)
-	invariant.Assert(!ix.allowsDuplicates(), "table %q: Walk by the repeating index %q", t.schema.Name, index)
+	invariant.Assert(!ix.allowsDuplicates(), "table %q: Walk by the non-unique index %q", t.schema.Name, index)
 	return func(yield func(Row, error) bool) {
 		for next := from; ; {
 			segment := walkSegment{table: t, index: ix, yield: yield}
@@ -49,8 +49,8 @@ type walkSegment struct {
 	next  []byte // key of the segment's last row; after advanceKey, the key at which the next segment starts
 }
 
-// walk yields rows until the segment has read its quota. It returns false if the whole Walk is
-// finished.
+// walk yields rows until it has read tx.PulseBytes of them, or tx.HeldBytes reaches that size. It
+// returns false if the whole Walk is finished.
 func (s *walkSegment) walk(tx *storage.ReadTx, from []byte) (more bool) {
 	for row, err := range s.table.Ascend(tx, s.index.Name, from) {
 		if err != nil {

@@ -62,7 +62,7 @@ func TestWalk_YieldsUnchangedRowsExactlyOnce(t *testing.T) {
 			}
 			name := string(row.Field(0))
 			if name <= previous {
-				t.Fatalf("%q after %q", name, previous)
+				t.Fatalf("Walk yielded %q after %q, want ascending order", name, previous)
 			}
 			previous = name
 			delete(unseen, name)
@@ -75,7 +75,7 @@ func TestWalk_YieldsUnchangedRowsExactlyOnce(t *testing.T) {
 			}
 		}
 		if len(unseen) > 0 {
-			t.Fatalf("not seen: %v", unseen)
+			t.Fatalf("Walk did not yield the unchanged rows %v", unseen)
 		}
 		if env.Stats().Tx > first+20 && tx.ID() == first && env.Stats().UsedPages > 0 {
 			t.Log("the walk never renewed its transaction") // PulseBytes was large
@@ -107,7 +107,7 @@ func TestWalk_RenewsSnapshotAfterPulseBytes(t *testing.T) {
 		}
 		behind := env.Stats().Tx - tx.ID()
 		if moved := tx.ID() > start; moved != wantMove || moved && behind > 20 {
-			t.Errorf("pulse %d: the walk moved: %v; it is %d transactions behind", pulse, moved, behind)
+			t.Errorf("PulseBytes %d: renewed = %v, %d transactions behind; want a renewal only for the small value, and then at most 20 behind", pulse, moved, behind)
 		}
 		tx.Close()
 		env.MustClose(t)

@@ -24,7 +24,7 @@ func (s *shipper) audit(ctx context.Context, hold *storage.LogHold) error {
 	if !s.isConnected() {
 		return nil
 	}
-	// the listing may lack any file that was uploaded while it ran
+	// Ignore the files that were uploaded while the listing ran, because it may lack any of them.
 	if log := listing.catalog.Log(s.timeline.Name()); log != nil && s.position.Tx > upTo {
 		log.Files = slices.DeleteFunc(log.Files, func(f archive.LogFile) bool { return f.First > upTo })
 		listing.analyze(s.d.state.Damaged)

@@ -142,6 +142,7 @@ func (r *backupRun) listTargets(ctx context.Context, uploads []*targetUpload) *a
 	return timeline
 }
 
+// readEtag records the database's last etag. If it cannot be read, all uploads fail.
 func (r *backupRun) readEtag(uploads []*targetUpload) {
 	stats, err := r.o.DB.Stats()
 	if r.etag = stats.Documents.LastEtag; err != nil {
@@ -185,6 +186,8 @@ func (r *backupRun) summary(m *archive.Manifest, method Method) Summary {
 	return s
 }
 
+// isUnchanged reports whether the parent backup of up already contains the last commit and the
+// current cluster data.
 func (r *backupRun) isUnchanged(up *targetUpload) bool {
 	return samePoint(up.parent.Documents.End, r.env.LastCommit()) && r.hasClusterData(up)
 }
@@ -250,7 +253,7 @@ func (r *backupRun) addSentBytes(up *targetUpload, bytes int64) {
 	up.result.SentBytes += bytes
 }
 
-// complete records a backup whose manifest has been stored in the target of up.
+// recordCompleted records a backup whose manifest has been stored in the target of up.
 func (r *backupRun) complete(up *targetUpload, m *archive.Manifest, mark *clusterdata.Mark) {
 	method, chainStart := MethodFull, m.Time
 	if !m.Full() {
@@ -275,6 +278,8 @@ func (r *backupRun) complete(up *targetUpload, m *archive.Manifest, mark *cluste
 	}
 }
 
+// recordOutcomes stores each target's success or failure in its result and in the task's state, and
+// saves the state. It skips the targets that will get a second pass.
 func (r *backupRun) recordOutcomes(ctx context.Context, uploads []*targetUpload) {
 	now := r.o.Now()
 	r.mu.Lock()

@@ -55,7 +55,7 @@ func TestBackup_RestoresEachBackupOfAChain(t *testing.T) {
 		}
 		backuptest.ChangeCluster(w.t, w.cluster, dbName, w.rng, 5)
 		if w.backUp(false, MethodIncremental); len(puts(w.targets[0], calls)) != 2 {
-			w.t.Errorf("an increment of cluster data wrote %q, want that and a manifest", puts(w.targets[0], calls))
+			w.t.Errorf("an incremental backup of cluster data wrote %q, want the cluster data and a manifest", puts(w.targets[0], calls))
 		}
 		w.wantClusterData(w.targets[0])
 	})
@@ -74,7 +74,7 @@ func TestBackup_KeepsIndexes(t *testing.T) {
 		p, err := plan.Find(w.catalog(w.targets[0]), plan.Request{})
 		must(w.t, err)
 		if x := p.Last().Indexes; len(x) != 2 || x[0].Since == 0 {
-			w.t.Fatalf("the increment has %d indexes, or all their pages", len(x))
+			w.t.Fatalf("the incremental backup has %d indexes, want 2 that contain only changed pages", len(x))
 		}
 		disk := memfs.New()
 		_, err = restore.Files(w.t.Context(), w.targets[0], p, nil, disk, dbName, nil)
@@ -88,7 +88,7 @@ func TestBackup_KeepsIndexes(t *testing.T) {
 		w.start()
 		w.backUp(true, MethodFull)
 		if all := w.catalog(w.targets[0]).Backups; len(all[len(all)-1].Indexes) > 0 {
-			w.t.Error("indexes are not excluded")
+			w.t.Error("the backup contains indexes despite ExcludeIndexes")
 		}
 	})
 }
@@ -125,7 +125,7 @@ func TestBackup_IsConsistentUnderLoad(t *testing.T) {
 				r, err := w.tryRestore(w.targets[0], plan.Request{})
 				must(w.t, err)
 				if !w.wantConsistent(r) || r.point.Tx != result.Targets[0].Tx {
-					w.t.Fatalf("the snapshot is of transaction %d, which is not known or not the reported %d", r.point.Tx, result.Targets[0].Tx)
+					w.t.Fatalf("the snapshot restores to transaction %d, want a recorded state and the reported transaction %d", r.point.Tx, result.Targets[0].Tx)
 				}
 			}
 		})
@@ -143,10 +143,10 @@ func TestBackup_Resumes(t *testing.T) {
 		for range 2 {
 			m.SetFaults(onPut(".part", 3, targettest.FailBefore, true))
 			if _, err := w.runner.Backup(w.t.Context(), true, nil); !errors.Is(err, targettest.ErrInjected) || w.status(0).Error == nil {
-				w.t.Fatalf("got %v, and the status %+v", err, w.status(0))
+				w.t.Fatalf("Backup = %v with status %+v, want the error that interrupted it, reported in the status unless it is a cancellation", err, w.status(0))
 			}
 			if n := len(w.catalog(m).Backups); n > 0 {
-				w.t.Fatalf("a backup that failed has a manifest")
+				w.t.Fatalf("a failed backup stored a manifest")
 			}
 			w.change(3)
 			w.restart()
@@ -155,15 +155,15 @@ func TestBackup_Resumes(t *testing.T) {
 		m.SetFaults(nil)
 		calls := len(m.Calls())
 		if r := w.backUp(false, MethodFull); !r.Targets[0].Resumed || w.status(0).Error != nil {
-			w.t.Errorf("got %+v", r)
+			w.t.Errorf("Backup = %+v, want a resumed backup and no error in the status", r)
 		}
 		for _, p := range safe {
 			if slices.Contains(puts(m, calls), p.Name) {
-				w.t.Errorf("%s was sent again", p.Name)
+				w.t.Errorf("part %s was uploaded again after resuming", p.Name)
 			}
 		}
 		if parts := w.catalog(m).Backups[0].Documents.Parts; len(safe) < 2 || !slices.Equal(parts[:len(safe)], safe) {
-			w.t.Errorf("the backup does not begin with the %d parts that were safe", len(safe))
+			w.t.Errorf("the backup does not begin with the %d parts stored before the interruption (want at least 2)", len(safe))
 		}
 		w.wantNewest()
 	})
@@ -177,7 +177,7 @@ func TestBackup_ManifestComesLast(t *testing.T) {
 		for _, fault := range []targettest.Fault{targettest.Lose, targettest.Flip, targettest.Shorten, targettest.FailAfter} {
 			w.targets[0].SetFaults(onPut(".cluster", 0, fault, true))
 			if _, err := w.runner.Backup(w.t.Context(), true, nil); err == nil || len(w.catalog(w.targets[0]).Backups) > 0 {
-				w.t.Fatalf("fault %d: got %v, and %d manifests", fault, err, len(w.catalog(w.targets[0]).Backups))
+				w.t.Fatalf("fault %d: Backup = %v with %d manifests stored, want an error and no manifest", fault, err, len(w.catalog(w.targets[0]).Backups))
 			}
 		}
 		w.targets[0].SetFaults(nil)
@@ -212,10 +212,10 @@ func TestBackup_TargetsDoNotStopEachOther(t *testing.T) {
 				result, err := w.runner.Backup(w.t.Context(), true, nil)
 				bad, good := result.Targets[0], result.Targets[1]
 				if failed, ok := errors.AsType[*TargetError](err); !ok || failed.Location != bad.Location || bad.Error == "" || good.Error != "" {
-					w.t.Fatalf("got %v and %+v", err, result)
+					w.t.Fatalf("Backup = %v, %+v, want only the first target to fail", err, result)
 				}
 				if good.Duration > lagMax+2*abandonAfter {
-					w.t.Errorf("the good target took %v", good.Duration)
+					w.t.Errorf("the healthy target took %v, want at most lagMax+2*abandonAfter", good.Duration)
 				}
 				w.wantPoint(w.targets[1], plan.Request{}, w.recordState())
 				if w.targets[0].SetFaults(nil); name == "ignores its context" {
@@ -240,7 +240,7 @@ func TestBackup_SlowTargetGetsASecondPass(t *testing.T) {
 			return targettest.None
 		})
 		if r := w.backUp(true, MethodFull, MethodFull); r.Targets[1].Duration > 2*lagMax {
-			w.t.Errorf("the fast target took %v", r.Targets[1].Duration)
+			w.t.Errorf("the fast target took %v, want at most 2*lagMax", r.Targets[1].Duration)
 		}
 		w.wantNewest()
 	})
@@ -253,7 +253,7 @@ func TestBackup_TargetsShareTheRateLimit(t *testing.T) {
 		w.start()
 		r := w.backUp(true)
 		if sent := r.Targets[0].SentBytes + r.Targets[1].SentBytes; sent == 0 || r.Duration < time.Duration(sent/10_000)*time.Second {
-			w.t.Errorf("%d bytes took %v", sent, r.Duration)
+			w.t.Errorf("%d bytes took %v, want at most 10,000 bytes per second", sent, r.Duration)
 		}
 	})
 }
@@ -271,13 +271,13 @@ func TestBackup_CancelLeavesNothingHeld(t *testing.T) {
 			}
 		})
 		if s := w.runner.Status(); !errors.Is(err, context.Canceled) || s.Running != nil || s.Targets[0].Error != nil {
-			w.t.Errorf("got %v, and the status %+v", err, s)
+			w.t.Errorf("Backup = %v with status %+v, want the error that interrupted it, reported in the status unless it is a cancellation", err, s)
 		}
 		w.backUp(false, MethodFull)
 		w.backUp(false, MethodFull)
 		w.stop()
 		if names, _ := w.disk.List(dbName + "/" + stateDir); len(names)+len(w.db.Env().LogHolds()) > 0 {
-			w.t.Errorf("a one-time backup left %q and %q", names, w.db.Env().LogHolds())
+			w.t.Errorf("a one-time backup left the state files %q and the holds %q, want none", names, w.db.Env().LogHolds())
 		}
 	})
 }
@@ -290,8 +290,8 @@ func TestBackup_FallsBackToFullWhenChainIsUnusable(t *testing.T) {
 		"the state file is damaged": func(w *fixture) {
 			w.disk.Corrupt(w.runner.statePath(), func(b []byte) []byte { return bytes.Replace(b, []byte(`"Node":"A"`), []byte(`"Node":"B"`), 1) })
 		},
-		"the lock is running out": func(w *fixture) { w.wait(3*time.Hour + time.Second) },
-		"it was compacted": func(w *fixture) {
+		"the object lock expires too soon": func(w *fixture) { w.wait(3*time.Hour + time.Second) },
+		"the database was compacted": func(w *fixture) {
 			_, err := database.Compact(w.t.Context(), w.options(w.disk), nil)
 			must(w.t, err)
 		},
@@ -305,7 +305,7 @@ func TestBackup_FallsBackToFullWhenChainIsUnusable(t *testing.T) {
 				w.backUp(false, MethodIncremental)
 				for _, name := range w.targets[0].Names() {
 					if left := time.Until(w.targets[0].KeepUntil(name)); left != 27*time.Hour {
-						w.t.Errorf("%s is locked for %v", name, left)
+						w.t.Errorf("%s is locked for %v, want 27h", name, left)
 					}
 				}
 				w.shutDown()
@@ -333,7 +333,7 @@ func TestBackup_RollbackStartsNewTimeline(t *testing.T) {
 		w.start()
 		w.change(8) // go past the last transaction of the incremental backup
 		if w.backUp(false, MethodFull); w.runner.Status().Timeline == timeline {
-			w.t.Error("the timeline is the same")
+			w.t.Error("the timeline is unchanged, want a new one")
 		}
 		w.wantNewest()
 		w.wantPoint(w.targets[0], plan.Request{LastFileName: file}, lost)
@@ -348,7 +348,7 @@ func TestBackup_FailsOnCorruptPage(t *testing.T) {
 		w.backUp(true)
 		w.disk.Corrupt(dbName+"/data", func(b []byte) []byte { return bytes.ReplaceAll(b, []byte("needle"), []byte("noodle")) })
 		if _, err := w.runner.Backup(w.t.Context(), true, nil); !is[*storage.CorruptError](err) || len(w.catalog(w.targets[0]).Backups) != 1 {
-			w.t.Errorf("got %v", err)
+			w.t.Errorf("Backup = %v, want *storage.CorruptError and no new backup", err)
 		}
 	})
 }
@@ -361,7 +361,7 @@ func TestBackup_LeavesNoClearText(t *testing.T) {
 			w.config.Kind, w.config.Continuous, w.config.Compression = kind, false, archive.NoCompression
 			w.start()
 			if _, err := w.runner.Backup(w.t.Context(), true, nil); !is[*InvalidError](err) {
-				w.t.Fatalf("an encrypted database without a key for its backup: %v", err)
+				w.t.Fatalf("Backup of an encrypted database without a key = %v, want *InvalidError", err)
 			}
 			w.stop()
 			w.config.Key, w.config.Continuous = testKey(), kind == archive.Snapshot
@@ -386,6 +386,8 @@ func TestBackup_LeavesNoClearText(t *testing.T) {
 	}
 }
 
+// wantLogicalRestore restores the newest logical backup in target, and checks that it matches the
+// database and its cluster data.
 func (f *fixture) wantLogical(m *targettest.Memory) {
 	f.t.Helper()
 	p, err := plan.Find(f.catalog(m), plan.Request{})
@@ -414,7 +416,7 @@ func TestBackup_Logical(t *testing.T) {
 		w.change(20)
 		w.targets[0].SetFaults(targettest.Every(targettest.Put, targettest.FailBefore))
 		if r, err := w.runner.Backup(w.t.Context(), false, nil); err == nil || r.Targets[1].Error != "" {
-			w.t.Fatalf("got %v and %+v", err, r)
+			w.t.Fatalf("Backup = %v, %+v, want only the first target to fail", err, r)
 		}
 		w.targets[0].SetFaults(nil)
 		w.restart()
@@ -435,7 +437,7 @@ func TestBackup_Logical(t *testing.T) {
 		must(w.t, err)
 		names, _ := w.disk.List(dbName + "/" + stateDir)
 		if len(names) > 0 || slices.ContainsFunc(consumers, func(c database.ConsumerState) bool { return strings.Contains(c.Name, "7/") }) {
-			w.t.Errorf("Cleanup left %q and %+v", names, consumers)
+			w.t.Errorf("after Cleanup: state files %q, consumers %+v, want none of this task", names, consumers)
 		}
 	})
 }
@@ -450,10 +452,10 @@ func TestSpool_ReadsWhatWasWritten(t *testing.T) {
 	}
 	got := make([]byte, len(want)+1)
 	if n, err := s.ReadAt(got[5:], 5); n != len(want)-5 || !errors.Is(err, io.EOF) || !bytes.Equal(got[5:len(want)], want[5:]) || len(disk.Files()) != 1 {
-		t.Errorf("read %d bytes of %d: %v; files %q", n, len(want)-5, err, disk.Files())
+		t.Errorf("ReadAt = %d bytes, want %d; error %v, want io.EOF; files %q, want one", n, len(want)-5, err, disk.Files())
 	}
 	if r.removeSpools(); len(disk.Files()) > 0 { // as after a crash
-		t.Errorf("%q is left", disk.Files())
+		t.Errorf("removeSpools left %q, want no files", disk.Files())
 	}
 }
 
@@ -474,7 +476,7 @@ func TestYieldingTarget_PausesOnlyWhileClientsWrite(t *testing.T) {
 		busy := store("busy")
 		w.wait(busyWindow)
 		if idle := store("idle"); idle != 0 || busy != 2*yieldPause { // one pause while writing, one while reading
-			w.t.Errorf("it paused for %v when idle, and for %v when busy", idle, busy)
+			w.t.Errorf("paused for %v when idle and for %v when busy, want 0 when idle and the configured pauses when busy", idle, busy)
 		}
 	})
 }
@@ -495,7 +497,7 @@ func TestPacer_PausesOnlyWhileClientsWrite(t *testing.T) {
 		w.wait(busyWindow)
 		synctest.Wait()
 		if idle += pauseAfterWork(); idle != 0 || busy != pauseFactor*time.Millisecond {
-			w.t.Errorf("it paused for %v when idle, and for %v when busy", idle, busy)
+			w.t.Errorf("paused for %v when idle and for %v when busy, want 0 when idle and the configured pauses when busy", idle, busy)
 		}
 	})
 }

@@ -22,7 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
-// order returns a document of about 1.2 KB.
+// putOrder returns a command that stores a document of about 1.2 KB.
 func order(b *testing.B, r *rand.Rand, no int) *database.Put {
 	b.Helper()
 	var text strings.Builder

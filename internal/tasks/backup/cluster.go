@@ -19,6 +19,8 @@ func (r *Runner) source() clusterdata.Source {
 	}
 }
 
+// databaseRecord returns the database's record in the cluster state. It returns false if the runner
+// has no cluster, or the cluster has no such database.
 func (r *Runner) record() (*state.Database, bool) {
 	if r.o.Cluster == nil {
 		return nil, false
@@ -37,9 +39,10 @@ func (r *Runner) lastClusterTx() (uint64, error) {
 	return uint64(index), err
 }
 
-// awaitClusterLog waits until this node has applied every transaction of which the database has a
-// document. Replication can deliver documents first, and a capture would then lack their values.
-// If no majority answers, the backup continues, and a restore reports what is missing.
+// awaitClusterLog waits until this node has applied every cluster-wide transaction whose documents
+// are already in the database. Replication can deliver the documents first, and captured cluster
+// data would then lack the transaction's values. If no majority answers, the backup continues, and
+// a restore reports what is missing.
 func (r *Runner) awaitClusterLog(ctx context.Context) {
 	if d, ok := r.record(); !ok || len(d.Topology.Nodes()) == 1 && len(d.Topology.Leaving) == 0 {
 		return
@@ -95,6 +98,8 @@ type clusterCapture struct {
 	mark   *clusterdata.Mark
 }
 
+// captureCluster writes the current cluster data to a spool. It returns nil if the runner has no
+// cluster.
 func (r *Runner) capture(ctx context.Context, lastClusterTx uint64) (_ *clusterCapture, err error) {
 	if r.o.Cluster == nil {
 		return nil, nil
@@ -147,12 +152,15 @@ type clusterLog struct {
 	deltaBytes int64
 }
 
+// packedCluster is a file of cluster data that is ready for upload.
 type packedCluster struct {
 	archive.ClusterFile
 	bytes []byte
 	mark  *clusterdata.Mark
 }
 
+// resumeClusterLog returns a clusterLog that continues after the last file of cluster data in log,
+// which may be nil.
 func clusterLogOf(log *archive.LogFolder) (c clusterLog) {
 	if log != nil && len(log.Cluster) > 0 {
 		c.index = log.Cluster[len(log.Cluster)-1].Index
@@ -219,7 +227,7 @@ func (s *shipper) packCluster() error {
 	return err
 }
 
-// shipCluster uploads the pending file of cluster data, if there is one.
+// uploadPendingCluster uploads the pending file of cluster data, if there is one.
 func (s *shipper) shipCluster(ctx context.Context) error {
 	r, c := s.r, &s.cluster
 	p := c.pending

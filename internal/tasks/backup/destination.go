@@ -60,8 +60,8 @@ func (d *destination) setBase(b *baseBackup) {
 	d.baseVersion++
 }
 
-// open returns the target, opening it on first use. The target is wrapped in the task's rate limit
-// and a watchdog.
+// openTarget returns the target, opening it on first use. The target is wrapped in the task's rate
+// limit and a watchdog.
 func (r *Runner) open(ctx context.Context, d *destination) (objstore.Target, error) {
 	if err := d.openMu.lock(ctx); err != nil {
 		return nil, err

@@ -7,6 +7,10 @@
 // back (restore, verify). A Runner knows nothing of schedules, HTTP or task ownership: the node
 // that owns the task calls it.
 //
+// A chain is a full backup and the incremental backups that build on it. A timeline is one unbroken
+// history of the database's commits; a new one begins with a full backup. A drill is a test
+// restore.
+//
 // The targets are the source of truth. Every backup, and every start of log shipping, begins by
 // listing the target, and builds only on files that it finds there and that belong to the
 // database's own history. The small state file next to the database (task_state.go) only saves

@@ -35,6 +35,7 @@ type pageRange struct {
 
 const noEnd = storage.PageNo(math.MaxInt64)
 
+// allPagesSince returns a single range that selects every page written after p.
 func allSince(p storage.LogPoint) []pageRange { return []pageRange{{End: noEnd, Since: p}} }
 
 // remainingRanges returns the ranges that remain to be copied once an export that began at start

@@ -46,6 +46,7 @@ func isBadUpload(err error) bool {
 	return is[*objstore.ExistsError](err)
 }
 
+// isErrorType reports whether err is or wraps an error of type E.
 func is[E error](err error) bool {
 	_, ok := errors.AsType[E](err)
 	return ok

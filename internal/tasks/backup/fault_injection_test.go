@@ -24,6 +24,7 @@ import (
 // the calls.
 type faultInjector struct {
 	*fixture
+	// coverage counts how often each interesting situation occurred, by name.
 	seen map[string]int
 
 	mu        sync.Mutex // guards the fields below
@@ -157,7 +158,7 @@ func (fi *faultInjector) wantReportedPoints(s Status) {
 				continue
 			}
 			if err != nil || want.Tx != 0 && r.point.Tx != want.Tx {
-				fi.t.Fatalf("%s: restore %+v: transaction %d, %v\nstatus %+v\nlog %+v", t.Location, want, r.point.Tx, err, t, t.Log)
+				fi.t.Fatalf("%s: restore %+v gave transaction %d, %v, want the reported point\nstatus %+v\nlog %+v", t.Location, want, r.point.Tx, err, t, t.Log)
 			}
 			if fi.wantConsistent(r) {
 				fi.seen["a reported point compared"]++
@@ -178,7 +179,7 @@ func (fi *faultInjector) wantListedPoint(m *targettest.Memory) {
 	points := plan.Points(fi.catalog(m))
 	for _, b := range points.Backups {
 		if len(b.Faults) > 0 {
-			fi.t.Fatalf("%s: manifest %s is there, but %v", m.Location(), b.Name(), b.Faults[0])
+			fi.t.Fatalf("%s: manifest %s was stored for an incomplete backup: %v", m.Location(), b.Name(), b.Faults[0])
 		}
 	}
 	if len(points.Spans) == 0 {
@@ -191,7 +192,7 @@ func (fi *faultInjector) wantListedPoint(m *targettest.Memory) {
 		return
 	}
 	if err != nil || r.point.Tx != want.Tx {
-		fi.t.Fatalf("%s: restore %+v: transaction %d, %v", m.Location(), want, r.point.Tx, err)
+		fi.t.Fatalf("%s: restore %+v gave transaction %d, %v, want the requested transaction", m.Location(), want, r.point.Tx, err)
 	}
 	fi.wantConsistent(r)
 }
@@ -229,12 +230,12 @@ func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 			}
 			w.stop()
 			if w.runner.Cleanup(); len(w.db.Env().LogHolds()) > 0 {
-				w.t.Errorf("%q are still held", w.db.Env().LogHolds())
+				w.t.Errorf("log holds after Cleanup = %q, want none", w.db.Env().LogHolds())
 			}
 		})
 	}
 	t.Log(seen)
-	// the order of calls is not deterministic, so a small number of schedules may miss a case
+	// The order of calls is not deterministic, so a small number of schedules may miss a case.
 	if schedules < 300 || t.Failed() {
 		return
 	}

@@ -190,7 +190,7 @@ func (f *fixture) catalog(m *targettest.Memory) *archive.Catalog {
 	return c
 }
 
-// restored is a restored copy of the database. The caller must close it.
+// restoredDB is a restored copy of the database. The caller must close it.
 type restored struct {
 	*database.DB
 	path  plan.Path
@@ -235,7 +235,7 @@ func (f *fixture) wantConsistent(r restored) (compared bool) {
 	return compared
 }
 
-// wantPoint restores from m, and checks that the result is the state recorded at p.
+// wantPoint restores from target, and checks that the result is the state recorded at p.
 func (f *fixture) wantPoint(m *targettest.Memory, want plan.Request, p storage.LogPoint) {
 	f.t.Helper()
 	r, err := f.tryRestore(m, want)
@@ -270,11 +270,12 @@ func (f *fixture) wantClusterData(m *targettest.Memory) {
 	want, err := clusterdata.Read(strings.NewReader(current.String()))
 	must(f.t, err)
 	if got.Digest() != want.Digest() {
-		f.t.Fatalf("%s has other cluster data than the cluster", m.Location())
+		f.t.Fatalf("the cluster data in %s differs from the cluster's", m.Location())
 	}
 }
 
-// puts returns the names of the files uploaded in call number from and later.
+// uploadedNames returns the names of the files that were uploaded to target, starting with the call
+// whose index is from.
 func puts(m *targettest.Memory, from int) (names []string) {
 	for _, c := range m.Calls()[from:] {
 		if c.Verb == targettest.Put {
@@ -284,8 +285,8 @@ func puts(m *targettest.Memory, from int) (names []string) {
 	return names
 }
 
-// onPut injects f into the nth upload (counting from 0) whose name contains text. If all is set, it
-// also injects f into the later ones.
+// faultOnPut injects fault into the nth upload (counting from 0) whose name contains text. If
+// persistent is set, it also injects fault into the later ones.
 func onPut(text string, n int, f targettest.Fault, all bool) func(targettest.Call) targettest.Fault {
 	var mu sync.Mutex
 	return func(c targettest.Call) targettest.Fault {
@@ -317,8 +318,8 @@ func flipBit(m *targettest.Memory, name string) {
 
 func testKey() *archive.Key { return archive.NewKey(&[archive.KeyBytes]byte{7}) }
 
-// iterations returns the value of the environment variable if it is set, and otherwise short under
-// -short, or normal.
+// iterations returns the value of the environment variable if it is set. Otherwise it returns short
+// under -short, and normal without it.
 func iterations(t *testing.T, variable string, short, normal int) int {
 	t.Helper()
 	if text := os.Getenv(variable); text != "" {

@@ -28,7 +28,8 @@ const (
 	// barrierTimeout bounds how long a backup waits for the cluster's log, because a backup must
 	// also work without a quorum.
 	barrierTimeout = 2 * time.Second
-	// shipEvery leaves more than half of the promised 10 seconds for the upload.
+	// shipEvery is the interval between uploads. A commit must reach the target within 10 seconds,
+	// and this leaves more than half of that time for the upload.
 	shipEvery        = 4 * time.Second
 	logFileBytes     = 4 << 20         // bytes of records per log file; each target has one such file in memory
 	finalShipTimeout = 2 * time.Second // time allowed for shipping the last commits when the task stops
@@ -36,11 +37,11 @@ const (
 	// The pause between audits is at least auditPauseFactor times the duration of the last listing,
 	// so that a long log is not listed continuously.
 	auditPauseFactor = 100
-	// replayBytesMax limits the packed log since the last snapshot. This much takes about two
-	// minutes to restore.
+	// replayBytesMax limits the size of the log files since the last snapshot. This much takes
+	// about two minutes to restore.
 	replayBytesMax = 2 << 30
-	// compareLogBytesMin is the log size below which it is not worth reading the data file to find
-	// out whether the changed pages are smaller.
+	// compareLogBytesMin is the log size below which the log serves as an incremental backup
+	// without a check whether the changed pages would be smaller. That check reads the data file.
 	compareLogBytesMin   = 32 << 20
 	deltasMax            = 256            // consecutive deltas of cluster data; a restore fetches each one
 	fullClusterDataEvery = 24 * time.Hour // retention can delete only deltas that are followed by a full file
@@ -74,8 +75,8 @@ const (
 const (
 	busyWindow  = 100 * time.Millisecond
 	pauseFactor = 3
-	// gentlePauseFactor applies to the first round of a snapshot, which does most of the work and
-	// needs no log. Later rounds must catch up with the writers.
+	// firstRoundPauseFactor applies to the first round of a snapshot, which does most of the work
+	// and needs no log. Later rounds must catch up with the writers.
 	gentlePauseFactor = 11
 	yieldBytes        = 128 << 10 // bytes read back between two pauses
 	yieldPause        = 3 * time.Millisecond

@@ -112,6 +112,8 @@ func (l *targetListing) analyze(damaged []string) {
 
 func inFolder(name, folder string) bool { return strings.HasPrefix(name, folder+"/") }
 
+// buildChain returns the backups from the full backup to b. It returns nil if one of them is
+// missing or has a fault.
 func chainOf(b *archive.Backup, byID map[archive.ID]*archive.Backup) (chain []*archive.Backup) {
 	for ; b != nil && len(b.Faults) == 0; b = byID[b.Parent] {
 		if chain = append(chain, b); b.Full() {
@@ -122,6 +124,7 @@ func chainOf(b *archive.Backup, byID map[archive.ID]*archive.Backup) (chain []*a
 	return nil
 }
 
+// analyzeLog computes l.log from the log files, which are in transaction order.
 func (l *targetListing) analyzeLog(log *archive.LogFolder, damaged []string) {
 	wrongSize := map[string]bool{}
 	for _, f := range log.Faults {
@@ -153,8 +156,8 @@ func (l *targetListing) analyzeLog(log *archive.LogFolder, damaged []string) {
 	}
 }
 
-// contradicts reports whether the backups or the names of the log files show a history that differs
-// from the database's.
+// contradictsDatabase reports whether the backups or the names of the log files show a history that
+// differs from the database's.
 func (r *Runner) contradicts(s *targetListing) bool {
 	last := r.env.LastCommit()
 	if mutation.Is(mutation.KeepTimeline) {
@@ -168,9 +171,9 @@ func (r *Runner) contradicts(s *targetListing) bool {
 	return s.log.end > last.Tx
 }
 
-// logEnd returns the last commit of the shipped log; ok is false if there is no log file. The last
-// file may never have been read back. If it is damaged, logEnd records that, updates s, and tries
-// the file before it.
+// findLogEnd returns the last commit of the shipped log; ok is false if there is no log file. The
+// last file may never have been read back. If it is damaged, findLogEnd records that, updates
+// listing, and tries the file before it.
 func (r *Runner) logEnd(ctx context.Context, d *destination, s *targetListing) (end storage.LogPoint, ok bool, err error) {
 	for s.log.last != nil {
 		records, err := archive.ReadLogFile(ctx, s.target, r.c.Key, *s.log.last)
@@ -196,8 +199,8 @@ func (r *Runner) logEnd(ctx context.Context, d *destination, s *targetListing) (
 	return end, false, nil
 }
 
-// diverged reports whether the target's history of the timeline differs from the database's. Use it
-// for a target to which no log is being shipped.
+// hasDiverged reports whether the target's history of the timeline differs from the database's. Use
+// it for a target to which no log is being shipped.
 func (r *Runner) diverged(ctx context.Context, d *destination, s *targetListing) (bool, error) {
 	if r.contradicts(s) {
 		return true, r.checkOpen()

@@ -82,7 +82,7 @@ func (l *logicalBackup) write(ctx context.Context) error {
 	return nil
 }
 
-// read exports the database into the spool, and captures the cluster data.
+// export exports the database into the spool, and captures the cluster data.
 func (l *logicalBackup) read(ctx context.Context) (logical.Result, error) {
 	var after logical.Point
 	if parent := l.uploads[0].parent; parent != nil {

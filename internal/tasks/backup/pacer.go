@@ -11,7 +11,7 @@ import (
 )
 
 // pacer throttles long-running work. The work runs at full speed while the database is idle. While
-// clients write, it runs for a quarter of the time (a twelfth if gentle is set), in slices well
+// clients write, it runs for a quarter of the time (a twelfth if firstRound is set), in slices well
 // below a millisecond. Pauses are proportional to the measured duration of the work, so the pacer
 // suits slow and fast disks and CPUs alike.
 type pacer struct {

@@ -30,6 +30,9 @@ func (r *backupRun) applyRetention(ctx context.Context, up *targetUpload) error 
 	return nil
 }
 
+// removeExpired deletes the files that the retention rule no longer keeps. It spares the base
+// backup, the backup that last passed a drill, an unfinished snapshot, and backups that a restore
+// is reading. It deletes nothing after a failed drill, unless the drill only lacked disk space.
 func (r *backupRun) removeExpired(ctx context.Context, up *targetUpload) error {
 	own := plan.TaskInfo{Owner: r.owner, Timeline: up.timeline.Name()}
 	r.mu.Lock()
@@ -99,7 +102,8 @@ func (r *backupRun) removeAll(ctx context.Context, up *targetUpload, removals []
 	return nil
 }
 
-// pinned returns the backups of this task that restores in this cluster are reading, on any node.
+// pinnedBackups returns the backups of this task that restores in this cluster are reading, on any
+// node.
 func (r *Runner) pinned(ctx context.Context) ([]archive.ID, error) {
 	ids := r.beingRestored()
 	if r.o.Pinned != nil {
@@ -112,8 +116,9 @@ func (r *Runner) pinned(ctx context.Context) ([]archive.ID, error) {
 	return slices.DeleteFunc(ids, func(id archive.ID) bool { return id == "" || !id.IsOf(r.owner) }), nil
 }
 
-// beingRestored returns the backups that the cluster state names for restores of whole databases.
-// Unlike pins, these are also known for nodes that are unreachable or run an older build.
+// backupsBeingRestored returns the backups that the cluster state names for restores of whole
+// databases. Unlike the results of Options.Pinned, these are also known for nodes that are
+// unreachable or run an older build.
 func (r *Runner) beingRestored() (ids []archive.ID) {
 	if r.o.Cluster == nil {
 		return nil

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
 )
 
-// Users keep copies of a chain, and file servers show their own snapshots as a subfolder.
+// Retention must not delete copies of backups: users keep copies of a chain, and file servers show
+// their own snapshots as a subfolder.
 func TestRetention_LeavesCopiesAlone(t *testing.T) {
 	skipIfShort(t)
 	for _, copyOf := range []func(string) string{
@@ -37,12 +38,12 @@ func TestRetention_LeavesCopiesAlone(t *testing.T) {
 			w.wait(shipDeadline)
 			w.wantNewest()
 			if r := w.backUp(false).Targets[0]; r.Removed > 0 || r.Folder != w.status(0).LastFull.Folder {
-				w.t.Errorf("with a copy of %q: %+v", copyOf(first+"/"), r)
+				w.t.Errorf("with a copy in %q: result %+v, want nothing removed and the same chain", copyOf(first+"/"), r)
 			}
 			w.backUp(true)
 			w.backUp(true)
 			if i := slices.IndexFunc(copies, func(name string) bool { return m.File(name) == nil }); i >= 0 {
-				w.t.Errorf("%s is gone", copies[i])
+				w.t.Errorf("retention deleted the copy %s", copies[i])
 			}
 		})
 	}
@@ -66,7 +67,7 @@ func TestRetention_TrimsLogDespiteBackupsWithOlderKey(t *testing.T) {
 		w.wait(shipDeadline)
 		log := newestFile(m, ".log")
 		if w.backUp(true); m.File(log) != nil {
-			w.t.Errorf("%s stays, although no chain needs it", log)
+			w.t.Errorf("retention kept %s, although no chain needs it", log)
 		}
 		w.shutDown()
 		w.wait(2 * plan.UnfinishedAgeMax)
@@ -74,7 +75,7 @@ func TestRetention_TrimsLogDespiteBackupsWithOlderKey(t *testing.T) {
 		w.wait(time.Minute)
 		w.backUp(true)
 		if i := slices.IndexFunc(earlier, func(name string) bool { return m.File(name) == nil }); i >= 0 {
-			w.t.Errorf("%s, which the earlier key opens, is gone", earlier[i])
+			w.t.Errorf("retention deleted %s, which is encrypted with the earlier key", earlier[i])
 		}
 	})
 }
@@ -84,7 +85,8 @@ type fullDisk struct{ vfs.FS }
 
 func (fullDisk) FreeBytes(string) (int64, bool) { return 1, true }
 
-// Otherwise a disk that is too full for a drill would only get fuller.
+// Retention must run even if the drill fails for lack of space. Otherwise a disk that is too full
+// for a drill would only get fuller.
 func TestRetention_RunsWhenDrillLacksDiskSpace(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 8, 1, func(w *fixture) {
@@ -94,11 +96,11 @@ func TestRetention_RunsWhenDrillLacksDiskSpace(t *testing.T) {
 		w.runner.o.TempFS = fullDisk{w.disk}
 		for range 3 {
 			if _, err := w.runner.Backup(w.t.Context(), true, nil); !is[*verify.NoSpaceError](err) {
-				w.t.Fatalf("got %v", err)
+				w.t.Fatalf("Backup = %v, want *verify.NoSpaceError", err)
 			}
 		}
 		if w.wantBackups(0, 2); w.catalog(w.targets[0]).Backups[0].Folder != proven {
-			w.t.Error("the proven chain is gone")
+			w.t.Error("retention deleted the chain that last passed a drill")
 		}
 	})
 }

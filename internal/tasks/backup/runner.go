@@ -34,7 +34,7 @@ type Runner struct {
 	created      time.Time
 	tuning       tuning
 
-	// held during a backup or a drill
+	// runMu is held during a backup or a drill.
 	runMu  ctxMutex
 	saveMu sync.Mutex // held while the state file is written
 
@@ -72,7 +72,7 @@ func New(o Options, c Config) *Runner {
 }
 
 // isObsoleteHold reports whether a hold belongs to this task but is no longer needed, because the
-// task's definition has changed. wanted says that the task still uses this kind of hold.
+// task's definition has changed. inUse is true if the task still uses this kind of hold.
 func (r *Runner) isObsoleteHold(hold string, wanted bool) bool {
 	task, ok := taskOf(hold)
 	return ok && task == r.c.TaskID && !(wanted && slices.ContainsFunc(r.destinations, func(d *destination) bool { return d.hold == hold }))
@@ -124,7 +124,7 @@ func releaseLogs(env *storage.Env, unwanted func(hold string) bool) (err error) 
 	return err
 }
 
-// taskOf parses the task ID in the name of a hold or a state file: the digits before the first
+// parseTaskID parses the task ID in the name of a hold or a state file: the digits before the first
 // slash or period.
 func taskOf(name string) (task uint64, ok bool) {
 	end := strings.IndexAny(name, "/.")
@@ -207,7 +207,7 @@ func (m ctxMutex) lock(ctx context.Context) error {
 
 func (m ctxMutex) unlock() { <-m }
 
-// updateFailure returns the Failure that follows before after an attempt with outcome err. It is
+// updateFailure returns the Failure that replaces previous after an attempt with outcome err. It is
 // nil after a success, and keeps Since across consecutive failures.
 func updateFailure(before *Failure, err error, now time.Time) *Failure {
 	if err == nil {

@@ -153,7 +153,8 @@ func (r *Runner) isShipping(d *destination, timeline *archive.Timeline) bool {
 	return d.shipper.isConnected() && d.shipper.timeline == timeline
 }
 
-// advanceSafePoint records that commit p of the timeline can be restored, and that no later commit
+// advanceSafePoint advances the safe point, which is the newest commit that can be restored from
+// the target. It records that commit p of the timeline can be restored, and that no later commit
 // was made before at. The caller holds Runner.mu.
 func (d *destination) advanceSafePoint(p storage.LogPoint, at time.Time) {
 	if m := d.state; p.Tx >= m.Safe.Tx {

@@ -22,7 +22,7 @@ import (
 // shipDeadline is the promised time within which a commit reaches each target.
 const shipDeadline = 10 * time.Second
 
-// ship starts a continuous task, and waits for its first backup.
+// startShipping starts a continuous task, and waits for its first backup.
 func (f *fixture) ship() {
 	f.t.Helper()
 	f.config.Continuous = true
@@ -37,7 +37,7 @@ func (f *fixture) wantProtected() {
 	for i := range f.targets {
 		if s := f.status(i).Log; s.UnprotectedFor != 0 || s.Error != nil || s.HeldBytes != 0 ||
 			slices.ContainsFunc(s.Gaps, func(g Gap) bool { return g.To.IsZero() }) {
-			f.t.Fatalf("target %d: %+v, error %+v", i, s, s.Error)
+			f.t.Fatalf("target %d: log status %+v, error %+v, want up to date, with no error, held journals or open gap", i, s, s.Error)
 		}
 	}
 	f.wantNewest()
@@ -83,7 +83,7 @@ func TestShip_RestoresToRandomPointsInTime(t *testing.T) {
 			w.change(1)
 			w.wait(shipDeadline)
 			if w.wantProtected(); len(w.status(0).Log.Gaps) > 0 {
-				w.t.Errorf("gaps: %+v", w.status(0).Log.Gaps)
+				w.t.Errorf("wrong number of gaps (want one after losing a file, otherwise none): %+v", w.status(0).Log.Gaps)
 			}
 			for i, m := range moments {
 				if want := (plan.Request{Time: m.at}); i%4 != 3 {
@@ -135,7 +135,7 @@ func TestShip_SurvivesTargetOutage(t *testing.T) {
 			w.wantPoint(w.targets[1], plan.Request{}, middle)
 			if s := w.status(0).Log; (s.UnprotectedFor-5*time.Minute).Abs() > pollEvery || s.Error == nil ||
 				s.HeldBytes == 0 || w.status(1).Log.UnprotectedFor != 0 {
-				w.t.Errorf("fault %d: %+v, and of the other target %+v", fault, s, w.status(1).Log)
+				w.t.Errorf("fault %d: log status %+v, other target %+v, want an error and 5 minutes unprotected in the first target only", fault, s, w.status(1).Log)
 			}
 			w.restart()
 			w.change(5)
@@ -167,7 +167,7 @@ func TestShip_ReportsAndClosesAGap(t *testing.T) {
 			w.wait(time.Minute)
 			s := w.status(0).Log
 			if len(s.Gaps) != 1 || s.Gaps[0].AfterTx != before.Tx || s.Gaps[0].From.Sub(from).Abs() > shipEvery || !s.Gaps[0].To.IsZero() || s.HeldBytes != 0 {
-				w.t.Fatalf("fault %d: %+v", fault, s)
+				w.t.Fatalf("fault %d: log status %+v, want one open gap from the start of the outage, and no held journals", fault, s)
 			}
 			m.SetFaults(nil)
 			w.wait(stallMax + shipDeadline)
@@ -175,11 +175,11 @@ func TestShip_ReportsAndClosesAGap(t *testing.T) {
 			w.wait(shipDeadline)
 			w.wantProtected()
 			if all := w.catalog(m).Backups; len(all) != 2 || all[1].Full() || len(w.status(0).Log.Gaps) != 1 {
-				w.t.Errorf("%d backups and the gaps %+v, want an increment and one gap", len(all), w.status(0).Log.Gaps)
+				w.t.Errorf("%d backups and the gaps %+v, want a full and an incremental backup, and one gap", len(all), w.status(0).Log.Gaps)
 			}
 			w.wantPoint(m, plan.Request{Tx: before.Tx}, before)
 			if _, err := w.tryRestore(m, plan.Request{Tx: inGap.Tx}); !is[*plan.NoPointError](err) {
-				w.t.Errorf("a restore into the gap: %v", err)
+				w.t.Errorf("restore to a point in the gap = %v, want an error that there is no such point", err)
 			}
 		})
 	}
@@ -188,7 +188,7 @@ func TestShip_ReportsAndClosesAGap(t *testing.T) {
 func TestShip_DetectsLostFiles(t *testing.T) {
 	skipIfShort(t)
 	for name, lose := range map[string]func(w *fixture, m *targettest.Memory){
-		"a log file is damaged on its way": func(w *fixture, m *targettest.Memory) {
+		"a log file is damaged during upload": func(w *fixture, m *targettest.Memory) {
 			m.SetFaults(onPut(".log", 0, targettest.Flip, false))
 			w.change(1)
 		},
@@ -214,7 +214,7 @@ func TestShip_DetectsLostFiles(t *testing.T) {
 				lose(w, w.targets[0])
 				w.wait(2*auditEvery + time.Minute)
 				if w.wantProtected(); len(w.status(0).Log.Gaps) != 1 {
-					w.t.Errorf("gaps: %+v", w.status(0).Log.Gaps)
+					w.t.Errorf("wrong number of gaps (want one after losing a file, otherwise none): %+v", w.status(0).Log.Gaps)
 				}
 			})
 		})
@@ -229,14 +229,14 @@ func TestShip_StartsNewTimeline(t *testing.T) {
 			_, err := database.Compact(w.t.Context(), w.options(w.disk), nil)
 			must(w.t, err)
 		},
-		"after the task was elsewhere": func(w *fixture, _ *memfs.FS) {
+		"after the task moved to another node and back": func(w *fixture, _ *memfs.FS) {
 			w.stop()
 			if w.runner.Cleanup(); len(w.db.Env().LogHolds()) > 0 {
-				w.t.Errorf("%q are still held", w.db.Env().LogHolds())
+				w.t.Errorf("log holds after Cleanup = %q, want none", w.db.Env().LogHolds())
 			}
 		},
 		"after older files were put back": func(w *fixture, older *memfs.FS) { w.shutDown(); w.disk = older },
-		"after they were written beyond the log": func(w *fixture, older *memfs.FS) {
+		"after older files were put back and written past the log": func(w *fixture, older *memfs.FS) {
 			w.shutDown()
 			w.disk = older
 			w.open()
@@ -255,10 +255,10 @@ func TestShip_StartsNewTimeline(t *testing.T) {
 				w.change(2)
 				w.wait(shipDeadline)
 				if w.wantProtected(); w.runner.Status().Timeline == timeline {
-					w.t.Error("the timeline is the same")
+					w.t.Error("the timeline is unchanged, want a new one")
 				}
 				if slices.ContainsFunc(puts(m, calls), func(name string) bool { return slices.Contains(names, name) }) {
-					w.t.Errorf("a name was used again: %q", puts(m, calls))
+					w.t.Errorf("uploads %q reuse a file name of the old timeline", puts(m, calls))
 				}
 				w.wantPoint(m, plan.Request{Timeline: timeline, Tx: last.Tx}, last)
 			})
@@ -272,7 +272,7 @@ func TestBackup_UsesLogAsIncrementalBackup(t *testing.T) {
 		w.config.Retention = plan.Rule{MinAge: 30 * 24 * time.Hour, PointInTimeFor: 2 * time.Hour}
 		w.ship()
 		if p := w.change(1); w.backUp(false, MethodLog).Targets[0].Tx != p.Tx {
-			w.t.Errorf("the increment does not end with transaction %d", p.Tx)
+			w.t.Errorf("the incremental backup does not end with transaction %d", p.Tx)
 		}
 		w.wantProtected()
 
@@ -315,7 +315,7 @@ func TestBackup_WorksOnAFullDisk(t *testing.T) {
 	})
 }
 
-// Weeks of log take minutes to list.
+// Shipping must continue during a listing, because weeks of log take minutes to list.
 func TestShip_ContinuesDuringListing(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 9, 1, func(w *fixture) {
@@ -336,7 +336,7 @@ func TestShip_ContinuesDuringListing(t *testing.T) {
 			late = newestFile(m, ".log")
 			w.change(2)
 			if w.wait(shipDeadline); w.status(0).Log.UnprotectedFor > 0 {
-				w.t.Errorf("during the listing: %+v", w.status(0).Log)
+				w.t.Errorf("log status during the listing = %+v, want up to date", w.status(0).Log)
 			}
 		}
 		w.wait(time.Minute)
@@ -348,7 +348,7 @@ func TestShip_ContinuesDuringListing(t *testing.T) {
 		m.SetFile(late, content)
 		w.wait(auditEvery + time.Minute)
 		if w.wantProtected(); len(w.status(0).Log.Gaps) > 0 || lists.Load() > 1 {
-			w.t.Errorf("%d listings, gaps %+v", lists.Load(), w.status(0).Log.Gaps)
+			w.t.Errorf("%d listings, gaps %+v, want one listing and no gaps", lists.Load(), w.status(0).Log.Gaps)
 		}
 	})
 }

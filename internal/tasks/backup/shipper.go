@@ -36,7 +36,7 @@ type shipper struct {
 	pending    *packedLog // retried unchanged, so that a lost response does not leave a second file
 	cluster    clusterLog
 	changes    *values.Recorder // nil if the runner has no cluster
-	clusterErr error            // why the current step could not store cluster data
+	clusterErr error            // the error that kept the current step from storing cluster data
 	afterGap   bool             // no log file in the target ends at position
 	lastStep   time.Time
 	lastAudit  time.Time    // the next audit is due auditEvery after this time
@@ -46,7 +46,7 @@ type shipper struct {
 	// dropHold, when damage is recorded, and when a backup completes.
 	timeline        *archive.Timeline
 	hold            *storage.LogHold // nil until the target has been listed
-	contiguousAfter storage.TxID     // the target has the log without gaps from after this commit up to position
+	contiguousAfter storage.TxID     // the target has every commit in (contiguousAfter, position]
 	position        storage.LogPoint
 	upTo            time.Time // all commits before this time are at or before position
 	bytes           int64     // size of the log since the base backup
@@ -59,6 +59,7 @@ type shipper struct {
 	damagedClusterFiles []string     // damaged files of cluster data for which a snapshot was already requested
 }
 
+// packedLog is a log file that is ready for upload.
 type packedLog struct {
 	archive.LogFile
 	bytes []byte
@@ -73,7 +74,8 @@ func newShipper(r *Runner, d *destination) *shipper {
 	return s
 }
 
-// The next four methods require Runner.mu.
+// isConnected reports whether the shipper holds the journals for the current timeline. s may be
+// nil. It requires Runner.mu, as do the next three methods.
 
 func (s *shipper) isConnected() bool {
 	return s != nil && s.hold != nil && s.timeline == s.r.state.Timeline
@@ -97,6 +99,7 @@ func (s *shipper) updateSafePoint() {
 	}
 }
 
+// run ships the log until ctx is done.
 func (s *shipper) run(ctx context.Context) {
 	if s.changes != nil {
 		defer s.changes.Close()
@@ -265,8 +268,8 @@ func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (dive
 	return false, nil
 }
 
-// holdFirst holds the journals from the first of points that is still available and not before
-// minTx, or else from the last commit.
+// holdFirstAvailable holds the journals from the first of points that is still available and not
+// before minTx, or else from the last commit.
 func (s *shipper) holdFirst(points []storage.LogPoint, minTx storage.TxID) (*storage.LogHold, storage.LogPoint, error) {
 	for i := 0; ; i++ {
 		at := s.r.env.LastCommit()
@@ -281,8 +284,8 @@ func (s *shipper) holdFirst(points []storage.LogPoint, minTx storage.TxID) (*sto
 	}
 }
 
-// resumeAt records that shipping continues after at, and records the gap before that point, if any.
-// end is the end of the target's log, or zero.
+// resumeAt records that shipping continues after resumePoint, and records the gap before that
+// point, if any. end is the end of the target's log, or zero.
 func (s *shipper) resumeAt(listing *targetListing, hold *storage.LogHold, at, end storage.LogPoint) {
 	s.r.mu.Lock()
 	defer s.r.mu.Unlock()
@@ -326,8 +329,8 @@ func (s *shipper) recordGap(g Gap) {
 		"from", g.From, "tx", g.AfterTx, "reason", g.Reason)
 }
 
-// dropHold records that the database has discarded journals that hold retained. The shipper has no
-// new hold until the target can be listed again.
+// dropHold records that the database has discarded the journals that the given hold was retaining.
+// The shipper has no new hold until the target can be listed again.
 func (s *shipper) dropHold(hold *storage.LogHold, gone *storage.LogGoneError) {
 	s.r.mu.Lock()
 	known := s.hold != hold
@@ -353,6 +356,7 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
+// shipRecords uploads the pending log file and then all new records, and advances the safe point.
 func (s *shipper) shipRecords(ctx context.Context, hold *storage.LogHold) error {
 	if err := s.sendPending(ctx, hold); err != nil {
 		return err

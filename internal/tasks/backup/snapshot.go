@@ -25,20 +25,23 @@ type snapshot struct {
 	pacer   pacer
 
 	inFlight []inFlightFile
-	// used in rotation, since a part stays in its writer's buffer until it is uploaded
+	// writers are used in rotation, because a part stays in its writer's buffer until it is
+	// uploaded.
 	writers  [filesInFlight + 1]*archive.PartWriter
 	parts    int
 	lastSave time.Time
 	cluster  *clusterCapture
 }
 
-// inFlightFile is a file that is being uploaded, with the draft that holds once the upload has
-// succeeded.
+// inFlightFile is a file that is being uploaded, with the draft that describes the progress once
+// the upload has succeeded.
 type inFlightFile struct {
 	*fanOut
 	draft draft
 }
 
+// writeSnapshot writes one snapshot to a group of targets, resuming their draft if they have one.
+// It records errors in the uploads.
 func (r *backupRun) writeSnapshot(ctx context.Context, uploads []*targetUpload, timeline *archive.Timeline) {
 	s := &snapshot{backupRun: r, uploads: uploads, parent: uploads[0].parent, pacer: pacer{env: r.env}, lastSave: time.Now()}
 	if d := uploads[0].draft; d != nil {
@@ -184,6 +187,8 @@ func (s *snapshot) copyEnvironment(ctx context.Context, name string, env *storag
 	}
 }
 
+// copyRound runs one round of copyEnvironment. done is false if too much was journaled during the
+// round, so that another round is needed.
 func (s *snapshot) copyRound(ctx context.Context, env *storage.Env, round int, end endHook) (e archive.Environment, done bool, err error) {
 	x, err := env.Export()
 	if err != nil {
@@ -275,8 +280,8 @@ func (s *snapshot) sendPart(ctx context.Context, remaining []pageRange) error {
 	return s.send(ctx, part.Object, bytes.NewReader(b))
 }
 
-// copyTail uploads the log from the start of x up to the last commit, which becomes the end of the
-// copy.
+// copyTail uploads the log from the start of export up to the last commit, which becomes the end of
+// the copy.
 func (s *snapshot) copyTail(ctx context.Context, x *storage.Export, e *archive.Environment, end endHook) (err error) {
 	afterEnd := func() error { return nil }
 	if end != nil {

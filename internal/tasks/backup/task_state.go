@@ -39,7 +39,7 @@ type taskState struct {
 type targetState struct {
 	LastFull, LastIncremental *Summary `json:",omitempty"`
 	Error                     *Failure `json:",omitempty"`
-	// name of the newest backup's manifest, to which no other file refers
+	// Manifest is the name of the newest backup's manifest, to which no other file refers.
 	Manifest string `json:",omitempty"`
 	Draft    *draft `json:",omitempty"`
 
@@ -49,21 +49,22 @@ type targetState struct {
 
 	Damaged   []string `json:",omitempty"`
 	LastDrill *Drill   `json:",omitempty"`
-	// LastDrill failed for lack of disk space, which is no fault of the backup
+	// NoRoom is set if LastDrill failed for lack of disk space, which is no fault of the backup.
 	NoRoom           bool          `json:",omitempty"`
 	Drills           int           `json:",omitempty"`
 	Undrilled        bool          `json:",omitempty"` // no drill has finished since the last full backup
 	LastProven       time.Time     `json:",omitzero"`
 	Proven           archive.ID    `json:",omitempty"` // the backup that the drill at LastProven restored
 	LastVerification *Verification `json:",omitempty"`
-	// retention has deleted log before this time, possibly under an earlier rule
+	// LogSince is the time before which retention has deleted the log, possibly under an earlier
+	// rule.
 	LogSince     time.Time `json:",omitzero"`
 	StoredBytes  int64     `json:",omitempty"`
 	VerifiedUpTo string    `json:",omitempty"`
 }
 
-// stateFile is the format of the file. It has a checksum because a draft names files that are not
-// read again before they are listed in a manifest.
+// stateFile is the format of the file; Memory holds the encoded taskState. The file has a checksum
+// because a draft names files that are not read again before they are listed in a manifest.
 type stateFile struct {
 	Version int
 	CRC32   uint32

@@ -64,7 +64,7 @@ func (r *Runner) startTimeline(old *archive.Timeline, reason string) *archive.Ti
 	return tl
 }
 
-// origin returns the point from which the database was restored, or nil.
+// restoreOrigin returns the point from which the database was restored, or nil.
 func (r *Runner) origin() *archive.Branch {
 	d, ok := r.record()
 	if !ok || d.Restore == nil || d.Restore.From.Timeline == "" {

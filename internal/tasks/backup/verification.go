@@ -119,11 +119,12 @@ func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) 
 		return Verification{}, context.Cause(ctx)
 	}
 	readOK := err == nil
-	// not recorded in the state, since the first backup resolves it
+	// This error is not recorded in the state, because the first backup resolves it.
 	if readOK && manifest == "" && report.TotalFiles+report.ProblemCount == 0 {
 		return Verification{}, &InvalidError{Reason: "there is no backup of this task to verify"}
 	}
-	// retention may have deleted the expected files in the meantime
+	// If a newer backup has completed, retention may have deleted the expected files in the
+	// meantime.
 	if readOK && report.ProblemCount > 0 && !r.isNewest(d, manifest) {
 		o.Expect = verify.Expect{}
 		report, err = verify.Files(ctx, t, r.c.Key, o)
@@ -161,7 +162,8 @@ func (r *Runner) expectedFiles(d *destination) verify.Expect {
 	}
 	if s := d.shipper; s.isConnected() {
 		e.Timeline, e.ClusterIndex = s.timeline.Name(), s.clusterIndex
-		if s.isRestorable() && s.position.Tx > d.base.end.Tx { // otherwise retention may have deleted the last log file
+		// otherwise retention may have deleted the last log file
+		if s.isRestorable() && s.position.Tx > d.base.end.Tx {
 			e.Tx, s.verifiedTx = s.position.Tx, s.position.Tx
 		}
 	}
@@ -217,7 +219,8 @@ func (s *shipper) requestAudit(name string) {
 	s.auditRequested = true
 	if inFolder(name, s.timeline.Folder+"/cluster") && !slices.Contains(s.damagedClusterFiles, name) &&
 		len(s.damagedClusterFiles) < damagedMax {
-		s.stale, s.damagedClusterFiles = true, append(s.damagedClusterFiles, name) // a snapshot contains all cluster data
+		// a snapshot contains all cluster data
+		s.stale, s.damagedClusterFiles = true, append(s.damagedClusterFiles, name)
 	}
 }
 
@@ -252,7 +255,8 @@ func (r *Runner) Watch(ctx context.Context) {
 			if err != nil {
 				continue
 			}
-			if _, drill = r.dueChecks(d); drill { // a full backup, with its own drill, may have run while Watch waited
+			// a full backup, with its own drill, may have run while Watch waited
+			if _, drill = r.dueChecks(d); drill {
 				err = r.drill(ctx, d, plan.Request{})
 			}
 			if done(); err != nil && ctx.Err() == nil {
@@ -272,10 +276,10 @@ func (r *Runner) dueChecks(d *destination) (budgetBytes int64, drill bool) {
 	if m.LastFull == nil {
 		return 0, false
 	}
-	// the clock may have been ahead
+	// Use the absolute difference, because the clock may have been ahead.
 	isOlder := func(t time.Time, age time.Duration) bool { return now.Sub(t).Abs() >= age }
 	if v := m.LastVerification; v == nil || isOlder(v.Time, verifyEvery) {
-		// doubled, because new files are added in the meantime
+		// The budget is doubled, because new files are added in the meantime.
 		budgetBytes = 1 + m.StoredBytes/int64(verifyWithin/verifyEvery)*2
 	}
 	switch last := m.LastDrill; {

@@ -23,7 +23,7 @@ func TestRetention_WaitsForPassingDrill(t *testing.T) {
 		w.start()
 		m := w.targets[0]
 		if w.backUp(true); w.status(0).LastProven.IsZero() {
-			w.t.Fatalf("the drill: %+v", w.status(0).LastDrill)
+			w.t.Fatalf("LastDrill = %+v, want a passed drill", w.status(0).LastDrill)
 		}
 		w.config.Drill = false // write a chain without a drill, which retention may delete
 		w.restart()
@@ -42,11 +42,11 @@ func TestRetention_WaitsForPassingDrill(t *testing.T) {
 			return targettest.None
 		})
 		if r, err := w.runner.Backup(w.t.Context(), true, nil); err == nil || r.Targets[0].Error != "" || w.status(0).LastDrill.Error == "" {
-			w.t.Fatalf("got %v and %+v", err, r)
+			w.t.Fatalf("Backup = %v, %+v, want a stored backup and a failed drill", err, r)
 		}
 		m.SetFaults(nil)
 		if r := w.backUp(false).Targets[0]; r.Removed > 0 || r.RetentionError == "" {
-			w.t.Fatalf("after a failed drill: %+v", r)
+			w.t.Fatalf("after a failed drill: %+v, want nothing removed and a RetentionError", r)
 		}
 		w.wantBackups(0, 3)
 		must(w.t, w.runner.Drill(w.t.Context()))
@@ -73,26 +73,26 @@ func TestRetention_RemovesOnlyOwnFilesWhenSafe(t *testing.T) {
 		w.backUp(true)
 		w.wait(4 * time.Hour)
 		if r := w.backUp(true).Targets[0]; r.Removed > 0 || !strings.Contains(r.RetentionError, fenced.Error()) {
-			w.t.Errorf("without confirmation: %+v", r)
+			w.t.Errorf("without confirmed ownership: %+v, want nothing removed and the error of ConfirmOwnership", r)
 		}
 		fenced = nil
 		m.SetFaults(targettest.Every(targettest.Put, targettest.FailBefore))
 		if r, err := w.runner.Backup(w.t.Context(), true, nil); err == nil || r.Targets[0].Removed > 0 {
-			w.t.Errorf("after a failed backup: %v, %+v", err, r)
+			w.t.Errorf("Backup with failing uploads = %v, %+v, want an error and nothing removed", err, r)
 		}
 		m.SetFaults(targettest.Every(targettest.Remove, targettest.Refuse))
 		if r := w.backUp(false).Targets[0]; r.Removed > 0 || len(r.Refused) != 1 || r.RefusedCount < 3 || r.RetentionError != "" {
-			w.t.Errorf("without the right to delete: %+v", r)
+			w.t.Errorf("without permission to delete: %+v, want one refused removal and no RetentionError", r)
 		}
 		m.SetFaults(targettest.Every(targettest.Remove, targettest.Lose))
 		if r := w.backUp(false).Targets[0]; r.RetentionError == "" {
-			w.t.Errorf("with a target that only pretends: %+v", r)
+			w.t.Errorf("with a target that only pretends to delete: %+v, want a RetentionError", r)
 		}
 		w.wantBackups(0, 3)
 		m.SetFaults(nil)
 		w.backUp(false)
 		if w.wantBackups(0, 2); slices.ContainsFunc(foreign, func(name string) bool { return m.File(name) == nil }) {
-			w.t.Error("a file of another task is gone")
+			w.t.Error("retention deleted a file of another task")
 		}
 		w.wantNewest()
 	})
@@ -113,7 +113,7 @@ func TestVerify_DamageForcesFullBackup(t *testing.T) {
 			name := newestFile(m, map[archive.Kind]string{archive.Snapshot: ".part", archive.Logical: "-full-backup"}[kind])
 			flipBit(m, name)
 			if v, err := w.runner.Verify(w.t.Context(), 0); err == nil || !slices.Equal(v.Damaged, []string{name}) {
-				w.t.Fatalf("got %v and %+v, want %s", err, v, name)
+				w.t.Fatalf("Verify = %v, %+v, want damage of %s", err, v, name)
 			}
 			w.restart()
 			w.change(2)
@@ -155,7 +155,7 @@ func TestWatch_FindsDamageAndTheLogRecovers(t *testing.T) {
 					w.wait(watchEvery + time.Minute)
 				}
 				if s := w.status(0); !slices.Equal(s.Damaged, []string{name}) {
-					w.t.Fatalf("got %q, want %s", s.Damaged, name)
+					w.t.Fatalf("Damaged = %q, want %s", s.Damaged, name)
 				}
 				w.wantProtected()
 				w.wantClusterData(m)
@@ -169,7 +169,7 @@ func TestWatch_FindsDamageAndTheLogRecovers(t *testing.T) {
 				w.runner.mu.Unlock()
 				w.wait(watchEvery)
 				if s := w.status(0); time.Since(s.LastProven) > watchEvery || s.LastDrill.Error != "" {
-					w.t.Errorf("the daily drill: %+v", s.LastDrill)
+					w.t.Errorf("LastDrill = %+v, want a daily drill that has just passed", s.LastDrill)
 				}
 				w.wantBackups(0, 2)
 			})
@@ -201,7 +201,7 @@ func TestVerify_ReportsLostFilesButNotExpiredOnes(t *testing.T) {
 		work()
 		work()
 		if _, err := w.runner.Verify(w.t.Context(), 0); err != nil || removed == 0 {
-			w.t.Fatalf("after retention has removed %d files: %v", removed, err)
+			w.t.Fatalf("retention removed %d files, and Verify = %v; want some removed and no error", removed, err)
 		}
 		chain, log := w.status(0).LastFull.Folder, w.catalog(m).Logs[0]
 		lost := []string{log.Files[len(log.Files)-2].Name, log.Files[len(log.Files)-1].Name, log.Cluster[len(log.Cluster)-1].Name}
@@ -221,8 +221,8 @@ func TestVerify_ReportsLostFilesButNotExpiredOnes(t *testing.T) {
 	})
 }
 
-// An unmounted file system looks like an empty folder, and no other file refers to the newest
-// backup.
+// Verify must report a lost backup even though the listing shows nothing wrong: an unmounted file
+// system looks like an empty folder, and no other file refers to the newest backup.
 func TestVerify_ReportsLostBackupsAfterRestart(t *testing.T) {
 	skipIfShort(t)
 	for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {
@@ -230,7 +230,7 @@ func TestVerify_ReportsLostBackupsAfterRestart(t *testing.T) {
 			w.cluster, w.config.Kind = backuptest.Cluster(w.t, dbName), kind
 			w.start()
 			if _, err := w.runner.Verify(w.t.Context(), 0); err == nil || w.status(0).LastVerification != nil {
-				w.t.Errorf("before the first backup: %v, %+v", err, w.status(0).LastVerification)
+				w.t.Errorf("Verify before the first backup = %v, LastVerification = %+v, want an error that is not recorded", err, w.status(0).LastVerification)
 			}
 			m := w.targets[0]
 			for _, folder := range slices.Backward([]string{w.backUp(true).Targets[0].Folder, w.backUp(true).Targets[0].Folder}) {

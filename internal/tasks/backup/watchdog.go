@@ -40,8 +40,9 @@ func (t *watchdogTarget) begin(ctx context.Context) (context.Context, *watchdog)
 	return ctx, w
 }
 
-// await runs do, one part of a call, in its own goroutine. If await returns an error, do may still
-// be running, so the caller must not read anything that do writes.
+// await runs call, which is a target's method or one Read or Close, in its own goroutine. If await
+// returns an error, call may still be running, so the caller must not read anything that call
+// writes.
 func await[T any](ctx context.Context, w *watchdog, do func() (T, error)) (zero T, err error) {
 	if w.target.abandoned.Load() > 0 {
 		return zero, w.target.stallError()
@@ -79,7 +80,7 @@ func await[T any](ctx context.Context, w *watchdog, do func() (T, error)) (zero 
 	}
 }
 
-// do runs a call that returns only an error.
+// runCall runs a call that returns only an error.
 func (t *watchdogTarget) do(ctx context.Context, call func(context.Context, *watchdog) error) error {
 	ctx, w := t.begin(ctx)
 	defer w.cancel(nil)

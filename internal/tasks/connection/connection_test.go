@@ -56,7 +56,8 @@ func TestPairs(t *testing.T) {
 	f(`Password='a'hunter2`, "semicolon at byte 13")
 }
 
-// Each string has the secret hunter2 in every position that can hold a secret.
+// secretCases has connection strings with the secret hunter2 in every position that can hold a
+// secret.
 var withSecrets = []struct{ text, driver, location string }{
 	{sql("Npgsql", `Host=db;Database=dw;Password='a;hunter2';SSL Password=hunter2;PWD=hunter2;pwd=hunter2b`), connection.PostgreSQLDriver, "db:5432/dw"},
 	{sql("MySql.Data.MySqlClient", `Server=::1;Port=3307;Uid=u;Pwd=hunter2`), connection.MySQLDriver, "[::1]:3307"},
@@ -88,19 +89,19 @@ func TestString_RedactsAndRestoresSecrets(t *testing.T) {
 		redacted, secrets := c.Split()
 		redacted = parse(t, string(redacted.JSON()))
 		if all := fmt.Sprintf("%s %v %+v %s", redacted.JSON(), c, &c, c.RedactText(fmt.Sprint(secrets))); strings.Contains(all, "hunter2") {
-			t.Errorf("%s shows %s", test.text, all)
+			t.Errorf("%s leaks its secret in %s", test.text, all)
 		}
 		driver, _ := c.Driver()
 		if err := errors.Join(c.Validate(), redacted.Validate()); err != nil || driver != test.driver || strings.Trim(c.Location(), "*") != test.location {
-			t.Errorf("%s: got %q at %q, and %v", test.text, driver, c.Location(), err)
+			t.Errorf("%s: driver = %q, location = %q, Validate() = %v; want the values in the table and no error", test.text, driver, c.Location(), err)
 		}
 		joined, err := redacted.Join(secrets)
 		putBack, err2 := redacted.WithSecretsOf(redacted, secrets)
 		if string(joined.JSON()) != before || string(putBack.JSON()) != before || string(c.JSON()) != before {
-			t.Errorf("%s comes back as %s (%v) and %s (%v)", before, joined.JSON(), err, putBack.JSON(), err2)
+			t.Errorf("want the original %s; Join() = %s (%v), WithSecretsOf() = %s (%v)", before, joined.JSON(), err, putBack.JSON(), err2)
 		}
 		if _, err := redacted.WithSecretsOf(connection.String{}, nil); fault.Of(err) != fault.Invalid {
-			t.Errorf("%s without stored secrets: got %v", redacted.JSON(), err)
+			t.Errorf("%s without stored secrets: WithSecretsOf() = %v, want an Invalid error", redacted.JSON(), err)
 		}
 	}
 }
@@ -111,7 +112,7 @@ func TestString_KeepsASecretOnlyForTheSameRecipient(t *testing.T) {
 		old, secrets := parse(t, text).Split()
 		c, err := parse(t, strings.Replace(string(old.JSON()), from, to, 1)).WithSecretsOf(old, secrets)
 		if (err == nil) != keeps || keeps != strings.Contains(string(c.JSON()), "hunter2") {
-			t.Errorf("%s to %s: got %s and %v", from, to, c.JSON(), err)
+			t.Errorf("replacing %s with %s: WithSecretsOf() = %s, %v; want the secret only if the recipient is the same", from, to, c.JSON(), err)
 		}
 	}
 	pg := sql("Npgsql", "Host=db;Database=dw;SSL Mode=VerifyFull;Password=hunter2")
@@ -176,7 +177,7 @@ func TestString_Privileges(t *testing.T) {
 		`{"Type":"Olap","LocalSettings":{"FolderPath":"/x"},"S3Settings":{"SecretName":"key"}}`: 2,
 	} {
 		if got := parse(t, text).Privileges(); len(got) != want {
-			t.Errorf("%s: got %v, want %d", text, got, want)
+			t.Errorf("%s: Privileges() = %v, want %d of them", text, got, want)
 		}
 	}
 }
@@ -200,12 +201,12 @@ func FuzzPairs(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		_, _ = connection.Pairs(text)
 		if pairs, err := connection.Pairs("k=" + connection.Quote(text) + ";next=1"); err != nil || len(pairs) != 2 || pairs[0].Value != text {
-			t.Errorf("%q comes back as %+v and %v", text, pairs, err)
+			t.Errorf("Pairs(Quote(%q)) = %+v, %v; want the original value", text, pairs, err)
 		}
 	})
 }
 
-// Split and Join round-trip any stored string, whatever its syntax.
+// FuzzSplit checks that Split and Join round-trip any stored string, whatever its syntax.
 func FuzzSplit(f *testing.F) {
 	for _, test := range withSecrets {
 		f.Add(test.text)
@@ -218,7 +219,7 @@ func FuzzSplit(f *testing.F) {
 		_, _, _ = c.Validate(), c.Location(), c.Privileges()
 		redacted, secrets := c.Split()
 		if whole, err := redacted.Join(secrets); err != nil || string(whole.JSON()) != string(c.JSON()) {
-			t.Errorf("%s comes back as %s and %v", c.JSON(), whole.JSON(), err)
+			t.Errorf("Join(Split(%s)) = %s, %v; want the original", c.JSON(), whole.JSON(), err)
 		}
 	})
 }

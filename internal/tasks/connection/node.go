@@ -13,7 +13,7 @@ import (
 // Node holds the resources and restrictions of the local node for a task that connects to another
 // system.
 type Node struct {
-	// Policy makes every outgoing connection.
+	// Policy dials every outgoing connection.
 	Policy egress.Policy
 	// RootCAs verifies the certificates of other systems. Nil means the roots of the operating
 	// system.

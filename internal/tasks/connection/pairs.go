@@ -24,9 +24,10 @@ func (p Pair) Name() string {
 	}, p.Key)
 }
 
-// Pairs reads text such as `Host=db; Password='a;b'`, in its order; of two pairs with one key the
-// later counts. A value may stand in single or double quotes, in which that quote is doubled. The
-// error is of kind fault.Invalid, which has a position and never quotes the text.
+// Pairs parses text such as `Host=db; Password='a;b'`, and returns the pairs in order. If a key
+// occurs twice, the later pair takes precedence. A value may be enclosed in single or double
+// quotes; inside them, that quote character is doubled. The error is of kind fault.Invalid, gives a
+// position, and never quotes the text.
 func Pairs(text string) (pairs []Pair, err error) {
 	for at := 0; ; {
 		if at = skip(text, at, whitespace+";"); at == len(text) {

@@ -29,8 +29,9 @@ func ParseType(text string) (Type, bool) {
 	return "", false
 }
 
-// Parse reads a connection string as clients put it. It drops members that it does not know, and
-// those of other types: they may have secrets. The error is of kind fault.Invalid.
+// Parse parses the JSON of a connection string as clients send it. It drops unknown properties and
+// the properties of other types, because they may contain secrets. The error is of kind
+// fault.Invalid.
 func Parse(text []byte) (String, error) { return ParseAs(text, "", "") }
 
 // ParseAs is like Parse, but uses t and name if the JSON has no Type or Name.
@@ -106,8 +107,8 @@ func (c String) JSON() json.RawMessage {
 	return text
 }
 
-// Validate rejects a connection string that must not even be stored. Clients may store strings for
-// systems that this server cannot connect to; Driver rejects those.
+// Validate rejects a connection string that is not valid enough to be stored. Clients may store
+// connection strings for systems that this server cannot connect to; Driver rejects such strings.
 func (c String) Validate() error {
 	if strings.TrimSpace(c.Name) == "" {
 		return Invalidf("it has no Name")

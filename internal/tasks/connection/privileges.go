@@ -86,7 +86,7 @@ func privilegesIn(property, text string) (list []Privilege) {
 func (c String) EqualIgnoringSecrets(other String) bool {
 	a, aSecrets := c.Split()
 	b, bSecrets := other.Split()
-	// these may be masked as a whole, which would hide other changes
+	// These properties may be masked entirely, which would hide changes other than to a secret.
 	for _, property := range []string{"ConnectionString", "RabbitMqConnectionSettings.ConnectionString"} {
 		if aSecrets[property] != bSecrets[property] {
 			return false

@@ -16,7 +16,7 @@ import (
 // name.
 type Secrets = map[string]string
 
-// A visitor returns the replacement for a secret.
+// A secretMapper returns the replacement for a secret.
 type visitor func(property, value string) string
 
 // Split returns a copy of c in which each secret is replaced by redact.Mask, and the secrets.
@@ -28,7 +28,7 @@ func (c String) Split() (String, Secrets) {
 	}), secrets
 }
 
-// Join undoes Split. A secret that is not there is an error of kind fault.Invalid.
+// Join undoes Split. It returns an error of kind fault.Invalid if a secret is missing from secrets.
 func (c String) Join(secrets Secrets) (complete String, err error) {
 	complete = c.mapSecrets(func(property, _ string) string {
 		if secrets[property] == "" {
@@ -78,7 +78,7 @@ func (c String) WithSecretsOf(old String, secrets Secrets) (complete String, err
 }
 
 // nonRoutingKeys are the keys of SQL connection strings that do not affect which server receives
-// the password. Any other key may, with some provider.
+// the password. Any other key may affect it with some provider.
 var nonRoutingKeys = strings.Fields(`database db initialcatalog searchpath applicationname timeout connecttimeout connectiontimeout commandtimeout defaultcommandtimeout
 	pooling minpoolsize maxpoolsize minimumpoolsize maximumpoolsize keepalive`)
 
@@ -131,8 +131,8 @@ func containsAny(text string, words ...string) bool {
 	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(text, word) })
 }
 
-// mapSecrets returns a copy in which each non-empty secret is replaced by the result of f. Each
-// secret gets a unique property name.
+// mapSecrets returns a copy in which each non-empty secret is replaced by the result of replace.
+// Each secret gets a unique property name.
 func (c String) mapSecrets(f visitor) String {
 	seen := map[string]int{}
 	visit := func(property, value string) string {

@@ -43,7 +43,8 @@ type RavenSettings struct {
 	// certificate is used.
 	APIKey      string `json:"ApiKey,omitempty"`
 	Certificate string `json:",omitempty"` // PEM, with its private key
-	// PEM; trusted in addition to the authorities of the system and of this cluster
+	// Authority is a certificate authority in PEM. It is trusted in addition to the authorities of
+	// the system and of this cluster.
 	Authority string `json:",omitempty"`
 }
 
@@ -77,8 +78,8 @@ type ElasticAPIKey struct {
 // ElasticBasic holds the credentials for HTTP basic authentication.
 type ElasticBasic struct{ Username, Password string }
 
-// ElasticCertificate holds certificates in base64. One with a private key (PKCS #12) is the client
-// certificate; the others are trusted authorities.
+// ElasticCertificate holds certificates in base64. A certificate with a private key (PKCS #12) is
+// the client certificate; the others are trusted authorities.
 type ElasticCertificate struct{ CertificatesBase64 []string }
 
 // QueueSettings specifies a message broker.

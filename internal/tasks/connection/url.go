@@ -37,7 +37,7 @@ func splitURL(text string) (u urlParts) {
 
 func (u urlParts) location() string { return u.scheme + strings.TrimPrefix(u.hostPath, "@") }
 
-// mapURL replaces the password of a URL and the secrets in its query with the results of f.
+// mapURL replaces the password of a URL and the secrets in its query with the results of replace.
 func mapURL(property, text string, f visitor) string {
 	if head, query, ok := strings.Cut(text, "?"); ok && strings.Contains(query, "@") && isSecretName(query) {
 		return f(property, head+"?"+query) // the end of the password is ambiguous, so mask everything

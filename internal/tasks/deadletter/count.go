@@ -29,7 +29,7 @@ func (l List) Count(tx storage.Tx) (c Counts, err error) {
 // Counter caches counts until the entries change. The zero value is ready to use, and it is safe
 // for concurrent use.
 type Counter struct {
-	mu   sync.Mutex // guards last
+	mu   sync.Mutex // guards cached
 	last cachedCounts
 }
 

@@ -51,7 +51,7 @@ func wantPage(t *testing.T, db *databasetest.DB, l deadletter.List, want string)
 			got = append(got, fmt.Sprintf("%s:%s:%d", e.ID, e.State(), e.Tries))
 		}
 		if text := strings.Join(got, " "); text != want || total != len(page) {
-			t.Errorf("got %q of %d, want %q", text, total, want)
+			t.Errorf("Page() = %q with total %d, want %q", text, total, want)
 		}
 		return err
 	})
@@ -80,7 +80,7 @@ func TestRecord_KeepsAnEntryForAnyID(t *testing.T) {
 			t.Error(diff)
 		}
 		if got, _, _ = l.Get(tx, long.Key()); len(got.Error) > deadletter.ErrorBytesMax || !utf8.ValidString(got.Error) || !strings.HasSuffix(got.Error, "é…") {
-			t.Errorf("error of %d bytes: %q", len(got.Error), got.Error)
+			t.Errorf("stored error has %d bytes: %q; want valid UTF-8, truncated to ErrorBytesMax", len(got.Error), got.Error)
 		}
 		return err
 	})
@@ -124,10 +124,10 @@ func TestList_HandlesMoreEntriesThanOneTransaction(t *testing.T) {
 	db.MustPut("@failed-deliveries/7/mine", `{"@metadata":{"@collection":"Notes"}}`)
 	db.MustPut("@failed-deliveries/007", `{}`)
 	if n, err := l.Retry(t.Context(), deadletter.Selection{All: true}, noon); n != 600 || err != nil {
-		t.Errorf("retried %d, %v", n, err)
+		t.Errorf("Retry() = %d, %v; want 600", n, err)
 	}
 	if n, err := deadletter.Sweep(t.Context(), db.DB, func(task uint64) bool { return task != 70 }); n != 601 || err != nil {
-		t.Errorf("swept %d, %v", n, err)
+		t.Errorf("Sweep() = %d, %v; want 601", n, err)
 	}
 	wantPage(t, db, l, "")
 	wantPage(t, db, deadletter.List{DB: db.DB, Task: 70}, "kept:Dead:3")
@@ -144,7 +144,7 @@ func TestAwait_WakesForItsTaskOnly(t *testing.T) {
 		db.MustPut("orders/1", `{}`)
 		record(db, 8, dead("a"))
 		if synctest.Wait(); len(woke) > 0 {
-			t.Fatal("woken by others")
+			t.Fatal("Await returned after writes that do not belong to its task")
 		}
 		if _, err := l.Retry(ctx, deadletter.Selection{IDs: []string{"b"}}, noon); err != nil {
 			t.Fatal(err)
@@ -165,7 +165,7 @@ func TestAwait_WakesForItsTaskOnly(t *testing.T) {
 	})
 }
 
-// applied is a command that applies a version written by another replica.
+// replicatedWrite is a command that applies a version written by another replica.
 type applied docstore.Incoming
 
 func (a *applied) Run(tx *storage.WriteTx, store *bundle.Store) error {
@@ -175,7 +175,7 @@ func (a *applied) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 func (a *applied) SizeBytes() int { return len(a.Data) }
 
-// stored returns the only document of the database.
+// onlyDocument returns the only document of the database.
 func stored(db *databasetest.DB) (id, text string) {
 	db.MustView(func(tx *storage.ReadTx) error {
 		for d := range db.Store().ByID(tx, "") {
@@ -203,7 +203,7 @@ func TestEntries_HaveNoConflictsAndNoRevisions(t *testing.T) {
 	db.MustView(func(tx *storage.ReadTx) error {
 		stats, err := db.Store().Documents().Stats(tx)
 		if stats.Revisions != 0 || stats.Conflicts != 0 {
-			t.Errorf("%d revisions, %d conflicts", stats.Revisions, stats.Conflicts)
+			t.Errorf("got %d revisions and %d conflicts, want none", stats.Revisions, stats.Conflicts)
 		}
 		return err
 	})
@@ -271,7 +271,7 @@ func FuzzEntry(f *testing.F) {
 		retried, err := l.Retry(t.Context(), one, noon)
 		discarded, discardErr := l.Discard(t.Context(), one)
 		if retried != discarded || err != nil || discardErr != nil {
-			t.Errorf("retried %d (%v), discarded %d (%v)", retried, err, discarded, discardErr)
+			t.Errorf("Retry() = %d, %v; Discard() = %d, %v; want equal counts and no errors", retried, err, discarded, discardErr)
 		}
 	})
 }
@@ -289,16 +289,16 @@ func TestList_KeepsScriptsApart(t *testing.T) {
 	db.MustView(func(tx *storage.ReadTx) error {
 		got, _, err := two.Get(tx, deadletter.Key{ID: "b", Script: "two"})
 		if got.Etag = 0; got != of("two", "b") {
-			t.Errorf("got %+v", got)
+			t.Errorf("Get() = %+v, want the recorded entry", got)
 		}
 		return err
 	})
 	a := deadletter.Selection{IDs: []string{"A"}}
 	if n, err := two.Retry(t.Context(), a, noon); n != 1 || err != nil {
-		t.Errorf("retried %d: %v", n, err)
+		t.Errorf("Retry() = %d, %v; want 1", n, err)
 	}
 	if n, err := all.Discard(t.Context(), a); n != 3 || err != nil {
-		t.Errorf("discarded %d: %v", n, err)
+		t.Errorf("Discard() = %d, %v; want 3", n, err)
 	}
 	wantPage(t, db, all, "b:Dead:3")
 }

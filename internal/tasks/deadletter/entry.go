@@ -18,7 +18,7 @@ const Collection = docstore.FailedDeliveriesCollection
 // Entry describes one document that a task could not deliver.
 type Entry struct {
 	ID           string // document ID
-	ChangeVector string // of the version that failed
+	ChangeVector string // change vector of the version that failed
 	Revision     bool   // the entry is for this specific revision, so a document can have several entries
 	Deleted      bool   // the failed change is a deletion, whose tombstone may be purged before the entry
 	OrderingKey  string // UTF-8; empty if there is none
@@ -144,8 +144,8 @@ func truncateError(message string) string {
 	return strings.ToValidUTF8(message[:ErrorBytesMax-len("…")], "") + "…"
 }
 
-// stateOf returns the state of an entry without decoding all of it. It returns AnyState if d is not
-// an entry.
+// peekState returns the state of an entry without decoding all of it. It returns AnyState if d is
+// not an entry.
 func stateOf(d *docstore.Document) State {
 	if id, _ := d.Data.Root().Field("Id"); id.Kind() != jsondoc.String || !strings.EqualFold(d.Collection, Collection) {
 		return AnyState

@@ -48,15 +48,16 @@ func (l List) All(tx storage.Tx, state State) iter.Seq2[Entry, error] {
 }
 
 // Since yields the entries that were written after an etag of this replica, oldest first, whether
-// by the owner or by a retry on any node. It does not report removals, so Get an entry again when
-// it is due. It has to scan past the writes of other tasks, so start with All, and continue from
-// the last etag of that snapshot.
+// by the owner or by a retry on any node. It does not report removals, so the caller should Get an
+// entry again when it is due. Since has to scan past the writes of other tasks, so the caller
+// should start with All, and continue from the last etag of that snapshot.
 func (l List) Since(tx storage.Tx, after int64) iter.Seq2[Entry, error] {
 	return l.entries(l.DB.Store().InCollection(tx, Collection, after), AnyState)
 }
 
 // Await blocks until an entry of the task may have been written or removed after an etag of this
-// replica, which may already be the case. Errors are those of ctx, and *database.ClosedError.
+// replica, which may already be the case. It returns ctx.Err() or a *database.ClosedError if the
+// wait ends early.
 func (l List) Await(ctx context.Context, after int64) error {
 	for {
 		written, changed := l.DB.NextWrite(Collection), false
@@ -79,7 +80,7 @@ func (l List) Await(ctx context.Context, after int64) error {
 	}
 }
 
-// changed reports whether an entry has changed after an etag. It may return false positives.
+// mayHaveChanged reports whether an entry has changed after an etag. It may return false positives.
 func (l List) changed(tx storage.Tx, after int64) (bool, error) {
 	store := l.DB.Store().Documents()
 	if changed, err := store.ChangeFeed().CollectionChanged(tx, Collection, after); !changed || err != nil {

@@ -39,8 +39,8 @@ func (l List) Discard(ctx context.Context, s Selection) (int, error) {
 
 type entryFunc func(tx *storage.WriteTx, store *bundle.Store, e *Entry) error
 
-// change calls do for the selected entries. It selects them in one snapshot, so that it terminates
-// even if retried entries fail again in the meantime.
+// updateSelected calls update for the selected entries. It selects them in one snapshot, so that it
+// terminates even if retried entries fail again in the meantime.
 func (l List) change(ctx context.Context, s Selection, do entryFunc) (count int, err error) {
 	var ids []string
 	err = l.DB.View(func(tx *storage.ReadTx) (err error) {
@@ -60,7 +60,7 @@ func (l List) change(ctx context.Context, s Selection, do entryFunc) (count int,
 	return count, nil
 }
 
-// selected returns the IDs under which the selected entries are stored, without duplicates.
+// selectedIDs returns the IDs under which the selected entries are stored, without duplicates.
 func (l List) selected(tx storage.Tx, s Selection) (ids []string, err error) {
 	prefixes := []string{l.prefix()}
 	if !s.All {
@@ -110,7 +110,7 @@ func (l List) scriptPrefixes(tx storage.Tx) ([]string, error) {
 	return prefixes, nil
 }
 
-// changeCommand is the command that applies a function to the current version of each entry.
+// updateCommand is the command that applies a function to the current version of each entry.
 type changeCommand struct {
 	task     uint64
 	ids      []string
@@ -119,7 +119,7 @@ type changeCommand struct {
 	count    int
 }
 
-// Run calls c.do for each entry that still exists and matches, and counts them.
+// Run calls c.update for each entry that still exists and matches, and counts these entries.
 func (c *changeCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	c.count = 0 // a command may be run again
 	for _, id := range c.ids {

@@ -12,13 +12,13 @@ import (
 // commit before the task's position is saved. It is idempotent.
 type Record struct {
 	Task uint64
-	// entries whose documents were delivered or no longer exist; a key without an entry costs one
-	// lookup
+	// Remove lists the entries whose documents were delivered or no longer exist. A key without an
+	// entry costs one lookup.
 	Remove []Key
 	Put    []Entry // each replaces the entry with the same key
 }
 
-// Run removes the entries in c.Remove, and then writes the ones in c.Put.
+// Run removes the entries in c.Remove, and then writes the entries in c.Put.
 func (c *Record) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	for _, key := range c.Remove {
 		if _, _, err := store.Delete(tx, storedID(c.Task, key), docstore.Any()); err != nil {
@@ -37,9 +37,9 @@ func (c *Record) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return nil
 }
 
-// putOf returns the write for e. A repeated failure of the same version only updates its entry, so
-// that write is marked as automatic, and loses if a user has concurrently retried or discarded the
-// entry on another replica. The failure of a new version must not be lost that way.
+// preparePut returns the write for e. A repeated failure of the same version only updates its
+// entry, so that write is marked as automatic, and loses if a user has concurrently retried or
+// discarded the entry on another replica. The failure of a new version must not be lost that way.
 func (c *Record) putOf(tx storage.Tx, store *bundle.Store, e *Entry) (docstore.Put, error) {
 	in, err := putOf(c.Task, e)
 	if err != nil {
@@ -67,7 +67,7 @@ func (c *Record) SizeBytes() int {
 	return n
 }
 
-// entryBytes is the approximate size of an entry without its strings.
+// entryOverheadBytes is the approximate size of an entry without its strings.
 const entryBytes = 256
 
 func put(tx *storage.WriteTx, store *bundle.Store, task uint64, e *Entry) error {

@@ -33,8 +33,8 @@ func Renumber(ctx context.Context, db *database.DB, tasks map[uint64]uint64) err
 	return move(ctx, db, fromTemp)
 }
 
-// move moves documents from old task IDs to new ones, preserving their order. No new ID may also be
-// an old one.
+// moveDocuments moves documents from old task IDs to new ones, preserving their order. No new ID
+// may also be an old ID.
 func move(ctx context.Context, db *database.DB, tasks map[uint64]uint64) error {
 	for _, collection := range taskCollections {
 		if err := moveIn(ctx, db, collection, tasks); err != nil {

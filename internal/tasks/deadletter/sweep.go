@@ -18,12 +18,12 @@ func prefixIn(collection string, task uint64) string {
 	return collection + "/" + strconv.FormatUint(task, 10) + "/"
 }
 
-// Sweep removes the entries and other bookkeeping documents of the tasks for which deleted returns
-// true, and returns the number of documents removed. It costs one lookup for each other task that
-// has such documents.
+// Sweep removes the entries and other bookkeeping documents of the tasks for which isDeleted
+// returns true, and returns the number of documents removed. It costs one lookup for each other
+// task that has such documents.
 //
-// An entry may arrive by replication before this node knows of its task. deleted must therefore
-// return false for an ID greater than the last log index that it knows.
+// An entry may arrive by replication before this node knows of its task. isDeleted must therefore
+// return false for an ID greater than the last Raft log index that the node knows.
 func Sweep(ctx context.Context, db *database.DB, deleted func(task uint64) bool) (count int, err error) {
 	for _, collection := range taskCollections {
 		n, err := sweep(ctx, db, collection, deleted)

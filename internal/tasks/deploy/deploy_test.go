@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deploy"
 )
 
-// tasks returns an in-memory kind whose Key property is a secret.
+// newTaskKinds returns one in-memory kind whose Key property is a secret.
 func tasks(stored map[string]string) []*deploy.Kind {
 	masked := func(text []byte) []byte {
 		return regexp.MustCompile(`"Key": ?"[^"]*"`).ReplaceAll(text, []byte(`"Key":"***"`))
@@ -106,7 +106,7 @@ func TestPlan_IsIdempotentAndKeepsLocalProperties(t *testing.T) {
 		t.Error(diff)
 	}
 	if _, summary := planOf(t, stored, true, files...); summary != nil {
-		t.Errorf("the second plan has %q", summary)
+		t.Errorf("the second plan has %q, want no changes", summary)
 	}
 }
 

@@ -16,7 +16,7 @@ type Kind struct {
 	Name   string // shown to users and programs, such as Index
 	Folder string
 	// Local lists the properties that are specific to an environment. Files omit them, and an
-	// update preserves them. Properties that are also in Initial are taken from a file that creates
+	// update preserves them. Initial lists the local properties that a file may set when it creates
 	// a definition.
 	Local, Initial []string
 	// OmitZero is set if top-level properties that are false, zero or empty are equivalent to
@@ -74,7 +74,7 @@ func Export(kinds []*Kind) ([]File, error) {
 	return files, nil
 }
 
-// list returns the definitions sorted by name, and the file path of each.
+// listSorted returns the definitions sorted by name, and the file path of each.
 func (k *Kind) list() (list []Stored, paths []string, err error) {
 	if list, err = k.List(); err != nil {
 		return nil, nil, err

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Action is what a plan does about one difference.
+// Action specifies what a plan does about one difference.
 type Action string
 
 // The actions.
@@ -161,7 +161,7 @@ func (c *Change) compare() error {
 	if err != nil {
 		return err
 	}
-	normal, _ := parse(text) // portable reports the error below
+	normal, _ := parse(text) // portablePart reports the error below
 	if property := secretIn(c.Wanted, normal); property != "" {
 		return fmt.Errorf("%s is a secret, which does not belong in a file: remove it, and set it in each environment", property)
 	}

@@ -26,7 +26,7 @@ func parse(text []byte) (o Object, err error) {
 	return o, nil
 }
 
-// portable returns the part of a definition that is the same in all environments.
+// portablePart returns the part of a definition that is the same in all environments.
 func (k *Kind) portable(text []byte) (Object, error) {
 	o, err := parse(text)
 	if err != nil {
@@ -40,7 +40,7 @@ func (k *Kind) portable(text []byte) (Object, error) {
 	return o, nil
 }
 
-// strip recursively removes the properties that are null or a masked secret.
+// stripNullsAndMasks recursively removes the properties that are null or a masked secret.
 func strip(v any) {
 	switch v := v.(type) {
 	case Object:
@@ -66,8 +66,8 @@ func isZero(v any) bool {
 	return v == false || v == "" || v == json.Number("0")
 }
 
-// secretIn returns the path of a property that has a value in given but is masked in normal, or ""
-// if there is none.
+// findSecret returns the path of a property that has a value in given but is masked in normalized,
+// or "" if there is none.
 func secretIn(given, normal Object) string {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		for other, v := range normal {

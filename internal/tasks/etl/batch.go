@@ -30,7 +30,8 @@ type item struct {
 	bytes   int
 	skip    bool
 	partial bool // the change is to counters or time series only, not to the document
-	// fingerprint of the retried dead letter; empty for a feed row, which is open in the cursor
+	// retryFingerprint is the fingerprint of the retried dead letter. It is empty for a feed row,
+	// which stays open in the cursor until it is settled.
 	retry   string
 	letter  deadletter.Key // key of the retried dead letter
 	failure *failure
@@ -70,7 +71,7 @@ func (b *batch) add(it item) {
 	}
 }
 
-// memory estimates the size of the batch before it is rendered.
+// memoryBytes estimates the size of the batch before it is rendered.
 func (b *batch) memory() int { return b.stats.Bytes + len(b.items)*itemBytes }
 
 // split returns the items to send to the destination, and the skipped or failed ones.
@@ -93,7 +94,7 @@ func changesOf(items []*item) *load.Batch {
 	return &load.Batch{Changes: changes}
 }
 
-// etagsOf returns the etags of the items that are open in the cursor, which excludes retries.
+// openEtags returns the etags of the items that are open in the cursor, which excludes retries.
 func etagsOf(items []*item) []int64 {
 	etags := make([]int64, 0, len(items))
 	for _, it := range items {

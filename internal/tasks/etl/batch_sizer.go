@@ -15,7 +15,7 @@ import (
 type batchSizer struct {
 	size    atomic.Int64
 	sizeMax int
-	isFixed bool // larger files are better, however long they take to write
+	isFixed bool // set for files, which should be large however long they take to write
 }
 
 func (s *batchSizer) initAdaptive(sizeMax int) {

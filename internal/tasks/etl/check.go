@@ -14,7 +14,7 @@ type Report struct {
 }
 
 // Check checks that the destination of each transform is reachable and has everything that the task
-// needs. Errors are those of transform.Compile and of the driver.
+// needs. It returns the errors of transform.Compile and of the driver.
 func (r *Runner) Check(ctx context.Context, task Task) (reports []Report, err error) {
 	pipelines, err := r.o.sourceDB().newPipelines(&task, "")
 	if err != nil {

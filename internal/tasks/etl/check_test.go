@@ -13,7 +13,7 @@ func TestCheck_TreatsBlankScriptAsEmpty(t *testing.T) {
 		task := n.task()
 		task.Driver = func(o load.Options) (load.Destination, error) {
 			if o.Transform.Script != "" {
-				t.Errorf("got the script %q", o.Transform.Script)
+				t.Errorf("the driver got the script %q, want an empty one", o.Transform.Script)
 			}
 			return n.store.Driver(o)
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 )
 
-// keyOf returns the key of the dead letter that an item has, or would get.
+// deadLetterKey returns the key of the dead letter that an item has, or would get.
 func (s *session) keyOf(it *item) deadletter.Key {
 	switch {
 	case it.retry != "":
@@ -22,9 +22,9 @@ func (s *session) keyOf(it *item) deadletter.Key {
 	return deadletter.Key{ID: it.change.ID, Script: s.pipe.name}
 }
 
-// clearOutdated removes the dead letters of documents that the feed has delivered again. It runs
-// before the load, because after the load the row may never be read again. That is safe: the row is
-// either sent or gets a new dead letter.
+// removeOutdatedDeadLetters removes the dead letters of documents that the feed has delivered
+// again. It runs before the load, because after the load the row may never be read again. That is
+// safe: the row is either sent or gets a new dead letter.
 func (s *session) clearOutdated(ctx context.Context, b *batch) error {
 	var keys []deadletter.Key
 	var toRetry deadletter.Selection
@@ -117,7 +117,8 @@ func (s *session) newDeadLetter(tx storage.Tx, it *item) (deadletter.Entry, erro
 	return letter, err
 }
 
-// write runs a command on the source database, after confirming that this node still owns the task.
+// writeToSource runs a command on the source database, after confirming that this node still owns
+// the task.
 func (s *session) write(ctx context.Context, cmd database.Command) error {
 	if err := s.ownership.Confirm(ctx); err != nil {
 		return err

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// follow makes the replica follow the task's position, as a server does. The caller must close the
-// follower.
+// startFollower makes the replica follow the task's position, as a server does. The caller must
+// close the follower.
 func (n *node) follow(heldTombstonesMax int64) *feed.Follower {
 	task, runner := state.OngoingTask{Key: taskKey, Kind: etl.KindOf(n.def.EtlType), Name: n.def.Name, Definition: state.MustMarshal(n.def)}, etl.New(n.o)
 	closed := make(chan struct{})
@@ -46,7 +46,7 @@ func TestRun_ResendsBatchesThatTheDestinationLost(t *testing.T) {
 		n.wantCounts(1100, 1)
 		n.start()
 		if n.wantCounts(1100, 1); len(n.events) != 1 {
-			t.Errorf("got the events %v", n.events)
+			t.Errorf("events = %v, want exactly one", n.events)
 		}
 	})
 }

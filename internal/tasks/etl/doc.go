@@ -4,15 +4,16 @@
 // Start at Runner.Run (runner.go). Each transform has a worker (worker.go), which runs one session
 // at a time (session.go). A session holds a connection and a feed cursor until something fails.
 // Within it, the reader (reader.go, retries.go) prepares the next batch while the loader
-// (loader.go) sends the previous one. Documents that fail become dead letters (dead_letters.go),
-// and health.go pauses the task if there are too many. progress.go defines the saved progress, and
-// dry_run.go the dry run. See docs/adr/0098-etl-tasks.md.
+// (loader.go) sends the previous one. An item of a batch is settled once it has been loaded, has
+// been skipped, or has become a dead letter (dead_letters.go). health.go pauses the task if too
+// many documents fail. progress.go defines the saved progress, and dry_run.go the dry run. See
+// docs/adr/0098-etl-tasks.md.
 //
 // The package reaches destinations only through package load, and the cluster only through
 // Ownership.
 //
-// Goroutines: one for each transform. In a session, a second one reads, and a third makes the
-// current call to the destination. Only the last can outlive Run, if a driver ignores its context.
+// Goroutines: one for each transform. In a session, a second goroutine reads, and a third makes the
+// current call to the destination. Only the third can outlive Run, if a driver ignores its context.
 //
 // Locks: taskRun.mu and Runner.mu, which are never held together.
 package etl

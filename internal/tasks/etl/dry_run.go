@@ -52,7 +52,7 @@ func (e *DryRunError) Kind() fault.Kind { return e.kind }
 func (e *DryRunError) Error() string { return e.Reason }
 
 // DryRun transforms and renders documents as a batch would, but sends nothing. Errors are
-// *DryRunError, *definition.TransformMissingError, and those of transform.Compile and of the
+// *DryRunError, *etldef.TransformMissingError, and the errors of transform.Compile and of the
 // driver.
 func (r *Runner) DryRun(ctx context.Context, task Task, request DryRun) (results []DryRunResult, err error) {
 	if n := len(request.IDs) + len(request.Documents); n > DryRunDocumentsMax {
@@ -180,7 +180,7 @@ func (d *dryRunner) add(id string, result transform.Result, err error) error {
 	return nil
 }
 
-// render renders the changes. Like a real batch, it omits the ones that the destination would
+// render renders the changes. Like a real batch, it omits the changes that the destination would
 // refuse.
 func (d *dryRunner) render(ctx context.Context) error {
 	dest, err := d.pipe.open()

@@ -42,7 +42,7 @@ func TestDryRun_ShowsStepsAndSendsNothing(t *testing.T) {
 		f(etl.DryRun{Transform: "mian"}, `true transform "mian" does not exist: the task has main`)
 		f(etl.DryRun{IDs: make([]string, 101)}, `false a dry run takes at most 100 documents, not 101`)
 		if r := n.store.Record(); r.Begins+len(r.Sizes) > 0 {
-			t.Errorf("it has connected: %+v", r)
+			t.Errorf("DryRun used the destination: %+v, want no calls", r)
 		}
 	})
 }

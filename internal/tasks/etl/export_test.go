@@ -8,5 +8,5 @@ const PositionsBytesMax = positionsBytesMax
 
 var Message = truncateMessage
 
-// KindOf returns the task kind for ETL through a type of connection string.
+// TaskKind returns the task kind for ETL through a type of connection string.
 func KindOf(t connection.Type) string { return string(t) + kindSuffix }

@@ -11,7 +11,7 @@ import (
 )
 
 // guardedDestination wraps a destination so that it can neither block its caller forever nor crash
-// the process. Drivers are built on libraries that we do not control.
+// the process. Drivers are built on third-party libraries.
 type guardedDestination struct {
 	destination load.Destination
 	calls       sync.WaitGroup
@@ -58,8 +58,8 @@ func (g *guardedDestination) close() {
 	}
 }
 
-// call runs f in a new goroutine, and converts a panic to an error. It returns soon after ctx is
-// done or the timeout expires, even if f does not.
+// guardedCall runs f in a new goroutine, and converts a panic to an error. It returns soon after
+// ctx is done or the timeout expires, even if f does not.
 func call[T any](ctx context.Context, g *guardedDestination, timeout time.Duration, f func(context.Context) (T, error)) (T, error) {
 	type outcome struct {
 		value T

@@ -49,7 +49,7 @@ func (w *failureWindow) exceeds(share float64, minCount int) bool {
 	return w.size() >= minCount && float64(w.failing) > share*float64(w.size())
 }
 
-// checkFailures adds the batch's items to the window, up to the first that is not settled. It
+// checkFailures adds the batch's items to the window, up to the first item that is not settled. It
 // returns a *tooManyFailuresError if the task should pause.
 func (s *session) checkFailures(b *batch) error {
 	for ; b.inWindow < len(b.items) && b.items[b.inWindow].isSettled; b.inWindow++ {

@@ -13,7 +13,7 @@ import (
 // An import stores a definition without checking it.
 func TestRun_RejectsInvalidImportedDefinition(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
-		// if enabled, it would run in a busy loop
+		// The transform is disabled, because it would otherwise run in a busy loop.
 		n.def.EtlType, n.def.RunFrequency, n.def.Transforms[0].Disabled = connection.Olap, "now and then", true
 		n.start()
 		advance(time.Second)

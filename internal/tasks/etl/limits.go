@@ -10,8 +10,8 @@ const (
 	// idle period is sent immediately; a steady trickle costs ten loads per second.
 	batchIntervalMin = 100 * time.Millisecond
 	// initialBatchSize is the number of documents in the first batch. The size doubles while a full
-	// batch loads in less than fastLoad, and shrinks down to slowBatchSize while a batch takes more
-	// than slowLoad.
+	// batch loads in less than fastLoadTime, and shrinks down to slowBatchSize while a batch takes
+	// more than slowLoadTime.
 	initialBatchSize = 512
 	slowBatchSize    = 64
 	fastLoad         = time.Second
@@ -66,8 +66,8 @@ const (
 	writesMax = 256
 )
 
-// The saved progress, which must fit state.TaskProgressBytesMax with definition.TransformsMax
-// transforms.
+// Limits of the saved progress, which must fit in state.TaskProgressBytesMax with
+// etldef.TransformsMax transforms.
 const (
 	// positionsBytesMax limits the positions of all transforms together, and messageBytesMax each
 	// note and error, encoded as JSON.
@@ -77,8 +77,8 @@ const (
 
 // Dry runs.
 const (
-	// DryRunDocumentsMax limits the documents of a dry run. dryRunSample is the number that it uses
-	// if the request names none.
+	// DryRunDocumentsMax limits the documents of a dry run. dryRunSampleSize is the number of
+	// documents that a dry run uses if the request names none.
 	DryRunDocumentsMax = 100
 	dryRunSample       = 3
 	// dryRunBytesMax limits the script output of one transform in a dry run.

@@ -39,10 +39,10 @@ func (s *session) deliver(ctx context.Context, b *batch) error {
 	return nil
 }
 
-// send loads items, and turns the ones that the destination refuses into dead letters. If the
+// send loads items, and turns the items that the destination refuses into dead letters. If the
 // destination does not identify them, send finds them by bisection. It also bisects after a second
 // refusal, because a destination that names one document at a time would otherwise receive the
-// whole batch again for each. rendered may be nil.
+// whole batch again for each document. rendered may be nil.
 func (s *session) send(ctx context.Context, b *batch, items []*item, rendered load.Rendered) error {
 	for refusals := 1; len(items) > 0; refusals++ {
 		err := s.load(ctx, items, rendered)
@@ -77,7 +77,9 @@ func (s *session) settleRefused(ctx context.Context, b *batch, items []*item, re
 	}
 	s.recordSuccess()
 	b.stats.Failed += len(failed)
-	if refused.Loaded { // settle these first, since the failures may pause the task, and they would be sent again
+	// Settle the loaded items first: the failures may pause the task, and unsettled items would be
+	// sent again.
+	if refused.Loaded {
 		if err := s.settleLoaded(ctx, b, rest); err != nil {
 			return nil, err
 		}
@@ -130,6 +132,7 @@ func (s *session) load(ctx context.Context, items []*item, rendered load.Rendere
 	return err
 }
 
+// encodeCheckpoint returns the checkpoint that the destination stores together with items.
 func (s *session) checkpointAfter(items []*item) string {
 	c := checkpoint{Mark: s.progressOf(s.pipe.name).Mark}
 	c.Position, c.Sequence, c.Processed = s.cursor.PositionAfter(etagsOf(items)), s.sequence+1, c.Processed+int64(len(items))

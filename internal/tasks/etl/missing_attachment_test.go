@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// withoutContent is a destination that always finds the content of an attachment missing.
+// missingContentDestination is a destination that always finds the content of an attachment
+// missing.
 type withoutContent struct{ load.Destination }
 
 func (withoutContent) Render(*load.Batch) (load.Rendered, error) { return nil, load.ErrChanged }
@@ -25,7 +26,7 @@ func TestRun_ReportsPermanentlyMissingAttachment(t *testing.T) {
 		n.startWith(task)
 		advance(time.Minute)
 		if s, begins := n.status(), n.store.Record().Begins; s.State != etl.Retrying || !strings.Contains(s.Reason, "attachment") || begins > 50 {
-			t.Errorf("%s for %q after %d connections", s.State, s.Reason, begins)
+			t.Errorf("state = %s, reason = %q after %d connections; want Retrying because of an attachment, and at most 50 connections", s.State, s.Reason, begins)
 		}
 	})
 }

@@ -24,8 +24,8 @@ const modelDocuments = 24
 
 // TestModel runs random writes, edits, resets, retries, owner changes and destination faults. In
 // the end, each document must be at the destination in its current version, or be a dead letter. A
-// fenced destination must get no version twice, and none after a newer one. SEED=… replays one
-// seed.
+// fenced destination must get no version twice, and no version after a newer one. SEED=… replays
+// one seed.
 func TestModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	first, count := uint64(1), uint64(100)
@@ -47,10 +47,11 @@ func TestModel(t *testing.T) {
 
 type model struct {
 	*node
-	rand        *rand.Rand
-	fenced      bool
-	version     int
-	resetAt     map[string]uint64 // the term of the last reset of each transform
+	rand    *rand.Rand
+	fenced  bool
+	version int
+	resetAt map[string]uint64 // the term of the last reset of each transform
+	// staleOwners has the stop functions of Runs whose ownership was taken over.
 	zombies     []func() error
 	acceptsLong bool // the destination accepts long values; guarded by the store's lock
 }
@@ -122,7 +123,7 @@ func (m *model) step() {
 	}
 }
 
-// edit starts another Run in the same term. Any abandoned load has ended by then, as the
+// editDefinition starts another Run in the same term. Any abandoned load has ended by then, as the
 // transaction of a closed connection would have.
 func (m *model) edit() {
 	_ = m.end()
@@ -144,7 +145,7 @@ func (m *model) checkState() {
 				letter, failed, err := m.list().Get(tx, deadletter.Key{ID: id, Script: transform})
 				m.must(err)
 				if failed && (!exists || !letter.Dead || letter.ChangeVector != d.ChangeVector) {
-					m.t.Errorf("%s has the outdated letter %+v", id, letter)
+					m.t.Errorf("%s has the outdated dead letter %+v", id, letter)
 				}
 				if got := latest[id].ChangeVector; !failed && got != d.ChangeVector {
 					m.t.Errorf("%s is at %q, has no dead letter, and the destination of %s has %q", id, d.ChangeVector, transform, got)
@@ -154,7 +155,7 @@ func (m *model) checkState() {
 		return nil
 	})
 	if s := m.status(); s.State != etl.Idle {
-		m.t.Errorf("in the end the status is %+v", s)
+		m.t.Errorf("final status = %+v, want Idle", s)
 	}
 }
 

@@ -75,7 +75,7 @@ func withNode(t *testing.T, s etl.Settings, test func(n *node)) {
 			_ = n.end()
 			advance(loadtest.LateBy)
 			if r := n.store.Record(); len(r.Violations) > 0 || r.Open != 0 || n.o.Budget.UsedBytes() != 0 {
-				t.Errorf("%d destinations are open, %d bytes are reserved; violations: %q", r.Open, n.o.Budget.UsedBytes(), r.Violations)
+				t.Errorf("after the test, %d destinations are open, %d bytes are reserved, violations = %q; want none", r.Open, n.o.Budget.UsedBytes(), r.Violations)
 			}
 		}()
 		test(n)
@@ -86,7 +86,7 @@ func isLong(c *load.Change) bool {
 	return len(c.Rows) > 0 && strings.Contains(string(c.Rows[0].Body.Root().Raw()), `"Long":true`)
 }
 
-// advance lets virtual time pass.
+// advanceClock lets virtual time pass.
 func advance(d time.Duration) {
 	<-time.After(d)
 	synctest.Wait()
@@ -99,7 +99,7 @@ func (n *node) locked(f func()) {
 }
 
 func (n *node) task() etl.Task {
-	// makes the word "destination" a secret
+	// The API key makes the word "destination" a secret.
 	to := connection.String{Name: "dw", Type: connection.Raven, RavenSettings: connection.RavenSettings{APIKey: "destination"}}
 	return etl.Task{Key: taskKey, Definition: n.def, Connection: to, Driver: n.store.Driver}
 }
@@ -253,7 +253,7 @@ func (o *fakeOwnership) Pause(ctx context.Context, reason error) error {
 	return reason
 }
 
-// reported returns the error that the task last reported.
+// lastReported returns the error that the task last reported.
 func (o *fakeOwnership) reported() (err error) {
 	o.node.locked(func() { err = o.failing })
 	return err

@@ -38,8 +38,8 @@ func (s *session) deleteProcessed(ctx context.Context, items []*item) error {
 	return nil
 }
 
-// deleteSent is the command that deletes sent documents. It skips documents that have changed
-// since, which the feed delivers again.
+// deleteSentCommand is the command that deletes sent documents. It skips documents that have
+// changed since, which the feed delivers again.
 type deleteSent []*load.Change
 
 // Run deletes each document that still has the change vector that was sent.

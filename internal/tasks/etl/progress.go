@@ -17,8 +17,8 @@ import (
 // describes its stored form.
 type Progress []TransformProgress
 
-// TransformProgress is the progress of one transform. A transform without one starts at the
-// beginning.
+// TransformProgress is the progress of one transform. A transform that has no progress starts at
+// the beginning of the feed.
 type TransformProgress struct {
 	Name string
 	Mark
@@ -42,7 +42,8 @@ type Failure struct {
 
 // Mark is the part of a TransformProgress that is also sent to the destination with each batch.
 type Mark struct {
-	// random; chosen at the first start and each reset, and saved before the first load
+	// Epoch is a random ID. It is chosen at the first start and at each reset, and saved before the
+	// first load.
 	Epoch     string `json:",omitempty"`
 	Sequence  uint64 `json:",omitempty"` // increases with each step within an epoch
 	Position  string `json:",omitempty"` // position in the change feed
@@ -57,8 +58,8 @@ type checkpoint struct {
 	Retried []string `json:",omitempty"`
 }
 
-// readCheckpoint parses the checkpoint that a destination has stored. It returns a zero checkpoint
-// if that is from another epoch.
+// parseCheckpoint parses the checkpoint that a destination has stored. It returns a zero checkpoint
+// if the stored one is from another epoch.
 func readCheckpoint(text, epoch string) (c checkpoint) {
 	if json.Unmarshal([]byte(text), &c) != nil || c.Epoch != epoch {
 		return checkpoint{}
@@ -67,15 +68,15 @@ func readCheckpoint(text, epoch string) (c checkpoint) {
 }
 
 // supersedes reports whether m, the mark of a checkpoint, is a better place to resume than the
-// saved mark. For the same step the saved position is better, because it was taken later, unless it
-// fills over half of positionBytesMax and so may have omitted versions.
+// saved mark. If both have the same Sequence, the saved position is better, because it was taken
+// later, unless it fills over half of positionBytesMax and so may have omitted versions.
 func (m Mark) supersedes(saved Mark, positionBytesMax int) bool {
 	return m.Sequence > saved.Sequence || m.Sequence == saved.Sequence && m.Sequence > 0 && len(saved.Position) > positionBytesMax/2
 }
 
 func newEpoch() string { return rand.Text()[:16] }
 
-// ReadProgress parses the position of a task. An unreadable position means the beginning.
+// ParseProgress parses the position of a task. An unreadable position means the beginning.
 func ReadProgress(position string) Progress {
 	var p Progress
 	if json.Unmarshal([]byte(position), &p) != nil {
@@ -91,7 +92,7 @@ func marshalString(v any) string {
 	return string(text)
 }
 
-// Of returns the progress of a transform. The name is case-insensitive.
+// Lookup returns the progress of a transform. The name is case-insensitive.
 func (p Progress) Of(name string) TransformProgress {
 	if i := p.index(name); i >= 0 {
 		return p[i]

@@ -58,7 +58,7 @@ func (r *reader) run(ctx context.Context, batches chan<- *batch) error {
 	}
 }
 
-// next returns a batch of retries if any are due, and otherwise a batch from the feed.
+// nextBatch returns a batch of retries if any are due, and otherwise a batch from the feed.
 func (r *reader) next(ctx context.Context) (*batch, error) {
 	fill := r.fillFromFeed
 	if due, err := r.awaitRetries(ctx); err != nil {
@@ -140,7 +140,8 @@ func (r *reader) readSnapshot(ctx context.Context, tx *storage.ReadTx, take func
 	return true, err
 }
 
-// itemOf runs the script on a row. A script error is recorded in the item rather than returned.
+// transformRow runs the script on a row. A script error is recorded in the item rather than
+// returned.
 func (r *reader) itemOf(ctx context.Context, tx *storage.ReadTx, row *feed.Row) (item, error) {
 	result, err := r.pipe.transformer.Apply(ctx, r.o.DB, tx, row)
 	it := item{change: result.Change, etag: row.Etag, bytes: result.Bytes, skip: result.Skip, partial: row.Part != nil}
@@ -153,7 +154,7 @@ func (r *reader) itemOf(ctx context.Context, tx *storage.ReadTx, row *feed.Row) 
 	return it, err
 }
 
-// await blocks until the feed or the dead letters may have something new.
+// awaitWork blocks until the feed or the dead letters may have something new.
 func (r *reader) await(ctx context.Context) error {
 	waitCtx, stop := context.WithCancel(ctx)
 	var watcher sync.WaitGroup

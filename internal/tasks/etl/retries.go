@@ -23,7 +23,7 @@ type retries struct {
 	due, deferred  []deadletter.Key
 	recheckAt      time.Time       // when deferred becomes due, by the monotonic clock
 	seenTo         int64           // dead letters up to this etag have been collected
-	written        <-chan struct{} // closed by the first commit to the dead letters after seenTo
+	written        <-chan struct{} // closed by the first commit to the dead letters after collectedUpTo
 	finalCheckDone bool            // a scheduled run has checked deferred for the last time
 }
 

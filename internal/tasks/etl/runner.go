@@ -140,8 +140,8 @@ func (r *taskRun) begin(ctx context.Context) (workers []*worker, err error) {
 	return workers, r.ownership.Save(ctx)
 }
 
-// clearRemoved removes the dead letters of transforms that the task no longer has, since nothing
-// could send them.
+// clearRemovedTransforms removes the dead letters of transforms that the task no longer has, since
+// nothing could send them.
 func (r *taskRun) clearRemoved(ctx context.Context, saved Progress) error {
 	for _, s := range saved {
 		if s.Name == "" || r.progress.index(s.Name) >= 0 {
@@ -177,7 +177,7 @@ func (r *taskRun) updateProgress(name string, update func(*TransformProgress)) {
 	r.ownership.Report(r.failure())
 }
 
-// failure returns the error of the first transform that is backing off, or nil.
+// currentError returns the error of the first transform that is backing off, or nil.
 func (r *taskRun) failure() error {
 	for _, s := range r.progress {
 		if !s.NextTry.IsZero() {

@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// failWith injects a fault into all calls, or only into loads if onlyLoads is set.
+// injectFault injects a fault into all calls, or only into loads if onlyLoads is set.
 func (n *node) failWith(fault loadtest.Fault, onlyLoads bool) {
 	n.store.Configure(func(b *loadtest.Behavior) {
 		b.Fault = func(batch *load.Batch) loadtest.Fault {
@@ -53,7 +53,7 @@ func TestRun_KeepsFailedDocumentsAsDeadLetters(t *testing.T) {
 		n.retryAll()
 		n.wantCounts(39, 0)
 		if s := n.status(); s.Processed != 39 || s.State != etl.Idle || s.Batches[0].Failed != 3 {
-			t.Errorf("got %+v", s)
+			t.Errorf("unexpected status %+v", s)
 		}
 		n.put("orders/3", `"Bad":true`)
 		n.wantCounts(39, 1)
@@ -75,7 +75,7 @@ func TestRun_DoesNotSendTheWholeBatchForEachRefusal(t *testing.T) {
 			sent += size
 		}
 		if sent > 20*400 {
-			t.Errorf("it has sent %d documents", sent)
+			t.Errorf("sent %d documents in total, want at most 20 times the 400 stored", sent)
 		}
 	})
 }
@@ -95,7 +95,7 @@ func TestRun_PausesWhenMostDocumentsFail(t *testing.T) {
 				return
 			}
 			if len(n.events) != 1 || strings.Contains(n.events[0].Text, "bad order") {
-				t.Errorf("got the events %v", n.events)
+				t.Errorf("events = %v, want one event without document data", n.events)
 			}
 			n.def.Transforms[0].Script = ""
 			n.start()
@@ -119,7 +119,7 @@ func TestRun_ContinuesWhenFewFailAfterRestart(t *testing.T) {
 		n.putMany(30, 55, bad)
 		n.wantCounts(30, 25)
 		if reason := n.ownership.pausedFor(); reason != nil {
-			t.Errorf("it has paused: %v", reason)
+			t.Errorf("the task paused with %v, want it to keep running", reason)
 		}
 	})
 }
@@ -133,23 +133,23 @@ func TestRun_BacksOffAndHoldsNothing(t *testing.T) {
 			s, record := n.status(), n.store.Record()
 			wait := time.Until(s.NextTry)
 			if limit *= time.Second; wait > limit || wait < limit*4/5 || record.Begins != i+1 || record.Open != 0 || n.o.Budget.UsedBytes() != 0 {
-				t.Fatalf("try %d: it waits for %v with %d connections and %d bytes", record.Begins, wait, record.Open, n.o.Budget.UsedBytes())
+				t.Fatalf("try %d: backoff of %v with %d connections and %d reserved bytes; want exponential backoff and no resources held", record.Begins, wait, record.Open, n.o.Budget.UsedBytes())
 			}
 			if s.State != etl.Retrying || s.Reason != "the *** is down" || n.ownership.reported() == nil || s.Lag.Documents != 10 {
-				t.Fatalf("got %+v", s)
+				t.Fatalf("unexpected status %+v", s)
 			}
 			advance(wait)
 		}
 		n.failWith(loadtest.Busy, true)
 		n.start() // retries immediately
 		if wait := time.Until(n.status().NextTry); wait != loadtest.RetryAfter {
-			t.Errorf("it waits for %v", wait)
+			t.Errorf("backoff = %v, want the destination's RetryAfter", wait)
 		}
 		n.failWith(loadtest.NoFault, true)
 		advance(loadtest.RetryAfter)
 		n.wantCounts(10, 0)
 		if sizes := n.store.Record().Sizes; sizes[len(sizes)-1] != 5 || len(n.events) != 2 || !n.events[1].Recovered || n.ownership.reported() != nil {
-			t.Errorf("batches of %v, events %v, failing for %v", sizes, n.events, n.ownership.reported())
+			t.Errorf("batch sizes = %v, events = %v, reported error = %v; want a last batch of 5, an outage and a recovery, and no error", sizes, n.events, n.ownership.reported())
 		}
 	})
 }
@@ -160,19 +160,19 @@ func TestRun_SurvivesDriverPanicsAndHangs(t *testing.T) {
 		n.failWith(loadtest.Panics, false)
 		n.start()
 		if s := n.status(); !strings.Contains(s.Reason, "panicked") {
-			t.Errorf("got %+v", s)
+			t.Errorf("unexpected status %+v", s)
 		}
 		n.failWith(loadtest.Hangs, true)
 		n.start()
 		advance(10*time.Minute + time.Millisecond)
 		if s := n.status(); !strings.HasSuffix(s.Reason, "has not answered within 10m0s") {
-			t.Errorf("got %+v", s)
+			t.Errorf("unexpected status %+v", s)
 		}
 		n.failWith(loadtest.Late, true)
 		n.start()
 		began := time.Now()
 		if err := n.end(); err != nil || time.Since(began) > 2*time.Second {
-			t.Errorf("it ends after %v: %v", time.Since(began), err)
+			t.Errorf("Run returned after %v with %v, want nil within 2s", time.Since(began), err)
 		}
 	})
 }
@@ -213,12 +213,12 @@ func TestRun_BatchesATrickleOfWrites(t *testing.T) {
 		for i := range 100 {
 			n.put(fmt.Sprint("orders/", i), `"N":1`)
 			if advance(10 * time.Millisecond); len(n.store.Record().Deliveries) == 0 {
-				t.Fatal("the first write has waited")
+				t.Fatal("the first write was not delivered immediately")
 			}
 		}
 		n.wantCounts(100, 0)
 		if loads := len(n.store.Record().Sizes); loads > 12 || n.ownership.saves != 1 {
-			t.Errorf("%d loads and %d saves in a second", loads, n.ownership.saves)
+			t.Errorf("%d loads and %d saves in a second, want at most 12 loads and 1 save", loads, n.ownership.saves)
 		}
 	})
 }
@@ -256,7 +256,7 @@ func TestRun_FollowsOlapSchedule(t *testing.T) {
 		n.wantCounts(9, 1)
 		s := n.status()
 		if s.State != etl.Idle || s.NextTry.Minute() != 30 || n.store.Record().Open != 0 {
-			t.Fatalf("got %+v", s)
+			t.Fatalf("unexpected status %+v", s)
 		}
 		advance(time.Until(s.NextTry))
 		n.wantCounts(12, 0)
@@ -275,7 +275,7 @@ func TestRun_DeletesOnlyTheVersionThatWasSent(t *testing.T) {
 		for i := range 3 {
 			cmd := database.Delete{ID: fmt.Sprint("orders/", i)}
 			if n.db.MustDo(&cmd); cmd.Out.Existed != (i == 1) {
-				t.Errorf("%s is there: %t", cmd.ID, cmd.Out.Existed)
+				t.Errorf("%s exists = %t, want true only for the changed document orders/1", cmd.ID, cmd.Out.Existed)
 			}
 		}
 	})
@@ -296,6 +296,6 @@ func TestProgress_FitsTheClusterState(t *testing.T) {
 		})
 	}
 	if size := len(state.MustMarshal(job.Progress{Position: p.String(), LastError: job.Failure{Message: hostile[:1024]}})); size > state.TaskProgressBytesMax-256 {
-		t.Errorf("it has %d bytes", size)
+		t.Errorf("the progress has %d bytes, want it to fit in TaskProgressBytesMax", size)
 	}
 }

@@ -33,7 +33,7 @@ func TestRun_KeepsAFailedChangeOfASeriesWhenItsDocumentChanges(t *testing.T) {
 		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = hasEntry })
 		n.appendEntry(2)
 		if advance(time.Second); len(n.deadLetters()) != 1 {
-			n.t.Fatalf("got the dead letters %v", n.deadLetters())
+			n.t.Fatalf("dead letters = %v, want one", n.deadLetters())
 		}
 		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = nil })
 		n.put("orders/1", `"N":2`)

@@ -107,7 +107,7 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 	return mark.Position, err
 }
 
-// chooseMark returns the mark from which to continue: the saved one, or the one stored at the
+// chooseMark returns the mark from which to continue: the saved mark, or the mark stored at the
 // destination. If the destination has lost batches, as it may after a failover to a standby, they
 // are sent again.
 func (s *session) chooseMark(saved TransformProgress, stored Mark) (_ Mark, err error) {

@@ -109,8 +109,8 @@ func (r *Runner) addMetrics(t state.OngoingTask, source feed.Source, s *Status) 
 }
 
 // Aggregate returns the status of a task: the state of the transform that most needs attention,
-// with the metrics of all. It takes the maximum of HeldTombstones, since the transforms retain the
-// same tombstones.
+// with the metrics of all transforms. It takes the maximum of HeldTombstones, since the transforms
+// retain the same tombstones.
 func Aggregate(transforms []Status) (sum Status) {
 	rank := func(s Status) int {
 		if s.State == Paused && s.Paused {

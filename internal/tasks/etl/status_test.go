@@ -15,7 +15,7 @@ func TestStatus_ReportsMissedDeletesUntilReset(t *testing.T) {
 		want := func(delivered int, missed bool) {
 			n.t.Helper()
 			if n.wantCounts(delivered, 0); strings.Contains(n.status().Note, "MaxHeldTombstones") != missed {
-				n.t.Fatalf("the note is %q", n.status().Note)
+				n.t.Fatalf("Note = %q, want a warning only while deletes may have been missed", n.status().Note)
 			}
 		}
 		n.putMany(0, 5, good)

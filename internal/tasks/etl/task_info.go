@@ -19,24 +19,24 @@ const kindSuffix = "Etl"
 // IsKind reports whether kind is a kind of ETL task.
 func IsKind(kind string) bool { return strings.HasSuffix(kind, kindSuffix) }
 
-// DefinitionOf returns the definition of a task in the cluster state. It returns the same errors as
-// etldef.Parse.
+// ParseDefinition returns the definition of a task in the cluster state. It returns the same errors
+// as etldef.Parse.
 func DefinitionOf(t state.OngoingTask) (etldef.Definition, error) {
 	d, err := etldef.Parse(t.Definition)
 	d.Name, d.EtlType, d.ConnectionStringName = t.Name, connection.Type(strings.TrimSuffix(t.Kind, kindSuffix)), t.ConnectionString.Name
 	return d, err
 }
 
-// taskInfo is what every replica knows about a task, whether or not it runs the task. It is
-// immutable.
+// taskInfo holds the information about a task that every replica needs, whether or not it runs the
+// task. It is immutable.
 type taskInfo struct {
 	etag       uint64
 	definition etldef.Definition
 	sources    []feed.Source // one for each transform
 }
 
-// taskInfoOf returns the taskInfo of a task. It compiles the scripts, which determine what the task
-// reads, once for each version of the definition.
+// loadTaskInfo returns the taskInfo of a task. It compiles the scripts, which determine what the
+// task reads, once for each version of the definition.
 func (r *Runner) taskInfoOf(t state.OngoingTask) (o *taskInfo, err error) {
 	r.mu.Lock()
 	o = r.taskInfos[t.Key]
@@ -70,8 +70,8 @@ func consumerName(task, transform string) string {
 
 var slashEscaper = strings.NewReplacer("%", "%25", "/", "%2F")
 
-// Followed returns the consumers that a feed.Follower must track for a task at its saved position:
-// one for each transform, including disabled ones.
+// FeedConsumers returns the consumers that a feed.Follower must track for a task at its saved
+// position: one for each transform, including disabled transforms.
 func (r *Runner) Followed(t state.OngoingTask, position string) []feed.Task {
 	o, err := r.taskInfoOf(t)
 	if err != nil {

@@ -14,7 +14,7 @@ func TestFollowed_GivesEachTransformAUniqueName(t *testing.T) {
 			return n.runner.Followed(state.OngoingTask{Key: key, Kind: state.QueueEtlKind, Name: task, Definition: state.MustMarshal(n.def)}, "")[0].Name
 		}
 		if a, b := nameOf(1, "dw/orders", "main"), nameOf(2, "dw", "orders/main"); a == b {
-			t.Errorf("both hold their tombstones as %s", a)
+			t.Errorf("both transforms have the consumer name %s, want different names", a)
 		}
 	})
 }

@@ -41,7 +41,8 @@ func newWorker(p *taskRun, pipe *pipeline, s TransformProgress) *worker {
 
 func (w *worker) isScheduled() bool { return w.task.Definition.Schedule() != "" }
 
-// run returns when ctx is done, or with a *tooManyFailuresError.
+// run runs sessions until ctx is done or too many documents fail, in which case it returns a
+// *tooManyFailuresError.
 func (w *worker) run(ctx context.Context) error {
 	for w.awaitSchedule(ctx) {
 		began := w.o.Now().UTC()
@@ -52,7 +53,7 @@ func (w *worker) run(ctx context.Context) error {
 		case ctx.Err() != nil:
 		case err == nil: // a scheduled run has finished
 			w.updateProgress(w.pipe.name, func(s *TransformProgress) { s.RanAt = began })
-			_ = w.ownership.Save(ctx) // on failure, it is saved within a few seconds anyway
+			_ = w.ownership.Save(ctx) // if this fails, the progress is saved within a few seconds anyway
 		case errors.Is(err, load.ErrChanged) && w.rereads == rereadsMax:
 			_ = retry.Sleep(ctx, w.recordFailure(errNoContent))
 		case errors.Is(err, load.ErrChanged):

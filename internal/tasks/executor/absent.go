@@ -47,7 +47,7 @@ func (a *absentFields) check(ctx context.Context, set *index.Set, need index.Req
 
 // stillAbsent reports whether no document in the index snapshot that was just opened has one of the
 // absent fields. It adds any field that has appeared to a.present. An index that is read as of a
-// past snapshot contains exactly the documents that the proof covered.
+// past snapshot contains exactly the documents that check has searched.
 func (a *absentFields) stillAbsent() bool {
 	before := len(a.present)
 	for _, path := range a.paths {

@@ -35,7 +35,7 @@ func (n *node) wantIndexes(want string) {
 	for _, x := range n.db.Indexes().All() {
 		names = append(names, provisional.ReplaceAllString(strings.TrimPrefix(x.Name(), "Auto/Shops/"), "?"))
 		if decided := strings.Contains(string(record.Field("AutoIndexes")), fmt.Sprintf("%q", x.Name())); decided == provisional.MatchString(x.Name()) {
-			n.t.Errorf("%s: in the database record: %t", x.Name(), decided)
+			n.t.Errorf("%s is in the database record = %t, want true unless the index is provisional", x.Name(), decided)
 		}
 	}
 	if got := strings.Join(names, " "); got != want {

@@ -25,7 +25,7 @@ func TestUpdate_PatchesMatchingDocuments(t *testing.T) {
 	trial, err := u.DryRun(t.Context(), "")
 	n.must(err)
 	if trial.Total != 2 || trial.ID != "shops/1" || len(trial.Outcome.Modified) == 0 {
-		t.Errorf("trial: %+v", trial)
+		t.Errorf("DryRun() = %+v, want 2 matches and a modified shops/1", trial)
 	}
 	var ids []string
 	u.OnChanged = func(c executor.ChangeResult) { ids = append(ids, c.ID+" "+c.Status) }
@@ -33,12 +33,12 @@ func TestUpdate_PatchesMatchingDocuments(t *testing.T) {
 	total, err := u.Run(t.Context(), func(p executor.Progress) { last = p })
 	n.must(err)
 	if total != 2 || last != (executor.Progress{Processed: 2, Total: 2}) || !slices.Equal(ids, []string{"shops/1 Patched", "shops/3 Patched"}) {
-		t.Errorf("%d changed, %+v, %v", total, last, ids)
+		t.Errorf("Run() = %d, last progress %+v, results %v; want shops/1 and shops/3 patched", total, last, ids)
 	}
 	in := executor.NewRequest("from Shops where Size > 100", nil)
 	in.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
 	if ids := n.queryIDs(in); len(ids) != 2 {
-		t.Errorf("found after the update: %v", ids)
+		t.Errorf("query after the update = %v, want 2 results", ids)
 	}
 }
 
@@ -54,16 +54,16 @@ func TestDelete_WaitsForTheIndex(t *testing.T) {
 	c.StaleTimeout = time.Millisecond
 	_, err = c.Run(t.Context(), ignore)
 	if stale, ok := errors.AsType[*executor.StaleError](err); !ok || stale.Index != "Auto/Shops/ByCity" {
-		t.Fatalf("with a paused index: %v", err)
+		t.Fatalf("Run() with a paused index = %v, want a StaleError", err)
 	}
 	c.AllowStale = true
 	if total, err := c.Run(t.Context(), ignore); total != 2 || err != nil {
-		t.Errorf("with stale results allowed: %d, %v", total, err)
+		t.Errorf("Run() with AllowStale = %d, %v; want 2", total, err)
 	}
 	n.db.Indexes().Resume()
 	c.AllowStale, c.StaleTimeout = false, time.Minute
 	if total, err := c.Run(t.Context(), ignore); total != 1 || err != nil {
-		t.Errorf("once it has caught up: %d, %v", total, err)
+		t.Errorf("Run() after the index caught up = %d, %v; want 1", total, err)
 	}
 }
 
@@ -78,11 +78,11 @@ func TestChange_SharesMemoryLimit(t *testing.T) {
 	held.Add(executor.FoundBytesMax - 20) // enough memory for only one or two shops
 	_, err = c.Run(t.Context(), ignore)
 	if _, full := errors.AsType[*executor.SharedMemoryLimitError](err); !full {
-		t.Fatalf("at the memory limit: %v", err)
+		t.Fatalf("Run() at the memory limit = %v, want a SharedMemoryLimitError", err)
 	}
 	held.Add(20 - executor.FoundBytesMax)
 	if total, err := c.Run(t.Context(), ignore); total != 3 || err != nil {
-		t.Errorf("below the memory limit: %d, %v", total, err)
+		t.Errorf("Run() below the memory limit = %d, %v; want 3", total, err)
 	}
 	if left := held.Load(); left != 0 {
 		t.Errorf("%d bytes are held by changes that have ended", left)

@@ -18,7 +18,7 @@ type Freshness struct {
 	Timeout time.Duration // after this time, the query uses the stale index
 }
 
-// waitForIndex waits until x has indexed everything that was written before the call. fresh is
+// waitForIndex waits until idx has indexed everything that was written before the call. fresh is
 // false if the wait timed out, or if f.Wait is false.
 func (f Freshness) waitForIndex(ctx context.Context, x *index.Index) (fresh bool, err error) {
 	if !f.Wait {
@@ -33,9 +33,9 @@ func (f Freshness) waitForIndex(ctx context.Context, x *index.Index) (fresh bool
 	return err == nil, err
 }
 
-// readIndex chooses the index for the query, opens it with read, and stores the result in o. past
-// is the document snapshot that the query reads, or nil for the latest. An index can be replaced by
-// a wider or a newer one at any time; readIndex then retries with the replacement.
+// readIndex chooses the index for the query, opens it with read, and stores the result in snapshot.
+// past is the document snapshot that the query reads, or nil for the latest. An index can be
+// replaced by a wider or a newer index at any time; readIndex then retries with the replacement.
 func (q *Query) readIndex(ctx context.Context, o *IndexSnapshot, past *storage.ReadTx, read func(*index.Index) (*index.Snapshot, error)) {
 	const triesMax = 10 // Indexes are not replaced faster than they can be opened, unless something is wrong.
 	absent := absentFields{past: past}

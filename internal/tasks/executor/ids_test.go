@@ -30,11 +30,11 @@ func TestDo_CompletesIDs(t *testing.T) {
 	one := &database.Put{In: docstore.Put{ID: "users|", Data: n.parse(`{}`)}}
 	n.must(n.Do(t.Context(), n.db, one))
 	if one.Out.ID != "users-5" {
-		t.Errorf("with another separator the id is %q", one.Out.ID)
+		t.Errorf("ID with another separator = %q, want users-5", one.Out.ID)
 	}
 	missing := &database.Put{In: docstore.Put{ID: "users/2", Expected: docstore.Missing(), Data: n.parse(`{}`)}}
 	if _, conflict := errors.AsType[*docstore.ConflictError](n.Do(t.Context(), n.db, missing)); !conflict {
-		t.Error("a complete id was changed, or its document overwritten")
+		t.Error("a put with an explicit ID of an existing document did not return a ConflictError")
 	}
 }
 
@@ -47,7 +47,7 @@ func TestInCluster_ReadsAndProposes(t *testing.T) {
 	n.must(c.ViewValues(func(v *values.View) error {
 		for identity, err := range v.Identities() {
 			if err != nil || identity.Last != 7 {
-				t.Errorf("identity %+v, %v", identity, err)
+				t.Errorf("identity = %+v, %v; want the value 7", identity, err)
 			}
 		}
 		return nil
@@ -55,11 +55,11 @@ func TestInCluster_ReadsAndProposes(t *testing.T) {
 	record, err := c.Record()
 	n.must(err)
 	if text := string(record.Field("Expiration")); text != `{"Disabled":true}` {
-		t.Errorf("the record has Expiration %s", text)
+		t.Errorf("Expiration in the record = %s, want the proposed value", text)
 	}
 	_, err = n.ProposeValues(t.Context(), "", state.DeleteDatabases{Names: []string{"db1"}})
 	n.must(err)
 	if _, err := c.Record(); !errors.As(err, new(*state.DatabaseMissingError)) {
-		t.Errorf("Record of a database that is being deleted: %v", err)
+		t.Errorf("Record() of a database that is being deleted = %v, want a DatabaseMissingError", err)
 	}
 }

@@ -15,16 +15,16 @@ type IndexSnapshot struct {
 	reading *index.Snapshot
 	fresh   bool  // includes everything that was written before the request
 	err     error // the error, if the index could not be opened
-	// the index omits fields that none of its documents has, so a newer snapshot may not be a valid
-	// substitute
+	// omitsFields is set if the index omits fields that none of its documents has. A newer snapshot
+	// may then not be a valid substitute.
 	omitsFields bool
-	// emptyIndexName is set instead of reading if the collection had no documents. It is the index
+	// emptyIndexName is set instead of snapshot if the collection had no documents. It is the index
 	// name that is reported to clients.
 	emptyIndexName  string
 	emptyCollection string // the collection that had no documents
 }
 
-// BorrowIndexSnapshot wraps a reading that the caller has opened and remains responsible for
+// BorrowIndexSnapshot wraps a snapshot that the caller has opened and remains responsible for
 // closing. The snapshot is treated as up to date.
 func BorrowIndexSnapshot(reading *index.Snapshot) *IndexSnapshot {
 	return &IndexSnapshot{reading: reading, fresh: true}

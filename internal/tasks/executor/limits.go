@@ -23,10 +23,10 @@ const (
 	changeBatchSize  = 256
 	changeBatchBytes = 2 << 20
 	changeWriters    = 4
-	// foundBytesMax limits the memory for the IDs and sizes of one Change's matches. 128 MiB holds
+	// matchBytesMax limits the memory for the IDs and sizes of one Change's matches. 128 MiB holds
 	// about five million.
 	foundBytesMax = 128 << 20
-	// sharedFoundBytesMax limits that memory for all running Changes together. Up to a thousand may
+	// sharedMatchBytesMax limits that memory for all running Changes together. Up to a thousand may
 	// run at once.
 	sharedFoundBytesMax = 256 << 20
 	// identityAttemptsMax limits how many identity values are tried when the generated IDs already

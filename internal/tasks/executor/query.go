@@ -59,15 +59,15 @@ type Query struct {
 	// Stream indicates that results are sent while the query runs, at the pace of the receiver.
 	//
 	// Unblock is called when the query is killed, and must interrupt any wait in the callback that
-	// received the View; see running.Registry.Begin. It may be nil if the callback waits only on its
-	// context.
+	// received the View; see running.Registry.Begin. It may be nil if the callback waits only on
+	// its context.
 	Stream  bool
 	Unblock func()
 
 	executor *Executor
 }
 
-// Query parses and plans a request. It returns the errors of rql.Parse and query.NewPlan.
+// Query parses and plans a request. It returns the errors of rql.Parse and query.NewPlanWith.
 func (e *Executor) Query(from Source, req Request) (*Query, error) {
 	parsed, err := rql.Parse(req.Text)
 	if err != nil {

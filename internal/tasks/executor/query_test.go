@@ -20,19 +20,19 @@ func TestQuery_CreatesAutoIndex(t *testing.T) {
 	n.putShops()
 	in := executor.NewRequest("from Shops where City = $city order by Size as long", n.parse(`{"city":"ulm"}`))
 	if ids := n.queryIDs(in); !slices.Equal(ids, []string{"shops/1", "shops/3"}) {
-		t.Errorf("found %v", ids)
+		t.Errorf("query results = %v, want exactly the matching shops", ids)
 	}
 	all := n.db.Indexes().All()
 	if len(all) != 1 || all[0].Name() != "Auto/Shops/ByCityAndSize" {
-		t.Fatalf("indexes: %v", all)
+		t.Fatalf("indexes = %v, want only Auto/Shops/ByCityAndSize", all)
 	}
 	n.put("shops/4", `{"City":"Ulm","Size":1,"@metadata":{"@collection":"Shops"}}`)
 	in.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
 	if ids := n.queryIDs(in); !slices.Equal(ids, []string{"shops/4", "shops/1", "shops/3"}) {
-		t.Errorf("non-stale query after a put: %v", ids)
+		t.Errorf("non-stale query after a put = %v, want shops 4, 1 and 3", ids)
 	}
 	if ids := n.queryIDs(executor.NewRequest("from Shops order by id() desc limit 1", nil)); !slices.Equal(ids, []string{"shops/4"}) {
-		t.Errorf("without an index: %v", ids)
+		t.Errorf("query without an index = %v, want shops/4", ids)
 	}
 }
 
@@ -45,22 +45,22 @@ func TestQuery_NeedsNoMajority(t *testing.T) {
 		in := executor.NewRequest("from Shops where City = 'Ulm'", nil)
 		n.partitioned = true
 		if ids := n.queryIDs(in); len(ids) != 2 {
-			t.Errorf("found %v", ids)
+			t.Errorf("query results = %v, want exactly the matching shops", ids)
 		}
 		n.put("shops/4", `{"City":"Ulm","@metadata":{"@collection":"Shops"}}`)
 		in.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
 		if ids := n.queryIDs(in); len(ids) != 3 {
-			t.Errorf("found %v after a put", ids)
+			t.Errorf("query after a put = %v, want 3 results", ids)
 		}
 		n.partitioned = false
 		if ids := n.queryIDs(executor.NewRequest("from Shops where Size = 7", nil)); len(ids) != 1 {
-			t.Errorf("found %v", ids)
+			t.Errorf("query results = %v, want exactly the matching shops", ids)
 		}
 		if all := n.db.Indexes().All(); len(all) != 1 || all[0].Name() != "Auto/Shops/ByCityAndSize" {
 			t.Errorf("the indexes are %v, want the one in the database record", all)
 		}
 		if ids := n.queryIDs(in); len(ids) != 3 {
-			t.Errorf("found %v after the partition healed", ids)
+			t.Errorf("query after the partition healed = %v, want 3 results", ids)
 		}
 	})
 }
@@ -76,13 +76,13 @@ func TestQuery_CanBeKilled(t *testing.T) {
 	err = q.View(t.Context(), func(executor.View) error {
 		list := n.Running().List("db1")
 		if len(list) != 1 || list[0].Index != "Auto/Shops/ByCity" {
-			t.Errorf("running: %+v", list)
+			t.Errorf("running queries = %+v, want one on Auto/Shops/ByCity", list)
 		}
 		n.must(n.Running().Kill("db1", "", list[0].ID))
 		return context.Canceled
 	})
 	if _, killed := errors.AsType[*running.KilledError](err); !killed || !unblocked {
-		t.Errorf("ends with %v, unblocked %v", err, unblocked)
+		t.Errorf("View() = %v, unblocked = %v; want a KilledError and a call of Unblock", err, unblocked)
 	}
 	func() {
 		defer func() { _ = recover() }()

@@ -16,7 +16,7 @@ type Values struct {
 	name, id string // name and ID of the database
 }
 
-// ValuesOf returns the compare-exchange values of the database with the given name and ID.
+// NewValues returns the compare-exchange values of the database with the given name and ID.
 func ValuesOf(c *cluster.Cluster, name, id string) Values {
 	return Values{cluster: c, name: name, id: id}
 }

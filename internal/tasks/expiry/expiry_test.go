@@ -49,7 +49,7 @@ func (n *node) apply(on docstore.Schedule, itemsMax int64) int64 {
 	return done
 }
 
-// documents checks the database's consistency, and returns the etag of every document by ID.
+// documentEtags checks the database's consistency, and returns the etag of every document by ID.
 func (n *node) documents() map[string]int64 {
 	n.t.Helper()
 	all := map[string]int64{}
@@ -125,7 +125,7 @@ func TestApply_MatchesModel(t *testing.T) {
 				for id, d := range model {
 					due := !d.refresh.IsZero() && !d.refresh.After(n.Now())
 					if due != (before[id] != after[id]) {
-						t.Fatalf("%s was due for refresh at %s, it is %s, its etag went from %d to %d", id, d.refresh, n.Now(), before[id], after[id])
+						t.Fatalf("%s has the refresh time %s; at %s its etag went from %d to %d, want a change exactly if it is due", id, d.refresh, n.Now(), before[id], after[id])
 					}
 					if due {
 						model[id] = dates{expires: d.expires}
@@ -135,7 +135,7 @@ func TestApply_MatchesModel(t *testing.T) {
 			"": func(t *rapid.T) {
 				got := n.documents()
 				if len(got) != len(model) {
-					t.Fatalf("there are %v, want %v", got, model)
+					t.Fatalf("documents = %v, want %v", got, model)
 				}
 				for id := range model {
 					if got[id] == 0 {
@@ -157,14 +157,14 @@ func TestApply_UsesBoundedBatches(t *testing.T) {
 	}
 	n.SetNow(secondsLater(2))
 	if got := n.apply(docstore.Expiration, 10); got != 10 {
-		t.Errorf("deleted %d, 10 were allowed", got)
+		t.Errorf("Apply() with a limit = %d, want 10", got)
 	}
 	before := n.Batches().Commands
 	if got := n.apply(docstore.Expiration, 0); got != documents-10 {
-		t.Errorf("deleted %d", got)
+		t.Errorf("Apply() = %d, want exactly the number of documents that are due", got)
 	}
 	if got := n.Batches().Commands - before; got != 3 {
-		t.Errorf("it took %d transactions", got)
+		t.Errorf("Apply took %d transactions, want 3", got)
 	}
 }
 
@@ -190,7 +190,7 @@ func TestApply_CreatesTombstonesAndRevisions(t *testing.T) {
 		}
 		count, err := n.Store().RevisionCount(tx, "users/1")
 		if count != 3 {
-			t.Errorf("there are %d revisions", count)
+			t.Errorf("RevisionCount() = %d, want 3", count)
 		}
 		return err
 	}))
@@ -205,11 +205,11 @@ func TestPut_RefusesMalformedDates(t *testing.T) {
 		must(t, err)
 		err = n.Do(context.Background(), &database.Put{In: docstore.Put{ID: "a", Data: data}})
 		if _, ok := err.(*docstore.InvalidDocumentError); !ok { //nolint:errorlint // the error is never wrapped
-			t.Errorf("%s: got %v", bad, err)
+			t.Errorf("Put with @expires %s = %v, want an InvalidDocumentError", bad, err)
 		}
 	}
 	n.put("a", `,"@expires":null`)
 	if got := n.apply(docstore.Expiration, 0); got != 0 {
-		t.Errorf("deleted %d", got)
+		t.Errorf("Apply() = %d, want exactly the number of documents that are due", got)
 	}
 }

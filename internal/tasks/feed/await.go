@@ -96,7 +96,7 @@ func (c *Cursor) hasMore() (more bool, err error) {
 // The only error is ctx.Err().
 func (c *Cursor) AwaitReplication(ctx context.Context) error { return c.AwaitReplicationOf(ctx, 0) }
 
-// AwaitReplicationOf is like AwaitReplication, but also waits for the open rows up to etag.
+// AwaitReplicationUpTo is like AwaitReplication, but also waits for the open rows up to etag.
 func (c *Cursor) AwaitReplicationOf(ctx context.Context, etag int64) error {
 	c.mu.Lock()
 	last := max(c.lastClosed, etag)
@@ -107,9 +107,9 @@ func (c *Cursor) AwaitReplicationOf(ctx context.Context, etag int64) error {
 	return c.awaitReplicas(ctx, last, true, replicationWaitAllMax, &c.stalled[1])
 }
 
-// awaitReplicas waits up to timeout until one other replica, or every live one if all is set, has
-// reached the etag last. On a timeout it stores last in *stalled, and later calls do not wait until
-// replication has reached that etag.
+// awaitReplicas waits up to timeout until one other replica, or every live replica if all is set,
+// has reached the etag last. On a timeout it stores last in *stalled, and later calls do not wait
+// until replication has reached that etag.
 func (c *Cursor) awaitReplicas(ctx context.Context, last int64, all bool, timeout time.Duration, stalled *int64) error {
 	var timer <-chan time.Time
 	for {

@@ -15,14 +15,14 @@ import (
 
 // This file handles a new owner that lacks versions which the previous owner handled.
 //
-// A cut that covers a version also covers its older versions, but an entry in position.beyond or an
-// etag in position.read does not. A replica that lacks a handled version may therefore deliver an
-// older version of the document. If it then skipped the newer version on arrival, the consumer
-// would be left with the old state. Such a replica waits briefly for the missing versions, and then
-// removes them from the position, so that they are delivered again.
+// A cut that covers a version also covers its older versions, but an entry in position.listed or an
+// etag in position.closedEtags does not. A replica that lacks a handled version may therefore
+// deliver an older version of the document. If it then skipped the newer version on arrival, the
+// consumer would be left with the old state. Such a replica waits briefly for the missing versions,
+// and then removes them from the position, so that they are delivered again.
 
-// catchUp waits for the replica to receive everything in p.reach. If the wait times out, it
-// retracts the parts of p that the replica lacks.
+// catchUp waits for the replica to receive everything in p.listedBound. If the wait times out, it
+// removes from p the versions that the replica lacks.
 func (p *position) catchUp(db *database.DB) error {
 	known, isBehind, err := p.awaitReach(context.Background(), db, catchUpIdleTimeout, catchUpWaitMax)
 	if isBehind {
@@ -36,7 +36,8 @@ func (p *position) catchUp(db *database.DB) error {
 // duplicate calls it before Open. It returns ctx.Err() or the errors of Open.
 func AwaitHandled(ctx context.Context, db *database.DB, source Source, text string) error {
 	p, err := decode(text)
-	// takeOverParts also limits the cuts to what the replica has, so wait for those too
+	// takeOverExtensions also lowers the cuts to the versions that the replica has, so wait for the
+	// versions in the cuts too.
 	if err == nil && source.hasParts() {
 		err = db.View(func(tx *storage.ReadTx) error {
 			writers, err := writersIn(tx, db.Store())
@@ -52,9 +53,9 @@ func AwaitHandled(ctx context.Context, db *database.DB, source Source, text stri
 	return err
 }
 
-// awaitReach waits until the replica has everything in p.reach. It gives up after idleTimeout
-// without progress, or after timeout in total, and then returns isBehind and the replica's known
-// vector.
+// awaitListed waits until the replica has everything in p.listedBound. It gives up after
+// idleTimeout without progress, or after timeout in total, and then returns isBehind and the
+// replica's known vector.
 func (p *position) awaitReach(
 	ctx context.Context, db *database.DB, idleTimeout, timeout time.Duration,
 ) (known vector, isBehind bool, err error) {
@@ -96,21 +97,22 @@ func (p *position) catchUpProgress(tx storage.Tx, store *bundle.Store, known vec
 	return sum, nil
 }
 
-// retract removes from p every claim outside the cuts that the replica may be unable to back, so
-// that those versions are delivered again.
+// retract removes from p the listed versions that this replica lacks, and the closed etags of other
+// replicas, so that the affected versions are delivered again. The cuts remain valid.
 func (p *position) retract(known vector, replica string) {
 	p.beyond = slices.DeleteFunc(p.beyond, func(v vector) bool { return !docstore.Contains(known, restrictTo(v, p.reach)) })
 	p.read = slices.DeleteFunc(p.read, func(e changevector.Entry) bool { return !changevector.SameReplica(e.DatabaseID, replica) })
 	p.reach = withoutZeros(changevector.Intersect(p.reach, known))
 }
 
-// restrictTo returns the entries of v for the replicas that have a nonzero entry in replicas.
+// restrictToReplicas returns the entries of v for the replicas that have a nonzero entry in
+// replicas.
 func restrictTo(v, replicas vector) vector {
 	return slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool { return replicas.Etag(e.Tag, e.DatabaseID) == 0 })
 }
 
-// writersIn returns a vector with an entry for each writer whose progress all replicas track. Other
-// entries, such as those in imported versions, are never waited for.
+// trackedWriters returns a vector with an entry for each writer whose progress all replicas track.
+// Other entries, such as the entries of imported versions, are never waited for.
 func writersIn(tx storage.Tx, store *bundle.Store) (vector, error) {
 	known, err := store.KnownVector(tx)
 	if err != nil {
@@ -122,7 +124,7 @@ func writersIn(tx storage.Tx, store *bundle.Store) (vector, error) {
 }
 
 // isFinal reports whether a step remains handled no matter which replica takes over, so that a
-// bookmark may advance past it. read is this replica's etag in p.read.
+// bookmark may advance past it. closedEtag is this replica's etag in p.closedEtags.
 func (p *position) isFinal(s Source, step *step, vectorParser *parser, read int64) (bool, error) {
 	v, pending, err := p.isPending(s, step, vectorParser)
 	if err != nil || pending && step.etag > read {
@@ -131,8 +133,8 @@ func (p *position) isFinal(s Source, step *step, vectorParser *parser, read int6
 	return v.vector == nil || v.local || covered(p.cuts, v) || !docstore.Contains(p.reach, v.vector), nil
 }
 
-// mergeInto returns the merge of top and v. It updates top in place if top already has an entry for
-// every replica in v, and adds no entries beyond replicasMax.
+// mergeInPlace returns the merge of merged and v. It updates merged in place if merged already has
+// an entry for every replica in v, and adds no entries beyond replicasMax.
 func mergeInto(top, v vector) vector {
 	for _, e := range v {
 		i := slices.IndexFunc(top, func(t changevector.Entry) bool { return sameReplica(t, e) })

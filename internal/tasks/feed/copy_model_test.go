@@ -96,14 +96,14 @@ func (m *copyModel) run() {
 	for _, r := range m.replicas {
 		for _, row := range r.cursor(m.source, m.saved).read(all) {
 			if row.Part != nil && !m.degraded && docstore.Contains(r.known(), m.cursor.r.known()) {
-				m.t.Errorf("in the end %s repeats %s %+v", r.tag, row.ID, row.Part)
+				m.t.Errorf("at the end, replica %s delivers %s %+v again, want no repeats", r.tag, row.ID, row.Part)
 			}
 		}
 	}
 }
 
-// wasNeverHere reports whether the owner has only ever stored the document in a collection outside
-// the source. Only replicas that stored it in a source collection know that it was there.
+// wasNeverInSource reports whether the owner has only ever stored the document in a collection
+// outside the source. Only replicas that stored it in a source collection know that it was there.
 func (m *copyModel) wasNeverHere(tx storage.Tx, id string) bool {
 	_, isOfSource, err := m.cursor.Get(tx, id, 0)
 	must(m.t, err)
@@ -167,7 +167,7 @@ func (m *copyModel) deliverSome(limit int) {
 		for row, err := range m.cursor.Read(tx) {
 			must(m.t, err)
 			m.apply(tx, row)
-			m.logf("takes %d %v %+v: %v", row.Etag, versionOfRow(*row), row.Part, m.copy[row.ID])
+			m.logf("consumer applies %d %v %+v: %v", row.Etag, versionOfRow(*row), row.Part, m.copy[row.ID])
 			if m.cursor.Done(row.Etag); limit == 1 {
 				break
 			}

@@ -26,7 +26,7 @@ type Cursor struct {
 	initial  position // the position passed to Open; rows are compared with it, never with later progress
 	parser   parser   // used only by Read
 
-	scanMu sync.Mutex // guards ahead
+	scanMu sync.Mutex // guards lookahead
 	ahead  lookahead
 	scanWG sync.WaitGroup
 
@@ -239,7 +239,7 @@ func (c *Cursor) Rewind() {
 	c.notify()
 }
 
-// front returns the highest etag up to which no row is open.
+// closedUpTo returns the highest etag up to which no row is open.
 func (c *Cursor) front() int64 {
 	for i := range c.rows {
 		if c.rows[i].state == rowOpen {
@@ -287,7 +287,8 @@ func (c *Cursor) closeRow(i int, state rowState) {
 	}
 }
 
-// sweep removes all closed rows from c.rows, and moves the done ones to beyond as long as they fit.
+// removeClosedRows removes all closed rows from c.rows, and moves the done rows to c.listed as long
+// as they fit.
 func (c *Cursor) sweep() {
 	if c.closed == 0 {
 		return

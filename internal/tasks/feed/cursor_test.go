@@ -59,7 +59,7 @@ func TestCursor_Revisions(t *testing.T) {
 	a.view(func(tx *storage.ReadTx) {
 		row, ok, err := c.GetVersion(tx, "A", rows[2].ChangeVector)
 		if err != nil || !ok || row.Etag != rows[2].Etag || row.Previous == nil {
-			t.Errorf("GetVersion() = %+v, %t, %v", row, ok, err)
+			t.Errorf("GetVersion() = %+v, %t, %v; want the third revision with its predecessor", row, ok, err)
 		}
 	})
 }
@@ -109,7 +109,7 @@ func TestStart(t *testing.T) {
 	}
 	for _, from := range []string{"yesterday", "A:12", "2030-13-01"} {
 		if _, err := feed.Start(a.DB, from); !errors.As(err, new(*feed.StartError)) {
-			t.Errorf("Start(%q): %v", from, err)
+			t.Errorf("Start(%q) = %v, want a StartError", from, err)
 		}
 	}
 }
@@ -183,7 +183,7 @@ func TestPosition_AfterFilesAreRolledBack(t *testing.T) {
 	a.put("Items", "newer")
 	c = a.cursor(items, position)
 	if got := c.consume(1); got[0] != "new" {
-		t.Errorf("the first document is %s", got)
+		t.Errorf("first document after the rollback = %s, want new", got)
 	}
 	a.cursor(items, c.position()).want("newer")
 }
@@ -199,28 +199,28 @@ func TestPosition_LongBacklog(t *testing.T) {
 	c := a.cursor(items, "")
 	c.consume(100)
 	if got := b.cursor(items, c.position()).consume(1); got[0] != "items/100" {
-		t.Errorf("while the owner looks ahead, the next one begins with %s", got)
+		t.Errorf("during the owner's background scan, the next owner begins with %s, want items/100", got)
 	}
 	c.AwaitScan()
 	c.consume(9900)
 	position := c.position()
 	if len(position) > 250 {
-		t.Errorf("the position has %d bytes", len(position))
+		t.Errorf("the position has %d bytes, want at most 250", len(position))
 	}
 	must(t, feed.FollowOnce(t.Context(), b.DB, feed.Task{Source: items, Position: position}))
 	next := b.cursor(items, position)
 	if after, got := next.StartsAfter(), next.consume(1); after < 9900 || got[0] != "items/10000" {
-		t.Errorf("the next owner starts after %d, with %s", after, got)
+		t.Errorf("the next owner starts after etag %d with %s, want at least 9900 and items/10000", after, got)
 	}
 	for _, r := range g.replicas {
 		if lag, err := feed.LagOf(r.DB, items, position); err != nil || lag.Documents != n-10_000 || lag.AtLeast || lag.Oldest.Before(baseTime) {
-			t.Errorf("the lag on %s is %+v, %v", r.tag, lag, err)
+			t.Errorf("lag on %s = %+v, %v; want exactly the remaining documents", r.tag, lag, err)
 		}
 	}
 	restarted, err := feed.Start(a.DB, "")
 	must(t, err)
 	if got := b.cursor(items, a.cursor(items, restarted).position()).consume(1); got[0] != "items/0" {
-		t.Errorf("after a restart the first document is %s", got)
+		t.Errorf("first document after a restart = %s, want items/0", got)
 	}
 }
 

@@ -3,14 +3,22 @@
 // from which any replica can resume.
 //
 // Etags are local to a replica, and replicas receive writes in different orders, so a position
-// describes the handled document versions by their change vectors. It consists mainly of cuts, each
-// of which covers all versions contained in one change vector, and of a list of individual versions
-// that no cut covers yet.
+// describes the handled document versions by their change vectors. The package uses these terms:
+//
+//   - A cut, as in a consistent cut of a distributed history, is a change vector that covers all
+//     versions contained in it, apart from a list of exceptions.
+//   - A listed version is a handled version that no cut covers yet, and that the position therefore
+//     lists individually.
+//   - A row is open from the time that a cursor yields it until the consumer closes it with Done or
+//     Drop.
+//   - A bookmark is a local etag up to which a replica knows that the position has no pending rows.
+//   - A replica's known vector contains only writes that the replica has, in that or a later
+//     version.
 //
 // Start at Open and Cursor.Read (cursor.go). position.go defines what a position guarantees, and
 // safe_position.go explains how a cursor computes a cut that is safe to save. A Follower keeps the
 // other replicas ready to take over, and retains the tombstones that a task still needs. steps.go
-// merges several collections, and parts.go adds counters and time series. The encoding is in
+// merges several collections, and extensions.go adds counters and time series. The encoding is in
 // docs/format/position.md, and the rationale in docs/adr/0078-positions-that-move.md.
 //
 // The package does not depend on queries, workers or the Raft log: the caller saves the position.

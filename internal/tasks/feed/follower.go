@@ -145,8 +145,8 @@ func (f *Follower) advanceAll(ctx context.Context, tasks []Task) (more bool, err
 	return more, errors.Join(append(errs, f.saveAndCleanUp(ctx, marks))...)
 }
 
-// saveAndCleanUp writes the bookmarks in marks, and removes the consumers and bookmarks that no
-// task needs any more, including those of tasks that changed while the database was closed.
+// saveAndCleanUp writes bookmarks, and removes the consumers and bookmarks that no task needs any
+// more, even if the task changed while the database was closed.
 func (f *Follower) saveAndCleanUp(ctx context.Context, marks setBookmarks) error {
 	var obsolete []string
 	err := f.o.DB.View(func(tx *storage.ReadTx) error {

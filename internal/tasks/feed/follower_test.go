@@ -71,7 +71,7 @@ func TestFollower_RetainsTombstones(t *testing.T) {
 		remove("4", "5", "6")
 		want("tasks/d 0 true", 0) // over the limit
 		if held, err := feed.RetentionOf(b.DB, feed.Task{Name: "tasks/d", Source: withDeletes, Position: c.position()}); !held.MayMissDeletes {
-			t.Errorf("got %+v, %v after the tombstones were purged", held, err)
+			t.Errorf("retention after the tombstones were purged = %+v, %v; want MayMissDeletes", held, err)
 		}
 		follow(feed.Task{Name: "tasks/d", Source: withDeletes})
 		remove("7")
@@ -81,7 +81,7 @@ func TestFollower_RetainsTombstones(t *testing.T) {
 		want("", 0)
 		b.view(func(tx *storage.ReadTx) {
 			if keys, err := b.Store().Bookmarks(tx); err != nil || len(keys) > 0 {
-				t.Errorf("%d bookmarks are left, %v", len(keys), err)
+				t.Errorf("%d bookmarks remain (error %v), want none", len(keys), err)
 			}
 		})
 	})

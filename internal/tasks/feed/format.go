@@ -12,15 +12,16 @@ import (
 // An encoded position is the base64 form of the following fields. Numbers are varints. See also
 // docs/format/position.md.
 //
-//	version   1 byte: 1, or 2 if parts is present
-//	epoch     8 bytes
-//	since     ticks + 1, or 0 if unset
-//	replicas  length and text of a change vector that lists all replicas used below
-//	read      a set of at most one vector
-//	reach     a set of at most one vector
-//	cuts      count, then for each: departures (0 or 1), done (like read), owed (a set)
-//	beyond    a set
-//	parts     a set of one vector
+//	version      1 byte: 1, or 2 if extensions is present
+//	epoch        8 bytes
+//	since        ticks + 1, or 0 if unset
+//	replicas     length and text of a change vector that lists all replicas used below
+//	closedEtags  a set of at most one vector
+//	listedBound  a set of at most one vector
+//	cuts         count, then for each: departures (0 or 1), bound (a set of at most one
+//	             vector), exceptions (a set)
+//	listed       a set
+//	extensions   a set of one vector
 //
 // A set is a count of groups followed by the groups. A group holds the vectors that have the same
 // replicas: the number of replicas, the index of each, the number of vectors, and then each
@@ -33,10 +34,10 @@ const (
 
 var textEncoding = base64.RawURLEncoding.Strict()
 
-// encode encodes p with the longest prefix of beyond that it can fit. It ignores p.beyond.
+// encode encodes p with the longest prefix of listed that fits. It ignores p.listed.
 func encode(p position, beyond []vector) string { return encodeWithin(PositionBytesMax, p, beyond) }
 
-// encodeWithin is encode with a size limit. It omits the newest listed versions first, then the
+// encodeLimited is encode with a size limit. It omits the newest listed versions first, then the
 // oldest cuts. Omitting either can only cause duplicates.
 func encodeWithin(bytesMax int, p position, beyond []vector) string {
 	for {
@@ -55,7 +56,7 @@ func encodeWithin(bytesMax int, p position, beyond []vector) string {
 	}
 }
 
-// append appends the binary form of p to dst. ok is false if p has more entries than decode
+// appendBinary appends the binary form of p to dst. ok is false if p has more entries than decode
 // accepts.
 func (p *position) append(dst []byte) (_ []byte, ok bool) {
 	sets := []versionSet{setOf(p.read), setOf(p.reach), p.beyond, setOf(p.parts)}

@@ -33,7 +33,7 @@ const sampleText = "AQAAAAAAAAAHh4GZ5Mq40SE2QTowLUFBQUFBQUFBQUFBQUFBQUFBQUFBQUEs
 func TestFormat(t *testing.T) {
 	want := sample()
 	if got := encode(want, want.beyond); got != sampleText {
-		t.Errorf("encode() = %s", got)
+		t.Errorf("encode() = %s, want sampleText", got)
 	}
 	if got, err := decode(sampleText); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("decode() = %+v, %v, want %+v", got, err, want)
@@ -56,7 +56,7 @@ func TestFormat_IsBounded(t *testing.T) {
 	p, err := decode(text)
 	if err != nil || len(text) > PositionBytesMax || len(p.cuts) != 2 || len(p.beyond) < 1000 ||
 		!slices.EqualFunc(p.beyond, newVersionSet(beyond[:len(p.beyond)]), slices.Equal[vector]) {
-		t.Errorf("%d bytes have %d cuts and %d versions: %v", len(text), len(p.cuts), len(p.beyond), err)
+		t.Errorf("decoding %d bytes gave %d cuts and %d versions (error %v); want 2 cuts and at least the 1000 oldest versions", len(text), len(p.cuts), len(p.beyond), err)
 	}
 }
 
@@ -72,7 +72,7 @@ func FuzzDecode(f *testing.F) {
 			return
 		}
 		if again, err := decode(encode(p, p.beyond)); err != nil || !reflect.DeepEqual(again, p) {
-			t.Errorf("%+v became %+v, %v", p, again, err)
+			t.Errorf("decode(encode(%+v)) = %+v, %v; want the original", p, again, err)
 		}
 		if _, err := changevector.Parse(ChangeVector(text)); err != nil {
 			t.Error(err)

@@ -14,9 +14,9 @@ type Lag struct {
 	Oldest    time.Time // modification time of the next pending document; zero if there is none
 }
 
-// LagOf returns the lag of the position in text. It works on any replica and takes at most a few
-// milliseconds: it reads only the start of a long backlog, and counts the rest. It returns the same
-// errors as Open.
+// MeasureLag returns the lag of the position in text. It works on any replica and takes at most a
+// few milliseconds: it reads only the start of a long backlog, and counts the rest. It returns the
+// same errors as Open.
 func LagOf(db *database.DB, source Source, text string) (lag Lag, err error) {
 	p, err := decode(text)
 	if err != nil {

@@ -10,7 +10,7 @@ const (
 	PositionBytesMax = 48 << 10
 	// positionBytesMin is the smallest effective value of Source.PositionBytes.
 	positionBytesMin = 512
-	// beyondMax limits the list of handled versions that no cut covers. beyondAloneMax applies
+	// listedMax limits the list of handled versions that no cut covers. listedAloneMax applies
 	// instead while no other replica is live, when the list would only grow.
 	beyondMax      = 32 << 10
 	beyondAloneMax = 1 << 10
@@ -55,8 +55,8 @@ const (
 const (
 	// scanRowsMax limits the rows skipped in one snapshot, which takes a few milliseconds.
 	scanRowsMax = 16 << 10
-	// lagRowsMax is the number of pending rows that LagOf reads. It counts the rest in the index,
-	// up to lagDocumentsMax.
+	// lagRowsMax is the number of pending rows that MeasureLag reads. It counts the rest in the
+	// index, up to lagDocumentsMax.
 	lagRowsMax      = 1024
 	lagDocumentsMax = 1_000_000
 	// followInterval is the pause between two passes of a Follower. A new owner has to skip the

@@ -208,7 +208,7 @@ func (m *model) startEpoch() {
 	r.do(startEpoch(changevector.NewEpochID(r.ID(), m.rand)))
 }
 
-// startEpoch is a command that makes a replica write under a new ID.
+// startEpochCommand is a command that makes a replica write under a new ID.
 type startEpoch string
 
 func (id startEpoch) Run(tx *storage.WriteTx, store *bundle.Store) error {
@@ -312,8 +312,8 @@ func (m *model) follow() {
 	m.logf("%s follows", r.tag)
 }
 
-// move assigns the task to a random replica. Often the previous owner is lost and replaced by an
-// empty replica.
+// moveOwnership assigns the task to a random replica. Often the previous owner is lost and replaced
+// by an empty replica.
 func (m *model) move() {
 	if old := m.cursor.r; !m.degraded && m.rand.IntN(2) == 0 {
 		m.degraded = true
@@ -366,7 +366,7 @@ func (m *model) finish() {
 	for _, r := range m.replicas {
 		for _, row := range r.cursor(m.source, m.saved).read(all) {
 			if m.cursor.r = r; m.handled[versionOfRow(row)] && !m.hasLeft(row) && docstore.Contains(r.known(), parse(row.ChangeVector)) {
-				m.t.Errorf("in the end %s repeats %v", r.tag, versionOfRow(row))
+				m.t.Errorf("at the end, replica %s delivers %v again, want no repeats", r.tag, versionOfRow(row))
 			}
 		}
 	}

@@ -12,19 +12,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A part is a stored row of counters or of a time series. Such a row holds many writes, and each
-// replica divides the writes among rows differently. A change vector therefore does not identify a
-// version of a part, and neither cuts nor version lists can cover it. Instead, a position has one
-// more vector, position.parts: the owner's known vector in a snapshot whose rows are all done. A
-// part that this vector contains has only handled writes.
+// An extension row is a stored row of counters or of a time series. Such a row holds many writes,
+// and each replica divides the writes among rows differently. A change vector therefore does not
+// identify a version of an extension row, and neither cuts nor listed versions can cover it.
+// Instead, a position has one more vector, position.extensions: the owner's known vector in a
+// snapshot whose rows are all done. An extension row that this vector contains has only handled
+// writes.
 //
 // A new owner may lack one of those writes, and deliver the older value together with another
-// write. It therefore lowers the vector to what it has, and discards the position's etags and
-// bookmarks so that no replica skips rows because of them. The write is then delivered again by any
-// later owner that has it.
+// write. It therefore lowers the vector to the writes that it has, and discards the position's
+// etags and bookmarks so that no replica skips rows because of them. The write is then delivered
+// again by any later owner that has it.
 
-// Part describes a change to a document's counters or time series. Consumers use it to set absolute
-// values, so duplicates are harmless.
+// ExtensionChange describes a change to a document's counters or time series. Consumers use it to
+// set absolute values, so duplicates are harmless.
 type Part struct {
 	// Counters holds all counters of the changed group, including deleted ones, whose Parts are not
 	// live.
@@ -65,8 +66,8 @@ func (s Source) partSteps(tx storage.Tx, store *bundle.Store, after int64) iter.
 	}
 }
 
-// ownerStep returns the step of the document that a part belongs to. Its doc is nil if the document
-// is not in the source.
+// ownerStep returns the step of the document that an extension row belongs to. Its doc is nil if
+// the document is not in the source.
 func (s Source) ownerStep(tx storage.Tx, store *bundle.Store, id string) (step, error) {
 	if found, ok, err := s.stepOf(tx, store, id); err != nil || ok {
 		return found, err
@@ -79,11 +80,12 @@ func (s Source) ownerStep(tx storage.Tx, store *bundle.Store, id string) (step, 
 	return step{}, nil
 }
 
-// decodePart adds the part to row, which holds the owning document.
+// decodeExtension adds the extension change to row, which holds the owning document.
 //
-// If the document is deleted, the row becomes its delete. The document may be recreated before its
-// tombstone is read, and the consumer must then hold nothing of it, or it would not request this
-// change. The row of a document in conflict has no body.
+// If the document is deleted, row becomes the delete of the document. This is needed because the
+// document may be recreated before its tombstone is read: a consumer that still held the old
+// document would not request the change that is skipped here. The row of a document in conflict has
+// no body.
 func decodePart(store *bundle.Store, step *step, row *Row) (err error) {
 	part := &Part{BeforeDocument: row.Etag > step.etag, Cleared: step.part.Kind == bundle.DeletedRanges}
 	if step.doc.Kind == docstore.StepInConflict {
@@ -106,24 +108,25 @@ func decodePart(store *bundle.Store, step *step, row *Row) (err error) {
 	return nil
 }
 
-// partProgress is the state from which a cursor computes position.parts.
+// extensionProgress is the state from which a cursor computes position.extensions.
 type partProgress struct {
 	handled     vector
 	checkpoints []partCheckpoint // at most two: the oldest, so that one is promoted even under load, and the newest
-	reach       vector           // upper bound of the parts that were yielded
+	reach       vector           // upper bound of the extension rows that were yielded
 }
 
-// partCheckpoint describes a snapshot whose rows have all been yielded.
+// extensionCheckpoint describes a snapshot whose rows have all been yielded.
 type partCheckpoint struct {
 	known vector
 	last  int64
 }
 
-// isBehind reports whether some yielded part has writes that p.handled does not contain yet.
+// isBehind reports whether some yielded extension row has writes that p.handled does not contain
+// yet.
 func (p *partProgress) isBehind() bool { return !docstore.Contains(p.handled, p.reach) }
 
-// promote applies the checkpoints up to front, the etag up to which no row is open, and returns the
-// handled vector.
+// promote applies the checkpoints up to closedUpTo, the etag up to which no row is open, and
+// returns the handled vector.
 func (p *partProgress) promote(front int64) vector {
 	for len(p.checkpoints) > 0 && p.checkpoints[0].last <= front {
 		p.handled, p.checkpoints = p.checkpoints[0].known, p.checkpoints[1:]
@@ -131,7 +134,7 @@ func (p *partProgress) promote(front int64) vector {
 	return p.handled
 }
 
-// checkpointParts records that Read has reached the end of the snapshot tx.
+// checkpointExtensions records that Read has reached the end of the snapshot tx.
 func (c *Cursor) checkpointParts(tx storage.Tx, last int64) error {
 	if !c.source.hasParts() {
 		return nil
@@ -147,7 +150,7 @@ func (c *Cursor) checkpointParts(tx storage.Tx, last int64) error {
 	return err
 }
 
-// checkpointPartsIfIdle picks up advances of the replica's known vector since the last Read,
+// checkpointExtensionsIfIdle picks up advances of the replica's known vector since the last Read,
 // provided that no row is open or pending.
 func (c *Cursor) checkpointPartsIfIdle() error {
 	c.mu.Lock()
@@ -164,8 +167,8 @@ func (c *Cursor) checkpointPartsIfIdle() error {
 	})
 }
 
-// takeOverParts adapts a position that another owner saved to this replica. See the comment at the
-// top of the file.
+// takeOverExtensions adapts a position that another owner saved to this replica. See the comment at
+// the top of the file.
 func (p *position) takeOverParts(tx storage.Tx, store *bundle.Store, s Source) error {
 	tag, id := store.LastWriter()
 	if !s.hasParts() || !slices.ContainsFunc(p.read, func(e changevector.Entry) bool { return e.Tag != tag || e.DatabaseID != id }) {
@@ -175,8 +178,8 @@ func (p *position) takeOverParts(tx storage.Tx, store *bundle.Store, s Source) e
 	if err != nil {
 		return err
 	}
-	// Parts that arrive before their document are skipped, so the document must be delivered as a
-	// row when it arrives.
+	// Extension rows that arrive before their document are skipped, so the document must be
+	// delivered as a row when it arrives.
 	for i := range p.cuts {
 		p.cuts[i].done = withoutZeros(changevector.Intersect(p.cuts[i].done, known))
 	}

@@ -25,7 +25,7 @@ func TestCursor_SeveralCollections(t *testing.T) {
 		}
 	}
 	if lag, err := feed.LagOf(a.DB, several, ""); err != nil || lag.Documents != 30 {
-		t.Errorf("LagOf() = %+v, %v", lag, err)
+		t.Errorf("MeasureLag() = %+v, %v; want 30 documents", lag, err)
 	}
 	c.want(ids...)
 	for _, id := range []string{"0", "1", "2"} {
@@ -116,6 +116,6 @@ func TestCursor_PositionBytes(t *testing.T) {
 		}
 	}
 	if n := len(c.position()); n > 600 || n < 300 {
-		t.Errorf("the position has %d bytes", n)
+		t.Errorf("the position has %d bytes, want 300 to 600", n)
 	}
 }

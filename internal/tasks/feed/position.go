@@ -14,22 +14,23 @@ import (
 )
 
 // position describes the versions that need not be delivered again. Each cut and each listed
-// version is valid on its own, so omitting one can cause duplicates but never a gap. The field
-// names match docs/format/position.md.
+// version is valid on its own, so omitting one can cause duplicates but never a gap.
+// docs/format/position.md describes the encoding.
 type position struct {
 	epoch  uint64     // random, chosen when the task starts or restarts; 0 if it has not started
 	since  time.Time  // versions last modified before this time are skipped; zero skips none
 	read   vector     // per replica, the local etag up to which its rows are closed; meaningless on other replicas
 	cuts   []cut      // oldest first
 	beyond versionSet // handled versions that no cut covers
-	// upper bound of all such versions, including any that did not fit into beyond; see catch_up.go
+	// listedBound is an upper bound of all handled versions that no cut covers, including any that
+	// did not fit into listed. See catch_up.go.
 	reach vector
-	parts vector // counter and time series writes contained in this vector are handled; see parts.go
+	parts vector // counter and time series writes contained in this vector are handled; see extensions.go
 }
 
-// cut is the result of one replica's scan of one snapshot. Every version that done contains, except
-// for the versions listed in owed, was either handled or superseded by a version that a second
-// replica has.
+// cut is a consistent cut of the database's writes, computed by one replica's scan of one snapshot.
+// Every version that bound contains, except for the versions in exceptions, was either handled or
+// superseded by a version that a second replica has.
 //
 // Cuts are never merged. A resolved conflict gets no change vector entry of its own, so the merge
 // of two cuts could contain it although no owner has seen it.
@@ -42,14 +43,14 @@ type cut struct {
 // version identifies a row within a position.
 type version struct {
 	vector vector
-	// the document left the collection; vector is from its new collection, and may have changed
-	// since
+	// departure is set if the document has left the collection. vector is then from its new
+	// collection, and may have changed since.
 	departure bool
 	local     bool // other replicas do not have the row under this vector, so no cut covers it
 	part      bool // the row holds counters or time series; implies local
 }
 
-// versionOf returns the version of a step. The result is valid until p is used again.
+// stepVersion returns the version of a step. The result is valid until p is used again.
 func versionOf(step *docstore.Step, p *parser) (version, error) {
 	v, err := p.parse(step.Vector())
 	isEmpty := !slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Etag > 0 })
@@ -121,8 +122,8 @@ func newEpoch() uint64 {
 	return binary.BigEndian.Uint64(b[:]) | 1
 }
 
-// Rewound prepares an earlier position of a task to replace a later one. It assigns a new epoch, so
-// that bookmarks written since then do not apply. Any error is a *PositionError.
+// Rewind prepares an earlier position of a task to replace a later position. It assigns a new
+// epoch, so that bookmarks written since then do not apply. Any error is a *PositionError.
 func Rewound(text string) (string, error) {
 	p, err := decode(text)
 	if err != nil {
@@ -149,8 +150,8 @@ func ChangeVector(text string) string {
 	return withoutZeros(newest.done).String()
 }
 
-// Reached returns a vector that contains every write that a position has handled or passed. It is
-// empty if text is not a position.
+// UpperBound returns a vector that contains every write that a position has handled or passed. It
+// is empty if text is not a position.
 func Reached(text string) changevector.Vector {
 	p, err := decode(text)
 	if err != nil {

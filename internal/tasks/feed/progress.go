@@ -15,9 +15,9 @@ type progress struct {
 	inherited   int              // number of leading cuts that came from the initial position
 	pendingCuts []pendingCut     // at most two: the oldest, so that one is promoted even under load, and the newest
 	beyond      []handledVersion // oldest first
-	unlisted    vector           // upper bound of the handled versions that did not fit into beyond
+	unlisted    vector           // upper bound of the handled versions that did not fit into listed
 	known       vector           // the replica's known vector at the last scan
-	writers     vector           // writers seen up to the last scan; see writersIn
+	writers     vector           // writers seen up to the last scan; see trackedWriters
 
 	needsScan bool          // rows were closed since the last scan
 	rescanned bool          // a scan for relayed writes was triggered since a row was last closed
@@ -41,7 +41,7 @@ type handledVersion struct {
 	etag int64 // 0 if the version came from the initial position
 	at   time.Time
 	// isStray is set if no cut will ever cover the version. It stays listed for a while, but is
-	// excluded from position.reach so that bookmarks can pass it.
+	// excluded from position.listedBound so that bookmarks can pass it.
 	isStray bool
 }
 
@@ -65,8 +65,8 @@ func (c *Cursor) Position() (string, error) {
 // Source.PositionBytes.
 func (c *Cursor) PositionAfter(etags []int64) string { return c.position(etags, PositionBytesMax) }
 
-// position encodes the current position in at most bytesMax bytes, treating the open rows with the
-// given etags as handled.
+// encodePosition encodes the current position in at most bytesMax bytes, treating the open rows
+// with the given etags as handled.
 func (c *Cursor) position(etags []int64, bytesMax int) string {
 	replicated, live, _ := c.replicas.Replicated()
 	tag, id := c.db.Store().LastWriter()
@@ -203,8 +203,8 @@ func (p *progress) removeCut(i int) {
 	}
 }
 
-// prune removes from beyond the versions that a cut or the front already covers, and those that no
-// cut has been able to cover for a long time.
+// prune removes from p.listed the versions that a cut or closedUpTo already covers, and the
+// versions that no cut has been able to cover for a long time.
 func (p *progress) prune(front int64) {
 	now := time.Now()
 	kept := p.beyond[:0]

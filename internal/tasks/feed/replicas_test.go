@@ -247,6 +247,7 @@ func (c cursor) consume(limit int) (ids []string) {
 	return ids
 }
 
+// noLimit is a limit on rows or changes that no test reaches.
 const all = 1 << 30
 
 func (c cursor) want(ids ...string) {

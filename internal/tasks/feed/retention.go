@@ -16,7 +16,7 @@ type Retention struct {
 	MayMissDeletes bool
 }
 
-// RetentionOf returns the Retention of a task. It returns the same errors as Open.
+// ReadRetention returns the Retention of a task. It returns the same errors as Open.
 func RetentionOf(db *database.DB, task Task) (held Retention, err error) {
 	p, err := decode(task.Position)
 	if err != nil {
@@ -40,7 +40,7 @@ func RetentionOf(db *database.DB, task Task) (held Retention, err error) {
 	return held, err
 }
 
-// overdueMark derives from a task's bookmark key the key of a second bookmark, whose presence
+// overdueKey derives from a task's bookmark key the key of a second bookmark, whose presence
 // records that the task has exceeded the tombstone limit. The tombstone count cannot serve that
 // purpose, because it drops once the tombstones are purged.
 func overdueMark(key bundle.BookmarkKey) bundle.BookmarkKey {

@@ -11,10 +11,11 @@ import (
 
 // This file computes cuts. A scan starts with the replica's known vector in one snapshot. For each
 // pending row of the snapshot, it either lowers the vector until it no longer contains the row, or
-// lists the row as an exception in cut.owed.
+// lists the row in cut.exceptions.
 //
 // The result is safe. Take any version that the cut contains and does not list as an exception. The
 // replica knows all writes of that version, so it stores either the version itself or a newer one:
+//
 //   - If it stores the version itself, the row is not pending, so it was handled.
 //   - If it stores a newer version, no consumer needs the old one, provided that the newer one is
 //     not lost. That is why a cut is used only after a second replica has the snapshot's writes.
@@ -133,8 +134,8 @@ func (c *Cursor) openRowConstraints() (w cutConstraints, upto int64) {
 func (c *Cursor) scan() (ended bool, err error) {
 	c.scanMu.Lock()
 	defer c.scanMu.Unlock()
-	// Must precede the snapshot, so that the snapshot has the write that superseded any dropped
-	// row.
+	// This call must precede the snapshot, so that the snapshot has the write that superseded any
+	// dropped row.
 	w, upto := c.openRowConstraints()
 	c.ahead.discardUpTo(upto)
 	err = c.db.View(func(tx *storage.ReadTx) error {
@@ -161,8 +162,8 @@ func (c *Cursor) scan() (ended bool, err error) {
 	return ended, err
 }
 
-// scanUnread adds the constraints from the rows after upto to w. It returns false if it stopped
-// after scanRowsMax rows.
+// scanUnread adds the constraints from the rows after upTo to constraints. It returns false if it
+// stopped after scanRowsMax rows.
 func (c *Cursor) scanUnread(tx storage.Tx, w *cutConstraints, upto, last int64) (bool, error) {
 	a, store := &c.ahead, c.db.Store()
 	if singleWriter, err := isSingleWriter(tx, store); err != nil || singleWriter && !c.source.Revisions {
@@ -229,7 +230,7 @@ func (c *Cursor) excludeConflicts(tx storage.Tx, w *cutConstraints) (bool, error
 	return true, nil
 }
 
-// cut returns the largest cut within known that satisfies the constraints.
+// buildCut returns the largest cut within known that satisfies the constraints.
 func (c *cutConstraints) cut(known vector) cut {
 	done := slices.Clone(known)
 	for _, limit := range c.limits {

@@ -21,7 +21,8 @@ type Source struct {
 	Deletes     bool // include documents that were deleted or have left the collection
 	Revisions   bool // read revisions instead of documents; deletes are then always included
 
-	// Counters and TimeSeries add rows that have a Part. They cannot be combined with Revisions.
+	// Counters and TimeSeries add rows that have an ExtensionChange. They cannot be combined with
+	// Revisions.
 	Counters, TimeSeries bool
 
 	// PositionBytes limits the size of an encoded position. The minimum is 512; the default and
@@ -36,11 +37,11 @@ type Row struct {
 	docstore.Document
 	Deleted  bool               // if set, Data is nil
 	Previous *docstore.Document // the preceding revision; nil for the first revision and after a delete
-	// Part is set if the change is to the document's counters or time series. Etag is then the etag
-	// of that change, and no other row of the document supersedes it.
+	// ExtensionChange is set if the change is to the document's counters or time series. Etag is
+	// then the etag of that change, and no other row of the document supersedes it.
 	Part *Part
 	// Refetched indicates that the row came from Get. It then represents all rows of its document,
-	// including those with a Part.
+	// including the rows with an ExtensionChange.
 	Refetched bool
 }
 

@@ -93,8 +93,8 @@ func (p *position) startAfter(tx storage.Tx, store *bundle.Store, from string) e
 	return err
 }
 
-// knownIn returns a vector such that the replica has every write in it, or a later version of the
-// same item.
+// knownVector returns a vector such that the replica has every write in it, or a later version of
+// the same item.
 func knownIn(tx storage.Tx, store *bundle.Store) (vector, error) {
 	known, err := store.KnownVector(tx)
 	if err != nil {

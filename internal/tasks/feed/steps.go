@@ -11,13 +11,13 @@ import (
 // step is an entry of the change feed that has not been decoded into a Row yet.
 type step struct {
 	etag       int64
-	doc        *docstore.Step // for a part, the step of its document, or nil if there is none
+	doc        *docstore.Step // for an extension row, the step of its document, or nil if there is none
 	collection string         // the collection whose feed contains the step
 	part       *bundle.Change
 }
 
-// steps yields the steps after an etag, including those that includes rejects. The step is reused
-// between iterations.
+// steps yields the steps after an etag, including steps that Source.includes rejects. The step is
+// reused between iterations.
 func (s Source) steps(tx storage.Tx, store *bundle.Store, after int64) iter.Seq2[*step, error] {
 	if len(s.Collections) <= 1 && !s.hasParts() {
 		return s.stepsIn(tx, store, s.watchedCollection(), after)
@@ -136,7 +136,7 @@ func (i *mergeInput) fill() error {
 	return nil
 }
 
-// hasAfter reports whether Read may find a row after an etag.
+// hasRowsAfter reports whether Read may find a row after an etag.
 func (s Source) hasAfter(tx storage.Tx, store *bundle.Store, after int64) (bool, error) {
 	visited := 0
 	for next, err := range s.steps(tx, store, after) {
@@ -147,7 +147,7 @@ func (s Source) hasAfter(tx storage.Tx, store *bundle.Store, after int64) (bool,
 	return false, nil
 }
 
-// stepOf returns the latest step of a document in the source's collections.
+// latestStep returns the latest step of a document in the source's collections.
 func (s Source) stepOf(tx storage.Tx, store *bundle.Store, id string) (last step, found bool, err error) {
 	for _, name := range s.collectionNames() {
 		doc, ok, err := store.ChangeFeed().StepOf(tx, name, id)

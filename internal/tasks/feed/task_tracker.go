@@ -55,8 +55,8 @@ func (t *taskTracker) release() {
 	}
 }
 
-// advance skips handled rows, and adds a bookmark to marks once it has skipped enough of them. more
-// reports that it stopped before the end of the handled rows.
+// advance skips handled rows, and adds a bookmark to bookmarks once it has skipped enough rows.
+// more reports that it stopped before the end of the handled rows.
 func (t *taskTracker) advance(ctx context.Context, marks setBookmarks) (more bool, err error) {
 	if t.undecodable {
 		return false, nil
@@ -86,7 +86,8 @@ func (t *taskTracker) scan(tx storage.Tx) (more bool, err error) {
 	if key := source.bookmarkKey(t.position.epoch); key != t.key {
 		t.key, t.etag, t.sinceBookmark = key, 0, 0
 	}
-	// with an empty reach, no owner can retract anything
+	// If listedBound is empty, no later owner can retract anything, so the rows up to closedEtag
+	// are final.
 	if t.etag = max(t.etag, bookmark); len(t.position.reach) == 0 && read > t.etag {
 		t.etag, t.sinceBookmark = read, t.sinceBookmark+int(min(read-t.etag, bookmarkRows))
 	}

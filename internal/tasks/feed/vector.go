@@ -95,7 +95,7 @@ func (s versionSet) has(v vector) bool {
 	return ok
 }
 
-// lower caps the entry of limit's replica in v at limit.Etag.
+// lowerEntry caps the entry of limit's replica in v at limit.Etag.
 func lower(v vector, limit changevector.Entry) {
 	for i := range v {
 		if sameReplica(v[i], limit) {
@@ -105,8 +105,8 @@ func lower(v vector, limit changevector.Entry) {
 }
 
 // limiter chooses, for each pending row, the entry of its vector that a cut must stay below. Any
-// entry would be correct. The best one excludes the fewest earlier rows from the cut, and usually
-// the row has an entry that is higher than those of all earlier rows.
+// entry would be correct. The best entry excludes the fewest earlier rows from the cut, and usually
+// the row has an entry that is higher than in all earlier rows.
 type limiter struct {
 	top vector // merge of the vectors seen so far
 }

@@ -71,7 +71,7 @@ func (m *machine) put(id, text string) {
 	m.MustPut(id, text)
 }
 
-// with returns a copy of all with key set to value. A zero value deletes the key.
+// copyWithKey returns a copy of all with key set to value. A zero value deletes the key.
 func with[V comparable](all map[string]V, key string, value V) map[string]V {
 	all = maps.Clone(all)
 	var none V
@@ -88,7 +88,8 @@ func with[V comparable](all map[string]V, key string, value V) map[string]V {
 	return all
 }
 
-// want checks the database's consistency, and compares its documents with a state of the model.
+// wantState checks the database's consistency, and compares its documents with a state of the
+// model.
 func (m *machine) want(want map[string]docState) {
 	m.t.Helper()
 	got := map[string]docState{}
@@ -119,7 +120,7 @@ func (m *machine) want(want map[string]docState) {
 
 var contents = []string{"one", "two", "three"}
 
-// contentOf returns the entry of contents that has the attachment's hash.
+// attachmentContent returns the entry of contents that has the attachment's hash.
 func contentOf(a bundle.Attachment) string {
 	for _, c := range contents {
 		if a.Hash == sha256.Sum256([]byte(c)) {
@@ -193,7 +194,7 @@ func TestRevertTo_MatchesModel(t *testing.T) {
 				m.want(latest())
 				again, err := history.RevertTo(context.Background(), m.DB.DB, to, func(history.RevertProgress) {})
 				if err != nil || again.Changed != 0 {
-					t.Fatalf("reverted again, %d documents changed: %v", again.Changed, err)
+					t.Fatalf("a second RevertTo changed %d documents (error %v), want 0", again.Changed, err)
 				}
 			},
 			"": func(*rapid.T) { m.want(latest()) },
@@ -273,7 +274,7 @@ func TestRevertTo_WhileOthersWrite(t *testing.T) {
 		return nil
 	})
 	if found[`{"n":1}`]+found[`{"n":3}`] != documents || found[`{"n":3}`] == 0 {
-		t.Errorf("there are %v, want each of %d documents as it was, or as it was written", found, documents)
+		t.Errorf("document bodies = %v, want each of %d documents either reverted or as concurrently written", found, documents)
 	}
 	for i := range documents {
 		if n := m.revisions(fmt.Sprint("users/", i)); n != 4 {
@@ -310,7 +311,7 @@ func TestEnforce(t *testing.T) {
 		t.Helper()
 		done, err := history.Enforce(context.Background(), m.DB.DB, e, func(history.RemoveProgress) {})
 		if err != nil || done.Revisions != removed || m.revisions("users/1") != users || m.revisions("orders/1") != orders {
-			t.Errorf("removed %+v, %v; there are %d and %d", done, err, m.revisions("users/1"), m.revisions("orders/1"))
+			t.Errorf("Enforce() = %+v, %v, leaving %d user and %d order revisions; want the counts passed to checkEnforce", done, err, m.revisions("users/1"), m.revisions("orders/1"))
 		}
 	}
 	enforce(docstore.EnforceOptions{Collections: []string{"nobody", "user"}}, 0, 1500, 6)
@@ -330,6 +331,6 @@ func TestDelete(t *testing.T) {
 		From: baseTime.Add(100 * time.Second), To: baseTime.Add(1899 * time.Second),
 	})
 	if n != 1800 || err != nil || m.revisions("users/1") != 200 {
-		t.Errorf("removed %d, %v; %d are left", n, err, m.revisions("users/1"))
+		t.Errorf("Delete() = %d, %v, leaving %d revisions; want 1800 removed and 200 left", n, err, m.revisions("users/1"))
 	}
 }

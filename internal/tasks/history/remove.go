@@ -11,10 +11,10 @@ import (
 // RemoveProgress counts the documents processed and the revisions removed so far.
 type RemoveProgress struct{ Documents, Revisions int64 }
 
-// Enforce removes all revisions that the configuration does not keep, including those of documents
-// that are no longer written. It also removes the revisions of collections that have no
-// configuration, except for explicitly created ones, which are removed only if e asks for it.
-// Enforce ignores the limit in e.
+// Enforce removes all revisions that the configuration does not keep, even of documents that are no
+// longer written. It also removes the revisions of collections that have no configuration, except
+// for explicitly created revisions, which are removed only if options asks for it. Enforce ignores
+// the limit in options.
 func Enforce(ctx context.Context, db *database.DB, e docstore.EnforceOptions, report func(RemoveProgress)) (RemoveProgress, error) {
 	var done RemoveProgress
 	for last := ""; ; {
@@ -54,7 +54,7 @@ func Delete(ctx context.Context, db *database.DB, ids []string, filter docstore.
 	return remove(ctx, db, database.RemoveRevisions{IDs: ids, Filter: filter, Limit: removeBatchMax})
 }
 
-// remove repeats cmd until there is nothing left to remove.
+// removeAll repeats cmd until there is nothing left to remove.
 func remove(ctx context.Context, db *database.DB, cmd database.RemoveRevisions) (removed int64, err error) {
 	for {
 		if err := db.Do(ctx, &cmd); err != nil {

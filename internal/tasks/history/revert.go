@@ -25,9 +25,9 @@ type RevertOptions struct {
 // far.
 type RevertProgress struct{ Revisions, Documents, Changed int64 }
 
-// RevertTo restores all documents that have revisions to their state at in.To. It deletes documents
-// that were created later, and skips those that have not changed since. Documents that are written
-// concurrently may or may not be reverted.
+// RevertTo restores all documents that have revisions to their state at options.To. It deletes
+// documents that were created later, and skips documents that have not changed since. Documents
+// that are written concurrently may or may not be reverted.
 func RevertTo(ctx context.Context, db *database.DB, in RevertOptions, report func(RevertProgress)) (RevertProgress, error) {
 	s := revertScan{RevertOptions: in, db: db}
 	stats, err := db.Stats()

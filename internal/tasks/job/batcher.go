@@ -131,8 +131,8 @@ func (b *batcher[T]) close() {
 }
 
 // confirmation records the latest time at which this node is known to have applied all committed
-// entries. The tasks of a database share one, so that many tasks cause no more leader round trips
-// than one.
+// entries. The tasks of a database share one confirmation, so that many tasks cause no more round
+// trips to the leader than a single task.
 type confirmation struct {
 	mu sync.Mutex // guards at
 	at time.Time  // has a monotonic clock reading

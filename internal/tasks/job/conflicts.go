@@ -44,7 +44,8 @@ var conflictResolution = Job{
 			}
 			return done, err
 		}
-		// count all open conflicts, because other replicas cannot know which the owner has seen
+		// Count all open conflicts, because other replicas cannot know which conflicts the owner
+		// has examined.
 		lag := func(string) (Lag, error) {
 			open, since, err := resolution.CountConflicts(o.DB, lagItemsMax)
 			return lagOf(open, since), err

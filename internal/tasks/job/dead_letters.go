@@ -21,9 +21,9 @@ var deadLetterCleanup = Job{
 	}),
 }
 
-// isDeleted reports whether the subscription with the given ID, or the ongoing task with the given
-// Key, was deleted. Both are Raft indexes, so it can return false for a task whose creation this
-// node has not applied yet.
+// isTaskDeleted reports whether the subscription with the given ID, or the ongoing task with the
+// given Key, was deleted. Both are Raft indexes, so it can return false for a task whose creation
+// this node has not applied yet.
 func (o Options) isDeleted(id uint64) bool {
 	cs, _ := o.Cluster.Changed()
 	d, ok := cs.Database(o.DB.Name())

@@ -25,7 +25,7 @@ func TestDeadLetterCleanup_RemovesEntriesOfDeletedSubscriptions(t *testing.T) {
 		g.sleep(61 * time.Second)
 		for task, want := range want {
 			if got, err := new(deadletter.Counter).Count(deadletter.List{DB: db.DB, Task: task}); got.Dead != want || err != nil {
-				t.Errorf("task %d of a log that ends at %d has %d dead letters (%v), want %d", task, living, got.Dead, err, want)
+				t.Errorf("task %d (last Raft index %d) has %d dead letters, error %v; want %d", task, living, got.Dead, err, want)
 			}
 		}
 	})

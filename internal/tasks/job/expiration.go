@@ -15,7 +15,7 @@ var expiration = Job{
 	FailureMessage:       "failed to delete expired documents",
 }
 
-// planSchedule returns the Job.Plan function for expiration or for refresh.
+// planSchedule returns the function that FromRecord uses to plan expiration or refresh.
 func planSchedule(schedule docstore.Schedule) func(Options, []byte) (Plan, error) {
 	return func(o Options, text []byte) (Plan, error) {
 		c, err := expiry.ParseConfiguration(schedule, text)

@@ -27,7 +27,7 @@ const (
 // node sees unless it is partitioned. All nodes host the database db1.
 type fakeCluster struct {
 	t    *testing.T
-	keys func() *crypt.ExternalKeys // for nodes that are started later
+	keys func() *crypt.ExternalKeys // Options.Keys for the nodes that start creates; nil means no encryption
 
 	mu         sync.Mutex // guards the fields below, and the mutable fields of the nodes
 	committed  *state.State
@@ -42,8 +42,9 @@ type fakeNode struct {
 	tag string
 	db  *databasetest.DB
 
-	seen                  *state.State
-	partitioned, noLeader bool // the node receives no updates; the node has noticed that it has no leader
+	seen *state.State
+	// partitioned: the node receives no updates; noLeader: it has noticed that it has no leader
+	partitioned, noLeader bool
 	changed               chan struct{}
 	leaderChanged         chan struct{}
 	stateReads            atomic.Int64 // number of calls of Changed
@@ -103,7 +104,7 @@ func (c *fakeCluster) changeTask(kind string, cmd state.ChangeTask) {
 	c.commit(cmd)
 }
 
-// prefer makes a node the preferred owner of the single task of a kind.
+// setMentor makes a node the preferred owner of the single task of a kind.
 func (c *fakeCluster) prefer(kind, tag string) {
 	c.t.Helper()
 	c.changeTask(kind, state.ChangeTask{Assign: &state.Assignment{Mentor: tag}})
@@ -148,13 +149,13 @@ func (n *fakeNode) status() job.TaskStatus {
 	d, _ := now.Database("db1")
 	list := n.Tasks(now, d)
 	if len(list) != 1 {
-		n.g.t.Fatalf("node %s has the tasks %+v, want one", n.tag, list)
+		n.g.t.Fatalf("node %s: Tasks() = %+v, want exactly one task", n.tag, list)
 	}
 	return n.WithLag(list[0])
 }
 
-// connect partitions the node or lets it catch up. A partitioned node that still believes it has a
-// leader behaves like a frozen process.
+// setConnectivity partitions the node or lets it catch up. A partitioned node that still believes
+// it has a leader behaves like a frozen process.
 func (n *fakeNode) connect(connected, hasLeader bool) {
 	n.g.mu.Lock()
 	if n.partitioned, n.noLeader = !connected, !hasLeader; connected {

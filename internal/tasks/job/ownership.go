@@ -16,7 +16,8 @@ type ownershipMode int
 const (
 	modeClaimed    ownershipMode = iota // the node has claimed the task and knows a leader
 	modeSingleNode                      // the only node; needs no Raft command, so it works even if the log is full
-	modeFirstLive                       // the cluster version predates claims; the first reachable member runs the task
+	// the cluster version predates claims; the first reachable member runs the task
+	modeFirstLive
 )
 
 func modeOf(s *state.State) ownershipMode {
@@ -29,7 +30,7 @@ func modeOf(s *state.State) ownershipMode {
 	return modeClaimed
 }
 
-// ownershipView is a snapshot of what the cluster state says about a task.
+// ownershipView is a snapshot of a task's ownership in the cluster state.
 type ownershipView struct {
 	mode           ownershipMode
 	self           string // this node's tag
@@ -90,7 +91,8 @@ func (t *Task) mayRun(v ownershipView) bool {
 	if v.mode == modeClaimed {
 		return v.shouldRun && v.hasLeader && v.task.Holder == v.self && v.task.Term == t.term
 	}
-	return v.shouldRun && (v.task.Term == t.progressTerm || v.task.Holder == v.self) // otherwise the task was restarted
+	// otherwise the task was restarted
+	return v.shouldRun && (v.task.Term == t.progressTerm || v.task.Holder == v.self)
 }
 
 // runWhileHeld calls run each time this node acquires the task, until ctx is canceled. The context
@@ -154,7 +156,7 @@ func (t *Task) acquire(ctx context.Context) bool {
 	return false
 }
 
-// claim starts a new term for this node, provided that the task's current term is after.
+// claim starts a new term for this node, provided that the task's current term is previousTerm.
 func (t *Task) claim(ctx context.Context, after uint64) error {
 	term, err := t.proposeClaim(ctx, after)
 	if err != nil {

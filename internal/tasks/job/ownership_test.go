@@ -43,7 +43,7 @@ func (p *printer) take() (pages []string) {
 	return pages
 }
 
-// want checks the pages printed since the last call.
+// wantPages checks the pages printed since the last call.
 func (p *printer) want(t *testing.T, want string) {
 	t.Helper()
 	if got := strings.Join(p.take(), " "); got != want {
@@ -103,7 +103,7 @@ func TestTask_IsHandedOver(t *testing.T) {
 		g.changeTask(printing, state.ChangeTask{Paused: new(false)})
 		p.want(t, "C6")
 		if diff := cmp.Diff(g.nodes["A"].status(), g.nodes["C"].status()); diff != "" {
-			t.Errorf("the nodes differ (-A +C):\n%s", diff)
+			t.Errorf("task status differs between nodes (-A +C):\n%s", diff)
 		}
 	})
 }
@@ -118,11 +118,11 @@ func TestTask_FailsOverWhenOwnerIsLost(t *testing.T) {
 		p.want(t, "A1 A2 A3 A4 A5 A6 A7 A8")
 		saved, _ := strconv.Atoi(g.nodes["B"].status().Progress.Position)
 		if saved < 5 || saved > 6 { // the save and a pass were due at the same time
-			t.Fatalf("page %d is saved, want that of second 5", saved)
+			t.Fatalf("saved position = %d, want 5 or 6", saved)
 		}
 		g.nodes["A"].connect(false, false)
 		if next := g.nodes["A"].States()[0].Next; !next.IsZero() {
-			t.Errorf("without a leader, a pass is planned for %v", next)
+			t.Errorf("next pass without a leader = %v, want none scheduled", next)
 		}
 		g.sleep(time.Minute)
 		p.want(t, "")
@@ -156,7 +156,7 @@ func TestTask_FencesAFrozenOwner(t *testing.T) {
 			t.Errorf("printed %s, want 21 pages by B", got)
 		}
 		if diff := cmp.Diff(before, g.nodes["A"].status()); diff != "" {
-			t.Errorf("(-before +after):\n%s", diff)
+			t.Errorf("status changed after A reconnected (-before +after):\n%s", diff)
 		}
 	})
 }
@@ -208,7 +208,7 @@ func TestTask_RestartsFromAPoint(t *testing.T) {
 	}
 }
 
-// A single node needs no Raft command to run a task, and at the first cluster version none is
+// A single node needs no Raft command to run a task, and at the first cluster version no command is
 // proposed.
 func TestTask_RunsWithoutRaftLog(t *testing.T) {
 	f := func(version int, proposeErr error, tags ...string) {
@@ -221,7 +221,7 @@ func TestTask_RunsWithoutRaftLog(t *testing.T) {
 			g.sleep(6 * time.Second)
 			p.want(t, "A1 A2 A3 A4 A5 A6 A7")
 			if s := g.nodes["A"].status(); s.State != job.Active || s.Progress.Position != "7" || s.Task.Term != 0 {
-				t.Errorf("got %+v, want it active at 7, without a term", s)
+				t.Errorf("status = %+v, want Active at position 7 with term 0", s)
 			}
 		})
 	}
@@ -238,7 +238,7 @@ func TestTask_IsClaimedAfterAnUpgrade(t *testing.T) {
 		g.commit(state.RaiseVersion{To: state.ObserverVersion})
 		s := g.nodes["A"].status()
 		if s.State != job.Active || s.Task.Holder != s.Owner.Tag {
-			t.Errorf("got %+v, want it held by its owner", s)
+			t.Errorf("status = %+v, want Active and held by its owner", s)
 		}
 		p.take()
 		g.sleep(3 * time.Second)
@@ -270,12 +270,12 @@ func TestTask_SavesOnRequest(t *testing.T) {
 		g.commit(state.SetAway{Tag: "A", Away: true})
 		second := <-held
 		if term, err := second.Term(t.Context()); err != nil || term <= old || second.Position() != "3" {
-			t.Errorf("got term %d at %q, %v; want one after %d at 3", term, second.Position(), err, old)
+			t.Errorf("new owner has term %d at position %q, error %v; want a term above %d at position 3", term, second.Position(), err, old)
 		}
 		g.nodes["A"].connect(true, true)
 		first.Advance("4")
 		if _, fenced := errors.AsType[*job.FencedError](first.Save(t.Context())); !fenced {
-			t.Error("the save of the old owner is not fenced")
+			t.Error("Save() by the old owner did not return a *FencedError")
 		}
 	})
 }
@@ -306,11 +306,11 @@ func TestTerm_CanBeCanceledWhileAnotherClaimIsPending(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), electionTimeout/2)
 		defer cancel()
 		if _, err := task.Term(ctx); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("got %v, want context.DeadlineExceeded", err)
+			t.Errorf("Term() = %v, want context.DeadlineExceeded", err)
 		}
 		g.nodes["A"].connect(true, true)
 		if one, other := <-terms, <-terms; one == 0 || one != other {
-			t.Errorf("got the terms %d and %d, want one for both", one, other)
+			t.Errorf("concurrent Term() calls = %d and %d, want the same nonzero term", one, other)
 		}
 	})
 }
@@ -337,7 +337,7 @@ func TestExpiration_IsATask(t *testing.T) {
 		before := g.state().Index
 		g.sleep(10 * time.Minute)
 		if got := g.state().Index - before; got != 0 {
-			t.Errorf("an idle task has made %d entries", got)
+			t.Errorf("an idle task added %d Raft entries, want 0", got)
 		}
 		g.nodes["B"].db.MustPut("b", fmt.Sprintf(`{"@metadata":{"@expires":%q}}`, due.Format(time.RFC3339)))
 		g.nodes["B"].connect(false, true)
@@ -364,13 +364,13 @@ func TestTask_ReportsLastError(t *testing.T) {
 			g.sleep(time.Minute)
 			s := g.nodes["B"].status()
 			if diff := cmp.Diff(job.Failure{At: began, Node: "A", Message: "patients/7 is broken"}, s.Progress.LastError); diff != "" || s.State != job.Failing {
-				t.Errorf("it is %s (-want +got):\n%s", s.State, diff)
+				t.Errorf("state = %s, want Failing; last error (-want +got):\n%s", s.State, diff)
 			}
 			if readable := bytes.Contains(s.Task.Progress, []byte("patients")); readable == encrypted {
-				t.Errorf("encrypted: %t, and the cluster has %q", encrypted, s.Task.Progress)
+				t.Errorf("encrypted = %t: stored progress = %q, want plaintext only without encryption", encrypted, s.Task.Progress)
 			}
 			if got := g.state().Index - before; got != 0 {
-				t.Errorf("the same error has made %d more entries", got)
+				t.Errorf("a repeated error added %d Raft entries, want 0", got)
 			}
 		})
 	}
@@ -419,11 +419,11 @@ func TestTasks_SpreadOverTheNodes(t *testing.T) {
 		g.commit(state.SetAway{Tag: "B", Away: true})
 		after := owners()
 		if len(before) != len(names) || len(after) != len(names) || strings.Count(before, "B") < 4 {
-			t.Fatalf("the tasks run on %s, then on %s", before, after)
+			t.Fatalf("owners = %s, and %s without B; want one owner per task, and at least 4 tasks on B at first", before, after)
 		}
 		for i := range names {
 			if moved := before[i] != after[i]; moved != (before[i] == 'B') {
-				t.Fatalf("the tasks run on %s, and without B on %s", before, after)
+				t.Fatalf("owners = %s, and %s without B; want exactly the tasks of B to move", before, after)
 			}
 		}
 		for _, m := range g.nodes {
@@ -431,7 +431,7 @@ func TestTasks_SpreadOverTheNodes(t *testing.T) {
 		}
 		synctest.Wait()
 		if got := owners(); got != after[:1] {
-			t.Errorf("with one task left, tasks run on %s", got)
+			t.Errorf("owners with one task left = %s, want only that task's previous owner", got)
 		}
 	})
 }

@@ -32,7 +32,7 @@ func (t *TaskStatus) DisplayPosition() string {
 	return t.Progress.Position
 }
 
-// lastBackupIn returns the time of the last backup from a position, which is an encoded
+// lastBackupTime returns the time of the last backup from a position, which is an encoded
 // schedule.Status.
 func lastBackupIn(position string) string {
 	var status struct{ LastBackup time.Time }

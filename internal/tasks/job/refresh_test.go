@@ -32,7 +32,7 @@ func TestRefresh_IsPromptWithDelayedSubscription(t *testing.T) {
 			b.db.MustView(func(tx *storage.ReadTx) error {
 				d, _, err := b.db.Store().Get(tx, id)
 				if got := docstore.HasRefreshDate(d.Data); got != want {
-					t.Errorf("%s waits: %t, want %t", id, got, want)
+					t.Errorf("HasRefreshDate(%s) = %t, want %t", id, got, want)
 				}
 				return err
 			})

@@ -42,8 +42,8 @@ type runner struct {
 	// The fields below are guarded by Set.mu.
 	def    *definition // the current configuration; nil before the first
 	cancel context.CancelFunc
-	// closed when the latest goroutine, and thus all earlier ones, have exited; nil if none was
-	// started
+	// done is closed when the latest goroutine, and thus all earlier goroutines, have exited. It is
+	// nil if none was started.
 	done <-chan struct{}
 }
 
@@ -53,8 +53,8 @@ func (r *runner) hasConfig(def definition) bool {
 }
 
 // configure switches to a new configuration, and reports whether it started a goroutine. That
-// goroutine runs its first pass once the previous one has exited and all channels in after are
-// closed.
+// goroutine runs its first pass once the previous goroutine has exited and all channels in
+// predecessors are closed.
 func (r *runner) configure(def definition, after []<-chan struct{}, wg *sync.WaitGroup) (started bool) {
 	plan, err := def.Plan(r.o)
 	if err != nil {

@@ -69,9 +69,10 @@ func (s *Set) newRunner(j *Job, name state.TaskName) *runner {
 // find returns the runner with the given name, or nil.
 func (s *Set) find(name state.TaskName) *runner { return s.runners.Load().byName[name] }
 
-// Reconcile starts and stops jobs to match the definitions in d. A job whose definition is unchanged
-// keeps running. So does a job whose new configuration cannot be read, which is logged. Follow does
-// not wait for passes: the first pass of a new definition begins when the previous pass has ended.
+// Reconcile starts and stops jobs to match the definitions in d. A job whose definition is
+// unchanged keeps running. So does a job whose new configuration cannot be read, which is logged.
+// Reconcile does not wait for passes: the first pass of a new definition begins when the previous
+// pass has ended.
 func (s *Set) Reconcile(d *state.Database) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -42,7 +42,7 @@ type fixture struct {
 	otherNodeIsFirst atomic.Bool // makes node B the first live node, which runs the tasks
 }
 
-// start creates a Set with the jobs of table, or with all jobs if table is nil.
+// newFixture creates a Set with the jobs of table, or with all jobs if table is nil.
 func start(t *testing.T, table []job.Job) *fixture {
 	t.Helper()
 	b := &fixture{t: t, db: databasetest.Open(t, time.Now())}
@@ -91,7 +91,8 @@ func (f *fixture) wantState(want job.State) {
 	}
 }
 
-// counting returns a job that runs pass at an interval, given in seconds by the record field Count.
+// countingJob returns a job that runs pass at an interval, given in seconds by the record field
+// Count.
 func counting(pass func(ctx context.Context) (int64, error)) job.Job {
 	return job.Job{
 		Name: "Counting", Placement: job.OneNode, InvalidConfigMessage: "count not configured", FailureMessage: "not counted",
@@ -113,10 +114,10 @@ func TestSet_AppliesConfigurationChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var passes atomic.Int64
 		b := start(t, []job.Job{counting(func(context.Context) (int64, error) { passes.Add(1); return 1, nil })})
-		want := func(want int64) { // passes since the last call
+		want := func(want int64) { // checks the number of passes since the last call
 			t.Helper()
 			if got := passes.Swap(0); got != want {
-				t.Errorf("there were %d passes, want %d", got, want)
+				t.Errorf("passes = %d, want %d", got, want)
 			}
 		}
 		follow := func(r record) {
@@ -177,7 +178,7 @@ func TestSet_CancelsRunningPass(t *testing.T) {
 				b.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true})
 				end(b)
 				if !ended {
-					t.Error("the pass still runs")
+					t.Error("the pass is still running after it was canceled")
 				}
 				b.wantState(job.State{Name: "Counting", Placement: job.OneNode, Last: job.Run{Start: began, Duration: 61 * time.Second, Done: 3}})
 				b.wantLog("")

@@ -68,7 +68,7 @@ func (e *TaskMissingError) Error() string {
 	return fmt.Sprintf("task %q does not exist: the database has %s", e.Name, others)
 }
 
-// PointError reports a starting point from which a task cannot restart.
+// StartingPointError reports a starting point from which a task cannot restart.
 type PointError struct{ From, Want string }
 
 func (e *PointError) Kind() fault.Kind { return fault.Invalid }
@@ -211,7 +211,7 @@ func Find(list []TaskStatus, name string) (TaskStatus, error) {
 }
 
 // Restart returns the encoded progress that restarts a task from a starting point, for use in a
-// state.ChangeTask. It returns a *PointError or a *TaskMissingError.
+// state.ChangeTask. It returns a *StartingPointError or a *TaskMissingError.
 func (s *Set) Restart(t TaskStatus, from string) (progress []byte, err error) {
 	w, p := s.find(t.Task.TaskName), t.Progress
 	if w == nil {

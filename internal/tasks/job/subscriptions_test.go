@@ -88,7 +88,7 @@ func (s *subscriptionFixture) wantPasses(want ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if fmt.Sprintf("%q", s.passes) != fmt.Sprintf("%q", want) {
-		s.t.Errorf("got %q, want %q", s.passes, want)
+		s.t.Errorf("pass events = %q, want %q", s.passes, want)
 	}
 	s.passes = nil
 }
@@ -147,18 +147,18 @@ func TestSubscriptions_SaveWithoutWakingOthers(t *testing.T) {
 			s.sleep(time.Duration(i) * time.Second)
 		}
 		if entries := s.state().Index - index; entries != acks {
-			t.Errorf("%d acknowledgements took %d entries", acks, entries)
+			t.Errorf("%d acknowledgements added %d Raft entries, want one each", acks, entries)
 		}
 		s.changeTask(state.SubscriptionKind+"x", state.ChangeTask{Paused: new(true)})
 		if got := s.a.stateReads.Load() - reads; got > 4*acks {
-			t.Errorf("the node read the state %d times", got)
+			t.Errorf("the node read the state %d times, want at most 4 per acknowledgement", got)
 		}
 
 		s.tasks["1"].Advance("unasked")
 		s.sleep(time.Second)
 		d, _ := s.state().Database("db1")
 		if got := s.nodes["B"].Tasks(s.state(), d); got[0].Progress.Processed != acks || got[1].Progress.Position != "unasked" {
-			t.Errorf("another node reports %+v and %+v", got[0].Progress, got[1].Progress)
+			t.Errorf("node B reports progress %+v and %+v, want all acknowledgements counted and the advanced position saved", got[0].Progress, got[1].Progress)
 		}
 		s.commit(state.ChangeTask{Name: "db1", DatabaseID: groupID, Task: s.definition("7").Task(), Paused: new(true)})
 		s.wantPasses("7 q1 ends")
@@ -175,7 +175,7 @@ func TestSubscriptions_ReportErrorsOnAllNodes(t *testing.T) {
 			s.tasks["a"].Report(c.trouble)
 			s.sleep(10 * time.Second)
 			if got := s.nodes["B"].status(); got.State != c.want || got.Progress.LastError.Message != "receiver down" {
-				t.Errorf("after the report of %v: %+v", c.trouble, got)
+				t.Errorf("status after Report(%v) = %+v, want Failing only for an error, and the last error kept", c.trouble, got)
 			}
 		}
 	})
@@ -197,7 +197,7 @@ func TestSubscriptions_SaveSurvivesCanceledCallers(t *testing.T) {
 		}
 		leave()
 		if err := errors.Join(<-results["a"], <-results["b"]); !errors.Is(err, context.Canceled) {
-			t.Errorf("the canceled saves returned %v", err)
+			t.Errorf("the canceled saves returned %v, want context.Canceled", err)
 		}
 		s.a.connect(true, true)
 		if err := <-results["c"]; err != nil {

@@ -38,11 +38,12 @@ type Job struct {
 	// listed. Most jobs yield exactly one (see FromRecord); a kind such as backups yields any
 	// number.
 	Tasks func(d *state.Database) iter.Seq[Definition]
-	// Seek returns the position for a starting point given by an operator, or a *PointError. If
-	// Seek is nil, the task can restart only from the beginning.
+	// Seek returns the position for a starting point given by an operator, or a
+	// *StartingPointError. If Seek is nil, the task can restart only from the beginning.
 	Seek func(o Options, from string) (position string, err error)
 
-	// Constant log messages for a configuration that Plan rejects, and for a failed pass.
+	// InvalidConfigMessage is logged when Plan rejects a configuration, and FailureMessage when a
+	// pass fails. Both are constant strings.
 	InvalidConfigMessage, FailureMessage string
 }
 
@@ -57,11 +58,12 @@ type Definition struct {
 	// Etag is the version of the definition in the cluster's state, or 0 if it has none. No pass
 	// begins with an outdated version.
 	Etag uint64
-	// Config is the configuration of a job that has no Etag. It is only compared.
+	// Config is the configuration of a job that has no Etag. The Set does not parse it; it only
+	// compares it to detect changes.
 	Config []byte
-	// Plan returns what the definition asks for. A Plan without Pass means that there is nothing to
-	// do. To list tasks, Plan is also called with empty Options, so only the functions in its
-	// result may use them.
+	// Plan returns the plan for running this definition. A Plan without Pass means that there is
+	// nothing to do. To list tasks, Plan is also called with empty Options, so only the functions
+	// in its result may use the Options.
 	Plan func(o Options) (Plan, error)
 }
 
@@ -157,8 +159,8 @@ type Options struct {
 	Cluster    Cluster
 	Now        func() time.Time
 	Logger     *slog.Logger
-	// FirstLive returns the tag of the node that currently runs tasks if the cluster version
-	// predates claims.
+	// FirstLive returns the tag of the first live node of the database. That node runs all tasks
+	// while the cluster version is too old to support claims.
 	FirstLive func() string
 	// Keys returns single-use keys for encrypting progress, and Random supplies the nonces. Keys is
 	// nil if the database is not encrypted.
@@ -166,7 +168,7 @@ type Options struct {
 	Random io.Reader
 
 	ElectionTimeout          time.Duration // the Raft election timeout
-	TombstoneCleanupInterval time.Duration // must be longer than snapshots are held
+	TombstoneCleanupInterval time.Duration // must be longer than the time for which a read snapshot is held
 
 	// Task is set by the Set for jobs whose placement is OneNode.
 	Task *Task

@@ -16,13 +16,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// done returns the number of items that each enabled job processed in its last pass, by job name.
+// processedByJob returns the number of items that each enabled job processed in its last pass, by
+// job name.
 func (f *fixture) done() map[string]int64 {
 	f.t.Helper()
 	all := map[string]int64{}
 	for _, s := range f.States() {
 		if s.LastFailed.Err != nil {
-			f.t.Errorf("%s: %v", s.Name, s.LastFailed.Err)
+			f.t.Errorf("job %s failed: %v", s.Name, s.LastFailed.Err)
 		}
 		if s.Enabled {
 			all[s.Name] = s.Last.Done
@@ -92,7 +93,7 @@ func TestJobs_WorkByTheClock(t *testing.T) {
 			return nil
 		})
 		if slices.Sort(left); !slices.Equal(left, []string{"new/0", "new/1"}) {
-			t.Errorf("left are %v", left)
+			t.Errorf("remaining documents = %v, want [new/0 new/1]", left)
 		}
 		b.wantLog("")
 	})
@@ -118,7 +119,7 @@ func TestJobs_AreNamed(t *testing.T) {
 		for _, s := range start(t, nil).States() {
 			names = append(names, s.Name)
 			if s.Placement != job.EachNode && s.Placement != job.OneNode {
-				t.Errorf("%s runs at %q", s.Name, s.Placement)
+				t.Errorf("job %s has placement %q, want EachNode or OneNode", s.Name, s.Placement)
 			}
 		}
 		if diff := cmp.Diff([]string{

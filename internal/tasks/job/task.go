@@ -167,7 +167,9 @@ func (t *Task) Term(ctx context.Context) (uint64, error) {
 		return term, nil
 	}
 	switch v := t.currentView(); {
-	case v.mode == modeClaimed: // the task was claimed before its first pass, so it has been released since
+	case v.mode == modeClaimed:
+		// in this mode the task was claimed before its first pass, so a term of 0 means that it has
+		// been released since
 		return 0, t.fence()
 	case v.task.Holder == v.self: // an earlier claim succeeded, but its response was lost
 		after = v.task.Term
@@ -237,7 +239,8 @@ func (t *Task) beginSave(term uint64, release bool) (r *request[state.TaskSave],
 	case t.sequence > t.savedSequence:
 		save.Sequence = t.sequence
 		save.Progress, err = t.o.encode(t.name, t.progress)
-		// otherwise the cluster would reject the whole batch, including other tasks' saves
+		// Check the size here, because otherwise the cluster would reject the whole batch,
+		// including other tasks' saves.
 		if err == nil && len(save.Progress) > state.TaskProgressBytesMax {
 			save.Progress, err = nil, fmt.Errorf("the progress of task %s has more than %d bytes", t.name.Name, state.TaskProgressBytesMax)
 		}

@@ -25,7 +25,7 @@ var timeSeriesPolicies = Job{
 			}
 			return done, err
 		}
-		// no Lag, because computing it would read all series
+		// The plan has no Lag function, because computing the lag would read all series.
 		return Plan{Interval: c.CheckFrequency(), Pass: pass}, nil
 	}),
 }

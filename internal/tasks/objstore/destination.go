@@ -34,7 +34,7 @@ type Destination struct {
 	Subfolder string `json:",omitempty"`
 }
 
-// InFolder returns the destination for a local folder.
+// LocalDestination returns the destination for a local folder.
 func InFolder(dir string) Destination { return Destination{Local: &LocalSettings{FolderPath: dir}} }
 
 // Sub returns the destination for a folder below d.
@@ -56,7 +56,7 @@ func (d Destination) Kind() Kind {
 	return Local
 }
 
-// CanLock reports whether Put honors keepUntil.
+// CanLock reports whether the target supports object locks, that is, whether Put honors keepUntil.
 func (d Destination) CanLock() bool { return d.S3 != nil || d.Azure != nil }
 
 // Location returns the location that the opened target will have, unless a script supplies another.

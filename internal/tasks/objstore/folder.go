@@ -54,7 +54,9 @@ func (f *Folder) Put(ctx context.Context, name string, c Content, _ time.Time) e
 			return err
 		}
 	}
-	if err == nil { // also for an existing file, whose writer may have crashed before this step
+	// Sync the directory for an existing file too, because its writer may have crashed before this
+	// step.
+	if err == nil {
 		err = f.fs.SyncDir(f.parent(name))
 	}
 	return f.convertError(ctx, "write", name, err)
@@ -91,7 +93,8 @@ func (f *Folder) create(dir, name string) (vfs.File, error) {
 		if err == nil {
 			file, err = f.fs.Open(name, vfs.Write|vfs.Create|vfs.Exclusive)
 		}
-		// a file is in the way of the directory; Put must not take this for its own file
+		// A file is in the way of the directory. Do not return fs.ErrExist, which Put would take to
+		// mean that its own file exists.
 		if errors.Is(err, fs.ErrExist) {
 			return nil, fmt.Errorf("%s is not a directory", dir)
 		}

@@ -54,7 +54,7 @@ func wantWorkload(t *testing.T, disk vfs.FS, confirmed int) {
 	for i, name := range workloadNames[:min(confirmed, len(workloadNames))] {
 		removing := i == 0 && confirmed == len(workloadNames)
 		if want := i > 0 || confirmed < len(workloadNames); !removing && slices.Contains(names, name) != want {
-			t.Fatalf("after %d confirmed steps the folder has %q", confirmed, names)
+			t.Fatalf("files after %d confirmed steps = %q, want every confirmed step to be durable", confirmed, names)
 		}
 	}
 }
@@ -70,12 +70,12 @@ func TestFolder_SurvivesPowerCut(t *testing.T) {
 
 			// The same uploads succeed afterwards, and a sweep leaves no other files.
 			if _, err := runWorkload(t, after); err != nil {
-				t.Fatalf("cut at %d, %v: %v", op, mode, err)
+				t.Fatalf("power cut at op %d, mode %v: rerunning the workload failed: %v", op, mode, err)
 			}
 			must(t, objstore.NewFolder(after, "/backups").Sweep(t.Context(), time.Now().Add(time.Hour)))
 			for dir, want := range map[string]int{"/backups": 2, "/backups/chain": 2, "/backups/chain/pages": 1} {
 				if names, _ := after.List(dir); len(names) != want {
-					t.Fatalf("cut at %d, %v: %s has %q", op, mode, dir, names)
+					t.Fatalf("power cut at op %d, mode %v: %s contains %q after Sweep, want only the workload's files", op, mode, dir, names)
 				}
 			}
 		}
@@ -95,7 +95,7 @@ func TestFolder_IsDurableWhenAFailedPutIsRetried(t *testing.T) {
 		failing.Fail(errorfs.Nth(op, vfs.ErrNoSpace))
 		confirmed, err := runWorkload(t, failing)
 		if err != nil && (fault.Of(err) != fault.Unavailable || !strings.Contains(err.Error(), "Free some space")) {
-			t.Fatalf("failure at %d: %v", op, err)
+			t.Fatalf("disk full at op %d: got error %v, want an Unavailable error that advises freeing space", op, err)
 		}
 		if confirmed < len(workloadNames) {
 			must(t, objstore.NewFolder(disk, "/backups").Put(t.Context(), workloadNames[confirmed], workloadContent, time.Time{}))
@@ -116,7 +116,7 @@ func TestFolder_SweepsOnlyItsOwnOldFiles(t *testing.T) {
 	}
 	must(t, objstore.NewFolder(disk, "/b").Sweep(t.Context(), now.Add(-time.Hour)))
 	if names, _ := disk.List("/b"); !slices.Equal(names, kept) {
-		t.Errorf("left %q, want %q", names, kept)
+		t.Errorf("files after Sweep = %q, want %q", names, kept)
 	}
 }
 

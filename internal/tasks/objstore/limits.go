@@ -9,7 +9,7 @@ const (
 	// StallTimeoutDefault is how long a connection may transfer nothing while a call waits for it.
 	StallTimeoutDefault = time.Minute
 	// PartBytesDefault is the size of the parts in which large files are uploaded, and therefore
-	// the most that a lost connection costs.
+	// the most data that must be sent again after a lost connection.
 	PartBytesDefault = 16 << 20
 
 	// partsMax is S3's limit on the number of parts. Parts grow to stay within it.

@@ -28,7 +28,8 @@ type Options struct {
 	RootCAs      *x509.CertPool // nil means the system's
 	Backoff      Backoff        // for remote targets
 	StallTimeout time.Duration  // 0 means StallTimeoutDefault
-	// part size of large uploads; 0 means PartBytesDefault, and S3 requires at least 5 MiB
+	// PartBytes is the part size of large uploads. 0 means PartBytesDefault. S3 requires at least 5
+	// MiB.
 	PartBytes int64
 }
 
@@ -48,6 +49,7 @@ func (o Options) allow(d Destination) error {
 	return nil
 }
 
+// resolveLocalFolder resolves dir against LocalRoot, and rejects a folder outside of it.
 func (o Options) folder(dir string) (string, error) {
 	if o.LocalRoot == "" {
 		return dir, nil

@@ -11,7 +11,7 @@ import (
 
 // Part is a byte range of a Content.
 type Part struct {
-	No      int // from 0
+	No      int // zero-based
 	content Content
 	from    int64
 	Size    int64

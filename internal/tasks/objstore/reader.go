@@ -2,7 +2,7 @@ package objstore
 
 import "io"
 
-// ReadCloser returns an io.ReadCloser whose Read calls read, and whose Close calls done.
+// ReadCloser returns an io.ReadCloser whose Read calls read, and whose Close calls closeFunc.
 func ReadCloser(read func(p []byte) (int, error), done func() error) io.ReadCloser {
 	return readCloser{read, done}
 }

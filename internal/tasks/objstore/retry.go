@@ -20,7 +20,7 @@ type Backoff struct {
 	First    time.Duration // upper bound of the first delay; each later delay is twice as long
 }
 
-// Do calls try until it succeeds, fails permanently, or ctx is done. After the last attempt it
+// Do calls fn until it succeeds, fails permanently, or ctx is done. After the last attempt it
 // returns an *UnavailableError.
 func (b Backoff) Do(ctx context.Context, location string, try func() error) error {
 	for attempt := 1; ; attempt++ {
@@ -122,7 +122,8 @@ func (t retrying) Get(ctx context.Context, name string, from, length int64) (io.
 	}
 	ended, location := false, t.Location()
 	return ReadCloser(func(p []byte) (n int, err error) {
-		// each Read gets all attempts, so a download that makes any progress finishes
+		// Each Read starts with a new attempt count, so a download that keeps making progress
+		// finishes.
 		err = t.backoff.Do(ctx, location, func() error {
 			if ended {
 				return nil

@@ -22,13 +22,13 @@ func TestRetry_GivesUp(t *testing.T) {
 		m.SetFaults(targettest.From(0, targettest.FailBefore))
 		wantError[*objstore.UnavailableError](t, to.Remove(t.Context(), "a"), "after 6 attempts", "connection was lost")
 		if took := time.Since(start); len(m.Calls()) != 6 || took < 11*time.Second || took > 16*time.Second {
-			t.Errorf("%d calls in %v", len(m.Calls()), took)
+			t.Errorf("Remove made %d calls in %v, want 6 in 11 to 16 s", len(m.Calls()), took)
 		}
 
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		defer cancel()
 		if err := to.Remove(ctx, "a"); !errors.Is(err, context.DeadlineExceeded) || len(m.Calls()) != 7 {
-			t.Errorf("%d calls, %v", len(m.Calls()), err)
+			t.Errorf("after the deadline: %d calls in total, error %v; want 7 and context.DeadlineExceeded", len(m.Calls()), err)
 		}
 
 		m.SetFaults(targettest.From(0, targettest.Refuse))
@@ -49,7 +49,7 @@ func TestRetry_ResumesDownload(t *testing.T) {
 		r, err := objstore.Retry(m, objstore.Backoff{}).Get(t.Context(), "a", 100, 60000)
 		must(t, err)
 		if got, err := io.ReadAll(r); err != nil || !bytes.Equal(got, b[100:60100]) {
-			t.Errorf("got %d bytes, %v", len(got), err)
+			t.Errorf("read %d bytes, error %v; want the 60000 bytes at offset 100", len(got), err)
 		}
 
 		// A download that stops making progress is an error, not a short file.

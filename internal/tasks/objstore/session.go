@@ -32,7 +32,9 @@ type Session struct {
 	configured Destination
 	secrets    redact.Source
 
-	sem         chan struct{} // guards the fields below; unlike with a mutex, a waiter can give up while a program runs
+	// sem guards the fields below. It is not a mutex, so that a waiter can give up while a
+	// credentials program runs.
+	sem         chan struct{}
 	current     credentials
 	lastRefusal time.Time // when a refusal last caused a renewal
 }
@@ -180,8 +182,8 @@ func (c *credentials) addOutput(ctx context.Context, s *Script) error {
 	return nil
 }
 
-// addJSON overrides the settings with the properties in text. It returns no error, because the
-// decoder's error may quote a secret.
+// addJSON overrides the settings with the properties in text, and reports whether text is valid. It
+// does not return the decoder's error, which may quote a secret.
 func (c *credentials) addJSON(text []byte) (ok bool) {
 	var aws struct { // the output format of a credential_process for the AWS tools
 		AccessKeyID, SecretAccessKey, SessionToken string

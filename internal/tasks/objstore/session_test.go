@@ -47,7 +47,7 @@ func TestSession_RenewsCredentials(t *testing.T) {
 		session, err := sessionOf(t, objstore.Options{Secrets: source},
 			objstore.Destination{S3: &objstore.S3Settings{BucketName: "bucket", SecretName: "backup/s3"}}.Sub("shop"))
 		if must(t, err); session.Destination.S3.RemoteFolderName != "shop" {
-			t.Errorf("the folder is %q", session.Destination.S3.RemoteFolderName)
+			t.Errorf("RemoteFolderName = %q, want shop", session.Destination.S3.RemoteFolderName)
 		}
 		f := func(after time.Duration, response error, want string) {
 			t.Helper()
@@ -58,7 +58,7 @@ func TestSession_RenewsCredentials(t *testing.T) {
 				return response
 			})
 			if used != want {
-				t.Fatalf("requests were made with %q, want %q", used, want)
+				t.Fatalf("access keys used = %q, want %q", used, want)
 			}
 		}
 		refusal := &objstore.RefusedError{}
@@ -89,7 +89,7 @@ func TestOpen_RunsOnlyAllowedPrograms(t *testing.T) {
 	script.Arguments = `'{"AccessKeyId":"a","SecretAccessKey":"hunter2","SessionToken":"t","GetBackupConfigurationScript":{"Exec":"other"}}'`
 	session, err := sessionOf(t, o, d)
 	if must(t, err); session.Destination.S3.AwsSessionToken != "t" || script.Exec != "echo" || d.S3.AwsAccessKey != "" {
-		t.Errorf("the definition %+v with %+v became %+v", *d.S3, *script, *session.Destination.S3)
+		t.Errorf("definition %+v with script %+v resolved to %+v; want session token t, and the definition unchanged", *d.S3, *script, *session.Destination.S3)
 	}
 	for output, want := range map[string]string{`hunter2`: "one JSON object", `'{"Expiration":"hunter2"}'`: "RFC 3339", `{}`: "AwsAccessKey is required"} {
 		script.Arguments = output
@@ -109,7 +109,7 @@ func TestOpen_KeepsFoldersInTheRoot(t *testing.T) {
 	for dir, want := range map[string]string{"a": "/a/shop", root: "/shop", root + "/a/../b": "/b/shop"} {
 		to, err := o.Open(t.Context(), objstore.InFolder(dir).Sub("shop"))
 		if must(t, err); to.Location() != filepath.ToSlash(root)+want {
-			t.Errorf("%s is opened as %s", dir, to.Location())
+			t.Errorf("Open(%s).Location() = %s, want the matching folder below the root", dir, to.Location())
 		}
 	}
 	for _, d := range []objstore.Destination{objstore.InFolder("../a"), objstore.InFolder(root + "2"), objstore.InFolder("a").Sub("../.."), {}} {

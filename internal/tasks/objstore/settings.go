@@ -18,7 +18,7 @@ type Settings struct {
 	Azure *AzureSettings `json:"AzureSettings"`
 	SFTP  *SFTPSettings  `json:"SftpSettings,omitempty"`
 
-	// These are stored, but rejected unless they are disabled.
+	// These kinds of targets are stored, but Validate rejects them unless they are disabled.
 	GoogleCloud Unsupported `json:"GoogleCloudSettings"`
 	FTP         Unsupported `json:"FtpSettings"`
 	Glacier     Unsupported `json:"GlacierSettings"`
@@ -51,7 +51,8 @@ type S3Settings struct {
 	AwsAccessKey     string
 	AwsSecretKey     string
 	AwsSessionToken  string
-	// a server secret that holds AwsSecretKey, or JSON as a Script prints it
+	// SecretName names a server secret that holds AwsSecretKey, or JSON in the format that a Script
+	// prints.
 	SecretName     string `json:",omitempty"`
 	ObjectLockMode string `json:",omitempty"` // "Compliance", the default, or "Governance"
 }
@@ -66,7 +67,7 @@ type AzureSettings struct {
 	AccountKey       string
 	SasToken         string
 	SecretName       string `json:",omitempty"` // a server secret that holds AccountKey or SasToken
-	// the account's URL, if it is not https://ACCOUNT.blob.core.windows.net
+	// CustomServerURL is the account's URL, if that is not https://ACCOUNT.blob.core.windows.net.
 	CustomServerURL string `json:"CustomServerUrl,omitempty"`
 }
 
@@ -135,9 +136,9 @@ func (s Settings) Redacted() Settings {
 	return s
 }
 
-// WithSecretsOf restores the redacted secrets in settings that a client has read, changed and sent
-// back. A secret is restored only for the same server and account, so that a user who may edit a
-// definition cannot send its password elsewhere.
+// WithSecretsOf returns s with each redacted secret replaced by the secret in old. It is for
+// settings that a client has read, changed and sent back. A secret is restored only for the same
+// server and account, so that a user who may edit a definition cannot send its password elsewhere.
 func (s Settings) WithSecretsOf(old Settings) (Settings, error) {
 	if s.S3 != nil && old.S3 != nil && s.S3.CustomServerURL != old.S3.CustomServerURL {
 		old.S3 = nil

@@ -68,11 +68,11 @@ func TestSettings_RedactsSecrets(t *testing.T) {
 	s := settingsOf(t, text)
 	redacted, err := json.Marshal(s.Redacted())
 	if all := fmt.Sprintf("%s %+v", redacted, s.Enabled()); err != nil || strings.Contains(all, "hunter2") {
-		t.Fatalf("%s, %v", all, err)
+		t.Fatalf("redacted settings = %s, error %v; want no secret in them", all, err)
 	}
 	back, err := settingsOf(t, string(redacted)).WithSecretsOf(s)
 	if diff := cmp.Diff(back, settingsOf(t, text)); err != nil || diff != "" {
-		t.Errorf("%v (-got +want):\n%s", err, diff)
+		t.Errorf("WithSecretsOf() error %v, settings (-got +want):\n%s", err, diff)
 	}
 
 	// Secrets are not restored if the definition now names another server.
@@ -95,7 +95,7 @@ var locations = []string{
 func TestParseURL(t *testing.T) {
 	for _, text := range locations {
 		if d, err := objstore.ParseURL(text); err != nil || d.Location() != text || d.Sub("x").Sub("y").Location() != text+"/x/y" {
-			t.Errorf("%s is read as %s, %v", text, d, err)
+			t.Errorf("ParseURL(%s) = %s, %v; want the same location back", text, d, err)
 		}
 	}
 	for _, text := range []string{

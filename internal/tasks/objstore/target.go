@@ -14,8 +14,8 @@ import (
 	"unicode/utf8"
 )
 
-// Target stores files by name. Names are separated by "/"; see CheckName. A Target is safe for
-// concurrent use.
+// Target stores files by name. The elements of a name are separated by "/"; see CheckName. A Target
+// is safe for concurrent use.
 type Target interface {
 	// Put stores a file atomically and durably. It never overwrites: if the name exists, it returns
 	// nil if the content is the same, and otherwise an *ExistsError. After any other error the file
@@ -69,7 +69,7 @@ func Bytes(b []byte) Content {
 // Reader reads the content from its start.
 func (c Content) Reader() *io.SectionReader { return io.NewSectionReader(c.ReaderAt, 0, c.Size) }
 
-// ReadAll returns a whole file.
+// ReadAll returns the entire content of a file.
 func ReadAll(ctx context.Context, t Target, name string) ([]byte, error) {
 	r, err := t.Get(ctx, name, 0, -1)
 	if err != nil {

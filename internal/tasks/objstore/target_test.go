@@ -46,7 +46,7 @@ func wantError[E error](t *testing.T, err error, parts ...string) {
 	}
 	for _, part := range parts {
 		if !strings.Contains(err.Error(), part) {
-			t.Errorf("%q is missing in: %v", part, err)
+			t.Errorf("want the error to contain %q, got: %v", part, err)
 		}
 	}
 }
@@ -59,7 +59,7 @@ func TestParts_CoverTheContent(t *testing.T) {
 			sum += p.Size
 		}
 		if len(parts) != want || sum != size {
-			t.Errorf("%d bytes make %d parts of %d in all, want %d parts", size, len(parts), sum, want)
+			t.Errorf("Parts() of %d bytes = %d parts with %d bytes in total, want %d parts that cover the content", size, len(parts), sum, want)
 		}
 	}
 	f(0, 1)

@@ -52,8 +52,8 @@ func (d Destination) validate() error {
 	return nil
 }
 
-// script returns the destination's script, or nil if there is none or it names no program, as some
-// clients send it.
+// script returns the destination's script, or nil if there is none. Some clients send a script that
+// names no program, which also counts as none.
 func (d Destination) script() *Script {
 	var s *Script
 	switch {
@@ -86,7 +86,7 @@ func (d Destination) secretName() string {
 
 const lowerAndDigits = "abcdefghijklmnopqrstuvwxyz0123456789"
 
-// consistsOf reports whether text has between minLen and maxLen bytes, all in allowed. The check
+// isValidName reports whether text has between minLen and maxLen bytes, all in allowed. The check
 // matters for names that become part of a host name.
 func consistsOf(text, allowed string, minLen, maxLen int) bool {
 	return len(text) >= minLen && len(text) <= maxLen && strings.Trim(text, allowed) == ""

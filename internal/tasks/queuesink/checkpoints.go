@@ -19,8 +19,8 @@ import (
 const Collection = docstore.QueueSinksCollection
 
 // checkpointStore accesses the documents in which one sink records what it has stored: topic
-// offsets and message receipts. Its value is their ID prefix, which is followed by hexadecimal
-// digits as in the IDs of dead letters.
+// offsets and message receipts. The string is the prefix of these documents' IDs. Hexadecimal
+// digits follow the prefix, as in the IDs of dead letters.
 type checkpointStore string
 
 func checkpointsOf(task uint64) checkpointStore {
@@ -63,7 +63,8 @@ func (s checkpointStore) offsets(tx storage.Tx, store *bundle.Store, topic strin
 	if err != nil || !ok {
 		return topicOffsets{}, err
 	}
-	if json.Unmarshal(d.Data.Text(), &o) != nil { // starting over would apply all messages twice
+	// Fail rather than start over, which would apply all messages twice.
+	if json.Unmarshal(d.Data.Text(), &o) != nil {
 		return topicOffsets{}, fmt.Errorf("document %s does not have the offsets of topic %q: repair it, or delete it to read the topic again",
 			d.ID, topic)
 	}

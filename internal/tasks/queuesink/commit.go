@@ -20,12 +20,12 @@ type item struct {
 
 	plan          *patch.Plan // nil if the script has not run yet or has failed
 	failure       error
-	final         bool // the failure holds regardless of the database's state at commit
+	final         bool // failure does not depend on the database's state at commit, so the script is not run again
 	writeRejected bool // the failure came from a write
 }
 
-// commit is a database.Command that stores items in order and updates the sink's checkpoints. It
-// stops early rather than block other writers for long.
+// commitCommand is a database.Command that stores items in order and updates the sink's
+// checkpoints. It stops early rather than block other writers for long.
 type commit struct {
 	*sink
 	items []item
@@ -41,8 +41,8 @@ type commit struct {
 // commitResult describes the outcome of a commit.
 type commitResult struct {
 	done       int    // number of leading items that were processed
-	duplicates int    // how many of those were duplicates
-	failed     []bool // for each other processed message, whether it failed
+	duplicates int    // how many of the processed items were duplicates
+	failed     []bool // one entry per processed message that was not a duplicate: whether it failed
 }
 
 var errScriptBudget = errors.New("the time for scripts in the writer is over")
@@ -86,7 +86,8 @@ func (c *commit) storeItem(tx *storage.WriteTx, store *bundle.Store, it *item) e
 	if err != nil {
 		return err
 	}
-	// a previous owner's batch was replicated here after this one was read
+	// The message is already stored: a previous owner's batch was replicated here after this batch
+	// was read from the broker.
 	if next, ok := o.Next[position.Partition]; ok && position.Offset < next {
 		return nil
 	}

@@ -22,8 +22,8 @@ type Definition struct {
 	// AllowEtlOnNonEncryptedChannel lets an encrypted database read over a connection without TLS.
 	// It is named after the equivalent ETL option.
 	AllowEtlOnNonEncryptedChannel bool
-	// DeduplicationWindow is how long a message with the same ID as an earlier one is dropped. Nil
-	// means WindowDefault, and 0 disables deduplication.
+	// DeduplicationWindow is how long after a message any further message with the same ID is
+	// dropped. Nil means WindowDefault, and 0 disables deduplication.
 	DeduplicationWindow *timespan.Span
 	Scripts             []Script
 }
@@ -125,7 +125,7 @@ func (s *Script) check(at string, engine *script.Engine) error {
 	return nil
 }
 
-// scriptFor returns the enabled script that reads queue, or else the enabled script with the given
+// findScript returns the enabled script that reads queue, or else the enabled script with the given
 // name, or nil.
 func (d *Definition) scriptFor(queue, name string) *Script {
 	at := slices.IndexFunc(d.Scripts, func(s Script) bool { return !s.Disabled && slices.Contains(s.Queues, queue) })

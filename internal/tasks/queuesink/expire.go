@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// expire deletes the receipts that are older than the deduplication window. It is suspended while
-// the broker is unreachable, because the broker may hold messages that were stored but not
+// expireReceipts deletes the receipts that are older than the deduplication window. It is suspended
+// while the broker is unreachable, because the broker may hold messages that were stored but not
 // acknowledged.
 func (s *sink) expire(ctx context.Context, onProgress func(backlog int64)) error {
 	for after, wasFailing := int64(0), false; ; {
@@ -38,9 +38,9 @@ func (s *sink) expire(ctx context.Context, onProgress func(backlog int64)) error
 	}
 }
 
-// expired returns delete commands for the expired receipts after an etag, and the etag from which
-// to continue. It stops at the first unexpired one, since receipts are in the order in which they
-// were written or replicated.
+// findExpiredReceipts returns delete commands for the expired receipts after an etag, and the etag
+// from which to continue. It stops at the first unexpired receipt, since receipts are in the order
+// in which they were written or replicated.
 func (s *sink) expired(tx storage.Tx, after int64) (deletes []database.Command, next int64, more bool, err error) {
 	before, scanned := s.Now().Add(-s.Definition.Window()), 0
 	for d, err := range s.DB.Store().InCollection(tx, Collection, after) {

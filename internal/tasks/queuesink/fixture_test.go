@@ -28,8 +28,8 @@ const (
 	counting = `const c = load('count') ?? { N: 0 }; put('count', { N: c.N + this.By })`
 )
 
-// fixture has a database, and fakes a task, a broker with the queue "q" and another replica. It
-// runs in virtual time.
+// fixture holds a real database, and fakes a task, a broker with the queue "q" and another replica.
+// It runs in virtual time.
 type fixture struct {
 	t       *testing.T
 	db      *databasetest.DB
@@ -38,7 +38,7 @@ type fixture struct {
 
 	mu          sync.Mutex // guards the fields below
 	changed     chan struct{}
-	log         string // empty if the broker has no offsets
+	log         string // consume.Position.Log of the topic; empty if the broker has no offsets
 	messages    []consume.Message
 	next, acked int
 	opens       int
@@ -55,6 +55,7 @@ type fixture struct {
 	onConfirm   func() error
 }
 
+// withFixture calls test in a synctest bubble, with a fixture whose sink runs the script source.
 func run(t *testing.T, source string, test func(w *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -73,7 +74,7 @@ func run(t *testing.T, source string, test func(w *fixture)) {
 	})
 }
 
-// start stops the running pass, starts a new one, and waits until that is idle.
+// start stops the running pass, starts a new one, and waits until the new pass is idle.
 func (f *fixture) start() {
 	f.stop()
 	ctx, cancel := context.WithCancel(f.t.Context())
@@ -83,7 +84,7 @@ func (f *fixture) start() {
 	synctest.Wait()
 }
 
-// set changes the fixture, and waits until the sink has reacted.
+// update changes the fixture, and waits until the sink has reacted.
 func (f *fixture) set(change func()) {
 	f.locked(func() {
 		change()
@@ -129,7 +130,7 @@ func (f *fixture) want(id, want string) {
 		return err
 	})
 	if got != want {
-		f.t.Fatalf("%s is %s, want %s", id, got, want)
+		f.t.Fatalf("document %s = %s, want %s", id, got, want)
 	}
 }
 
@@ -153,7 +154,7 @@ func (f *fixture) count(prefix string) (n int) {
 
 func (f *fixture) list() deadletter.List { return deadletter.List{DB: f.db.DB, Task: taskKey} }
 
-// letters returns the dead letters by their input.
+// deadLetters returns the dead letters by their input.
 func (f *fixture) letters() map[string]deadletter.Entry {
 	all := map[string]deadletter.Entry{}
 	f.db.MustView(func(tx *storage.ReadTx) error {

@@ -22,8 +22,8 @@ type program struct {
 	runner *patch.Runner
 	values patch.Values
 
-	// the script assigns to this['@metadata'][...], as RavenDB scripts do, so that object must
-	// exist
+	// setsMetadata is true if the script appears to assign to this['@metadata'][...], as RavenDB
+	// scripts do. That object must then exist.
 	setsMetadata bool
 	readsMessage bool
 }
@@ -61,6 +61,7 @@ func (p *program) plan(ctx context.Context, tx storage.Tx, m *consume.Message, t
 	return p.runner.PlanScript(ctx, tx, request, this, turn)
 }
 
+// parseBody returns the value that the script receives as "this".
 func (p *program) this(m *consume.Message) (jsondoc.Doc, error) {
 	body := m.Body
 	if m.Tombstone {
@@ -86,7 +87,7 @@ func (p *program) this(m *consume.Message) (jsondoc.Doc, error) {
 	return this, nil
 }
 
-// argsOf returns the script arguments that provide $message.
+// messageArgs returns the script arguments that provide $message.
 func argsOf(m *consume.Message) (jsondoc.Doc, error) {
 	fields := map[string]any{
 		"Queue": m.Queue, "Id": nil, "Key": nil, "Headers": struct{}{}, "Time": nil, "Partition": nil, "Offset": nil,

@@ -18,14 +18,14 @@ const (
 
 	// WindowDefault is the default deduplication window.
 	WindowDefault = 24 * time.Hour
-	// WindowMax is the longest allowed deduplication window. Each message ID takes a small
-	// document.
+	// WindowMax is the longest allowed deduplication window. Each message ID in the window is
+	// stored as a small document.
 	WindowMax = 30 * 24 * time.Hour
 	// expireInterval is the time between two removals of expired receipts. The first removal waits
 	// as long, so that a sink that was stopped receives its unacknowledged messages first.
 	expireInterval = time.Minute
-	// expireBatchMax limits the receipts deleted in one transaction, and expireScanMax those
-	// scanned in one snapshot.
+	// expireBatchMax limits the receipts deleted in one transaction. expireScanMax limits the
+	// receipts scanned in one snapshot.
 	expireBatchMax = 512
 	expireScanMax  = 8192
 
@@ -49,7 +49,8 @@ const (
 
 	// deliveriesMax is the number of consecutive connections that may end before their messages are
 	// acknowledged; then the task pauses. A RabbitMQ 4 quorum queue drops a message after 20
-	// redeliveries, so an operator can resume the task once without success and still lose nothing.
+	// redeliveries, so nothing is lost even if an operator resumes the task once and it pauses
+	// again.
 	deliveriesMax = 8
 
 	// backoffMin and backoffMax bound the exponential backoff after a failure.

@@ -17,7 +17,7 @@ type reader struct {
 
 	recent   [failuresWindow]bool // ring buffer: whether each of the latest messages failed
 	count    int                  // total number of messages
-	failures int                  // number of failures in recent
+	failures int                  // number of failures in recentFailed
 	stalled  int64                // the last etag that some replica did not receive in time
 }
 
@@ -39,8 +39,8 @@ func (r *reader) read(ctx context.Context, onProgress func(backlog int64)) error
 		if err != nil {
 			return err
 		}
-		// Redelivered messages come first, so new messages or an empty queue show that all of them
-		// are stored.
+		// Redelivered messages come first, so new messages or an empty queue show that all
+		// redelivered messages are stored.
 		if !b.Redelivered {
 			r.status.setDeliveries(r.program.Name, 0)
 		}
@@ -62,8 +62,9 @@ func (r *reader) open(ctx context.Context, consumer consume.Consumer) error {
 	return consumer.Open(ctx, stored)
 }
 
-// openLimited connects to a broker that counts deliveries. It takes no messages that this node
-// could not store, and pauses the task before the broker would drop the ones that keep coming back.
+// openLimited connects to a broker that counts deliveries. It does not connect while this node
+// could not store messages, and pauses the task before the broker would drop messages that it keeps
+// redelivering.
 func (r *reader) openLimited(ctx context.Context, consumer consume.Redeliverer) error {
 	if err := r.DB.CanWrite(); err != nil {
 		return err
@@ -82,7 +83,8 @@ func (r *reader) openLimited(ctx context.Context, consumer consume.Redeliverer) 
 		return err
 	}
 	r.status.setDeliveries(r.program.Name, deliveries+1)
-	// Failing here would return the messages, and the task saves its position again by itself.
+	// Ignore the error: failing here would return the messages to the broker, and the task retries
+	// the save by itself.
 	_ = r.Task.Save(ctx)
 	return nil
 }

@@ -28,14 +28,14 @@ func TestRun_KeepsItsBatchWhileWritesFail(t *testing.T) {
 		w.sleep(time.Hour)
 		w.want("count", `{"N":1}`)
 		if reason := w.status().Reason; w.opens != 1 || reason != `script "s": no leader` {
-			w.t.Fatalf("got %d connections and the reason %q", w.opens, reason)
+			w.t.Fatalf("got %d connections and the reason %q, want 1 connection and the Confirm error", w.opens, reason)
 		}
 		w.set(func() { w.onConfirm = nil })
 		w.sleep(time.Minute)
 		w.want("count", `{"N":101}`)
 		w.wantAcked(3)
 		if reason := w.status().Reason; reason != "" {
-			w.t.Errorf("the sink still reports %q", reason)
+			w.t.Errorf("Status.Reason after recovery = %q, want none", reason)
 		}
 	})
 }
@@ -73,7 +73,7 @@ func TestRun_PausesBeforeTheDeliveryLimit(t *testing.T) {
 		w.start()
 		w.sleep(time.Hour)
 		if w.opens != 8 || !strings.Contains(fmt.Sprint(w.paused), "8 connections in a row") {
-			w.t.Fatalf("after %d connections, the task is paused with %v", w.opens, w.paused)
+			w.t.Fatalf("got %d connections and pause reason %v, want a pause after 8 connections", w.opens, w.paused)
 		}
 		w.set(func() { w.ackFailure = nil })
 		w.start()
@@ -81,7 +81,7 @@ func TestRun_PausesBeforeTheDeliveryLimit(t *testing.T) {
 		w.send(`{"By":10}`)
 		w.want("count", `{"N":11}`)
 		if got := w.status().Deliveries; len(got) != 0 {
-			w.t.Errorf("got the counts %v after a new message, want none", got)
+			w.t.Errorf("Status.Deliveries after a new message = %v, want none", got)
 		}
 	})
 }
@@ -98,7 +98,7 @@ func TestRun_CountsDeliveriesAcrossCrashes(t *testing.T) {
 			w.start()
 		}
 		if w.opens != 8 || w.paused == nil {
-			w.t.Errorf("after %d connections, the task is paused with %v", w.opens, w.paused)
+			w.t.Errorf("got %d connections and pause reason %v, want a pause after 8 connections", w.opens, w.paused)
 		}
 	})
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// retry runs the current scripts for the dead letters that a user has marked for retry. It does not
-// need the broker.
+// retryDeadLetters runs the current scripts for the dead letters that a user has marked for retry.
+// It does not need the broker.
 func (s *sink) retry(ctx context.Context, onProgress func(backlog int64)) error {
 	for after := int64(0); ; {
 		var items []item

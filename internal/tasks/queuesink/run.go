@@ -54,10 +54,12 @@ type Task interface {
 // sink holds the state of one call of Run.
 type sink struct {
 	Options
-	checkpoints     checkpointStore
-	letters         deadletter.List
-	restart         Restart
-	isFresh         bool // nothing was stored since the restart, so it also applies to topics without stored offsets
+	checkpoints checkpointStore
+	letters     deadletter.List
+	restart     Restart
+	// nothing has been stored since the restart, so its starting point also applies to topics
+	// without stored offsets
+	isFresh         bool
 	status          *statusTracker
 	firstWriteAfter atomic.Pointer[int64] // the database's last etag before the first script write; nil until then
 }
@@ -96,8 +98,8 @@ func Run(ctx context.Context, o Options) error {
 	return ctx.Err()
 }
 
-// catchUp waits for the previous owner's writes to be replicated here. Without them, its messages
-// would be applied again.
+// awaitPreviousOwnerWrites waits for the previous owner's writes to be replicated here. Without
+// these writes, the messages that it stored would be applied again.
 func (s *sink) catchUp(ctx context.Context) {
 	written, err := changevector.Parse(s.status.current.Written)
 	if err != nil || len(written) == 0 {

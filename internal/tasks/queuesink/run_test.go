@@ -121,7 +121,8 @@ func TestRun_IgnoresReceiptsReplicatedAfterFirstWrite(t *testing.T) {
 		w.set(func() { w.connecting = false })
 		w.want("count", `{"N":10}`)
 
-		w.db.MustDo(replicatedReceipt{"c", 2}) // the count that came with this receipt lost a conflict with the one above
+		// the write of "count" that came with this receipt lost a conflict with the write above
+		w.db.MustDo(replicatedReceipt{"c", 2})
 		w.send(`c={"By":100}`, `a={"By":1}`, `b={"By":10}`, `c={"By":100}`)
 		w.want("count", `{"N":110}`)
 	})
@@ -169,7 +170,7 @@ func TestRun_StoresAndRetriesDeadLetters(t *testing.T) {
 		}
 		var kept consume.Message
 		if err := json.Unmarshal([]byte(letters["{\"By\":\uFFFD"].Origin), &kept); err != nil || string(kept.Body) != broken {
-			w.t.Errorf("the dead letter keeps %q, %v", kept.Body, err)
+			w.t.Errorf("stored body of the dead letter = %q, error %v; want the original bytes", kept.Body, err)
 		}
 
 		w.stop()
@@ -181,7 +182,7 @@ func TestRun_StoresAndRetriesDeadLetters(t *testing.T) {
 		synctest.Wait()
 		w.want("count", `{"N":112}`)
 		if letters = w.letters(); len(letters) != 2 || !letters["5"].Dead {
-			w.t.Errorf("after the retry: %+v", letters)
+			w.t.Errorf("dead letters after the retry = %+v, want only the two unparsable messages", letters)
 		}
 		w.set(func() { w.down = nil })
 		w.send("t=" + thrown)
@@ -200,7 +201,7 @@ func TestRun_PausesWhenMostFail(t *testing.T) {
 		}
 		w.send("one more")
 		if w.paused == nil || !strings.Contains(w.paused.Error(), "451 of the last 451 messages") {
-			w.t.Fatalf("paused with %v", w.paused)
+			w.t.Fatalf("pause reason = %v, want a pause at the limit", w.paused)
 		}
 		w.wantAcked(451)
 	})
@@ -212,14 +213,14 @@ func TestRun_BacksOffFromUnreachableBroker(t *testing.T) {
 		w.start()
 		w.sleep(10 * time.Minute)
 		if s := w.status(); w.opens != 15 || s.Reason != `script "s": no answer for ***` || !s.NextTry.After(time.Now()) || w.failure == nil {
-			w.t.Errorf("after %d tries: %+v", w.opens, s)
+			w.t.Errorf("got %d attempts and status %+v; want 15, a redacted reason and a future NextTry", w.opens, s)
 		}
 		w.set(func() { w.down = nil })
 		w.send(`{"By":1}`)
 		w.sleep(time.Minute)
 		w.want("count", `{"N":1}`)
 		if s := w.status(); s.Reason != "" || w.failure != nil {
-			w.t.Errorf("it still fails: %+v", s)
+			w.t.Errorf("status after the broker recovered = %+v, want no failure", s)
 		}
 	})
 }
@@ -280,7 +281,7 @@ func TestCheckpoints_AreRenumberedAndSweptWithTask(t *testing.T) {
 		w.send(`a={"By":1}`, `{"By":10}`)
 		w.start()
 		w.stop()
-		// as a restore does
+		// A restore renumbers tasks in the same way.
 		if err := deadletter.Renumber(w.t.Context(), w.db.DB, map[uint64]uint64{taskKey: 9}); err != nil {
 			w.t.Fatal(err)
 		}
@@ -290,7 +291,7 @@ func TestCheckpoints_AreRenumberedAndSweptWithTask(t *testing.T) {
 		w.want("count", `{"N":111}`)
 		w.stop()
 		if n, err := deadletter.Sweep(w.t.Context(), w.db.DB, func(task uint64) bool { return task == 9 }); n != 2 || err != nil || w.count(queuesink.Collection) != 0 {
-			w.t.Errorf("swept %d, %v", n, err)
+			w.t.Errorf("Sweep() = %d, %v; want 2, and no checkpoints left", n, err)
 		}
 	})
 }
@@ -305,7 +306,7 @@ func TestRun_PausesAboveMessageSizeLimit(t *testing.T) {
 		w.wantAcked(1)
 		w.send(strings.Repeat("x", queuesink.MessageBytesMax+1))
 		if w.wantAcked(1); w.paused == nil || len(w.letters()) != 1 {
-			w.t.Errorf("paused with %v", w.paused)
+			w.t.Errorf("pause reason = %v, want a pause at the limit", w.paused)
 		}
 	})
 }

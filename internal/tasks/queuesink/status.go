@@ -27,12 +27,13 @@ type Status struct {
 	Duplicates int64     `json:",omitempty"` // messages dropped because of a duplicate ID
 	Reason     string    `json:",omitempty"` // the error after which a script is waiting to retry
 	NextTry    time.Time `json:",omitzero"`
-	// Deliveries counts, by script name, the connections in a row on which the broker may have
-	// delivered the same messages. It is saved so that it also counts crashes and changes of owner.
+	// Deliveries counts, by script name, the consecutive connections on which the broker may have
+	// delivered the same messages. It is saved so that the count survives crashes and changes of
+	// owner.
 	Deliveries map[string]int `json:",omitempty"`
 }
 
-// StatusOf decodes the position of a sink's task.
+// ParseStatus decodes the position of a sink's task.
 func StatusOf(position string) (s Status) {
 	_ = json.Unmarshal([]byte(position), &s) // a new task has no position
 	return s

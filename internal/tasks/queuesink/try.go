@@ -53,7 +53,7 @@ func Try(ctx context.Context, o Options, s *Script, m *consume.Message) (DryRun,
 	}
 	outcome := plan.Outcome()
 	t.Output = append(t.Output, outcome.Output...)
-	var puts []*patch.Write // unlike the actions, these have the server-generated IDs
+	var puts []*patch.Write // unlike outcome.Actions, these writes have the server-generated IDs
 	for w := range plan.Writes() {
 		if w.Data != nil {
 			puts = append(puts, w)

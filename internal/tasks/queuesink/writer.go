@@ -17,7 +17,7 @@ var errContended = fmt.Errorf("other writes keep changing what the script reads,
 	urgentTimeMax)
 
 // store commits items, in one transaction unless they are large or slow or a write is rejected. It
-// returns the database's last etag after the commit. After an error, the first all.done items are
+// returns the database's last etag after the commit. After an error, the first total.done items are
 // committed.
 func (s *sink) store(ctx context.Context, items []item) (all commitResult, etag int64, err error) {
 	for limit, attempts := len(items), 0; len(items) > 0; {

@@ -69,8 +69,9 @@ func tlsSettings(to connection.RavenSettings, node connection.Node) (*tls.Config
 		clientCert = func() *tls.Certificate { return &pair }
 	}
 	settings := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
-	// Send the certificate regardless of the issuers that the server lists: a hub does not list
-	// those of its sinks, and a server that sees the certificate can explain why it rejects it.
+	// Send the certificate regardless of the issuers that the server lists: a hub does not list the
+	// issuers of its sinks' certificates, and a server that sees the certificate can explain why it
+	// rejects it.
 	settings.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 		if clientCert != nil {
 			if c := clientCert(); c != nil {

@@ -35,8 +35,8 @@ func (e *RefusedError) Error() string {
 	return e.Message
 }
 
-// Refusal converts a response to an error, and closes its body. It quotes only error responses of
-// database servers, so that a task cannot be used to read from other services.
+// ReadRefusal converts a response to an error, and closes its body. It quotes only error responses
+// of database servers, so that a task cannot be used to read from other services.
 func Refusal(resp *http.Response) *RefusedError {
 	defer func() { _ = resp.Body.Close() }()
 	var body struct {
@@ -51,7 +51,7 @@ func Refusal(resp *http.Response) *RefusedError {
 	}
 }
 
-// explain adds advice to connection and TLS handshake errors.
+// addAdvice adds advice to connection and TLS handshake errors.
 func explain(err error) error {
 	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
 		return fmt.Errorf("the port does not use TLS: use http://, or the https port (%w)", err)
@@ -62,7 +62,7 @@ func explain(err error) error {
 	if e, ok := errors.AsType[x509.HostnameError](err); ok {
 		return fmt.Errorf("%w: use one of these names, or add this one to Security.AllowedHosts of the other server", e)
 	}
-	// the original error quotes the other service's output
+	// Do not wrap err, because it quotes the other service's output.
 	if err != nil && strings.Contains(err.Error(), "malformed HTTP") {
 		return errors.New("the server does not speak HTTP: check the port")
 	}

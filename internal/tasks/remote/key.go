@@ -48,8 +48,8 @@ func parseKey(text string) (k apiKey, ok bool) {
 	}, true
 }
 
-// beginLogin returns a login request for the node with the public key server, and a function that
-// verifies the response and extracts the token.
+// beginLogin returns a login request for the node whose public key is serverKey, and a function
+// that verifies the response and extracts the token.
 func (k apiKey) beginLogin(server []byte, origin string) (request []byte, finish func(response []byte) (string, error), err error) {
 	kem := hpke.DHKEM(ecdh.X25519())
 	to, err := kem.NewPublicKey(server)

@@ -28,7 +28,7 @@ func TestVerify_RequiresTrustedChainAndHostName(t *testing.T) {
 		roots := x509.NewCertPool()
 		roots.AddCert(trusted)
 		if err := verify([]*x509.Certificate{leaf}, roots, host); (err == nil) != want {
-			t.Errorf("%s at %s: got %v, want it accepted: %v", leaf.Subject, host, err, want)
+			t.Errorf("verify(%s, host %s) = %v, want accepted = %v", leaf.Subject, host, err, want)
 		}
 	}
 	ca := issue(nil, x509.Certificate{Subject: pkix.Name{CommonName: "ca"}, IsCA: true})

@@ -51,7 +51,7 @@ func TestSet_MergesAttachmentsOfConcurrentVersions(t *testing.T) {
 		g.wantSame()
 		got := fmt.Sprintf("%q", c.attachmentNames(t, "docs/1"))
 		if !strings.Contains(got, "kept.txt") || strings.Contains(got, "old.txt") || strings.Count(got, "hoto") != 2 || strings.Count(got, "(conflict ") != 1 {
-			t.Errorf("the document has %s", got)
+			t.Errorf("attachments = %s, want kept.txt and both photos, one renamed as a conflict, but not old.txt", got)
 		}
 	})
 }
@@ -70,12 +70,12 @@ func TestSet_AttachmentsOfDeletedDocuments(t *testing.T) {
 		g.network.Heal("B")
 		g.wantSame()
 		if got := a.attachmentNames(t, "docs/1"); len(got) > 0 {
-			t.Errorf("a deleted document has %q", got)
+			t.Errorf("attachments of the deleted document = %q, want none", got)
 		}
 		g.replicas[2].put(t, "docs/1", `{}`)
 		g.wantSame()
 		if got := b.attachmentNames(t, "docs/1"); len(got) > 0 {
-			t.Errorf("a new document has %q", got)
+			t.Errorf("attachments of the recreated document = %q, want none", got)
 		}
 	})
 }
@@ -96,7 +96,7 @@ func TestSet_ContentsOfOneBatch(t *testing.T) {
 		must(t, a.db.Do(t.Context(), &database.MoveAttachment{In: bundle.AttachmentTransfer{DocumentID: "docs/1", Name: "a", ToID: "docs/2", ToName: "b"}}))
 		g.network.Heal("B")
 		if g.wantSame(); len(g.replicas[1].attachmentNames(t, "docs/2")) != 1 {
-			t.Error("the attachment got lost")
+			t.Error("docs/2 on node B does not have exactly one attachment")
 		}
 	})
 }

@@ -8,8 +8,9 @@ import (
 )
 
 // Await blocks until n other replicas durably have all writes of one replica up to the position at.
-// A replica counts only if counts accepts its tag at that moment. The only error is ctx.Err(); have
-// is then the number of replicas that had confirmed.
+// A replica counts only if isEligible accepts its tag at that moment. The only error is the error
+// of ctx, or context.Canceled if the Set is closed; confirmed is then the number of replicas that
+// had confirmed.
 func (s *Set) Await(
 	ctx context.Context, at changevector.Entry, n int, counts func(tag string) bool,
 ) (have int, err error) {
@@ -58,8 +59,8 @@ func (s *Set) nextConfirmationLocked() <-chan struct{} {
 	return s.confirmed
 }
 
-// countHoldersLocked returns the number of replicas that counts accepts and that have reached the
-// position at.
+// countHoldersLocked returns the number of replicas that isEligible accepts and that have reached
+// the position at.
 func (s *Set) countHoldersLocked(at changevector.Entry, counts func(tag string) bool) (n int) {
 	for tag, l := range s.links {
 		if l.has(at) && counts(tag) {
@@ -69,7 +70,8 @@ func (s *Set) countHoldersLocked(at changevector.Entry, counts func(tag string) 
 	return n
 }
 
-// has reports whether the other replica has confirmed a position, or has written it itself.
+// hasPosition reports whether the other replica has confirmed a position, or is the replica that
+// wrote it.
 func (l *link) has(at changevector.Entry) bool {
 	tag, id := l.set.o.DB.Store().LastWriter()
 	l.mu.Lock()
@@ -80,7 +82,7 @@ func (l *link) has(at changevector.Entry) bool {
 	return changevector.SameReplica(l.member.Replica, at.DatabaseID) || l.known.Includes(at)
 }
 
-// confirm records what the other replica has, and wakes the callers that wait for it.
+// confirm records the other replica's known vector, and wakes the callers that wait for it.
 func (l *link) confirm(theirs changevector.Vector) {
 	tag, id := l.set.o.DB.Store().LastWriter()
 	now := l.set.o.Now()

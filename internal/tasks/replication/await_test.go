@@ -11,8 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// await waits up to timeout until n other replicas have the writes of c, and verifies that as many
-// as reported really have the document id.
+// await waits up to timeout until n other replicas have the writes of source, and returns the
+// result of Set.Await. It checks that at least as many replicas as Await reported have the document
+// id.
 func (g *group) await(c *testReplica, id string, n int, timeout time.Duration) (have int, err error) {
 	g.t.Helper()
 	ctx, cancel := context.WithTimeout(g.t.Context(), timeout)
@@ -39,7 +40,6 @@ func (g *group) await(c *testReplica, id string, n int, timeout time.Duration) (
 	return have, err
 }
 
-// Await returns when enough replicas have the write, and not before.
 func TestSet_Await(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t, first := g.t, g.replicas[0]
@@ -47,21 +47,21 @@ func TestSet_Await(t *testing.T) {
 			id := fmt.Sprint("docs/", i)
 			first.put(t, id, `{}`)
 			if have, err := g.await(first, id, 2, time.Second); have < 2 || err != nil {
-				t.Errorf("%s: %d others have it: %v", id, have, err)
+				t.Errorf("Await(%s, 2) = %d, %v; want 2, nil", id, have, err)
 			}
 		}
 		g.network.Cut("C")
 		first.put(t, "cut", `{}`)
 		if have, err := g.await(first, "cut", 1, time.Second); have != 1 || err != nil {
-			t.Errorf("with one cut off, %d others have it: %v", have, err)
+			t.Errorf("with C partitioned, Await(1) = %d, %v; want 1, nil", have, err)
 		}
 		if have, err := g.await(first, "cut", 2, time.Second); have != 1 || !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("with one cut off, %d others have it: %v, want a timeout", have, err)
+			t.Errorf("with C partitioned, Await(2) = %d, %v; want 1 and a timeout", have, err)
 		}
 		heal := time.AfterFunc(time.Minute, func() { g.network.Heal("C") })
 		defer heal.Stop()
 		if have, err := g.await(first, "cut", 2, 2*time.Minute); have != 2 || err != nil {
-			t.Errorf("after the cut, %d others have it: %v", have, err)
+			t.Errorf("after the partition healed, Await(2) = %d, %v; want 2, nil", have, err)
 		}
 	})
 }

@@ -9,9 +9,10 @@ import (
 
 // Lag describes the changes of this replica that another database lacks.
 type Lag struct {
-	Items    int64         // number of changes
-	Bytes    int64         // their approximate size
-	Duration time.Duration // age of the oldest; too low by up to the interval between calls of Measure
+	Items int64 // number of changes
+	Bytes int64 // their approximate size
+	// age of the oldest change; underestimated by up to the interval between calls of Measure
+	Duration time.Duration
 }
 
 // backlog samples the database's last etag over time, to estimate the size and age of the changes
@@ -51,7 +52,7 @@ func (b *backlog) add(now time.Time, etag, bytes int64) {
 	b.samples = kept
 }
 
-// trim drops the samples that are not needed for etags from upto on.
+// trim drops the samples that are not needed to compute the lag after upto or any later etag.
 func (b *backlog) trim(upto int64) {
 	i, _ := slices.BinarySearchFunc(b.samples, upto, compareSample)
 	if i = min(i, len(b.samples)-1); i > 2 {
@@ -71,8 +72,8 @@ func (b *backlog) lagAfter(etag int64, now time.Time) Lag {
 	return Lag{Items: newest.etag - etag, Bytes: max(0, newest.bytes-sentBytes), Duration: max(0, now.Sub(next.at))}
 }
 
-// lagLocked returns the lag after an etag. The difference of etags counts the changes, unless an
-// epoch began in between; then documents and tombstones are counted instead.
+// lagAfterLocked returns the lag after an etag. The difference of etags counts the changes, unless
+// an epoch began in between; then documents and tombstones are counted instead.
 func (s *Set) lagLocked(etag int64) Lag {
 	lag := s.backlog.lagAfter(etag, s.o.Now())
 	if lag.Items >= epochGapMin {

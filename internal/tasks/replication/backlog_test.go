@@ -33,7 +33,7 @@ func TestStates_ReportsLag(t *testing.T) {
 		}
 		write(100)
 		if got := measure(20); !got.Connected || got.Behind != (replication.Lag{}) {
-			t.Errorf("with a connection: %+v", got)
+			t.Errorf("link state = %+v, want connected without lag", got)
 		}
 		time.Sleep(time.Hour) //nolint:forbidigo // virtual time; an idle period is not lag
 		g.network.Cut("B")
@@ -42,11 +42,11 @@ func TestStates_ReportsLag(t *testing.T) {
 		write(20)
 		got := measure(30).Behind
 		if got.Items != 30 || got.Bytes < 30_000 || got.Bytes > 40_000 || got.Duration < 59*time.Second || got.Duration > 61*time.Second {
-			t.Errorf("cut off for a minute: %+v", got)
+			t.Errorf("lag after a partition of one minute = %+v, want 30 items, 30 to 40 kB and about 60 s", got)
 		}
 		g.network.Heal("B")
 		if got := measure(30); !got.Connected || got.Behind != (replication.Lag{}) {
-			t.Errorf("with a connection again: %+v", got)
+			t.Errorf("link state after the partition healed = %+v, want connected without lag", got)
 		}
 	})
 }
@@ -65,7 +65,7 @@ func TestStates_ReportsLongLag(t *testing.T) {
 			time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
 		}
 		if got := a.set.States()[0].Behind; got.Items != 2000 || got.Duration < 19_000*time.Second {
-			t.Errorf("after 20,000 s: %+v", got)
+			t.Errorf("lag after 20,000 s = %+v, want 2000 items and at least 19,000 s", got)
 		}
 	})
 }

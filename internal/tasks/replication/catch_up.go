@@ -6,8 +6,8 @@ import (
 )
 
 // backlogDetector detects that a source is sending a backlog of its own writes. The receiver's
-// known vector advances only at the end of such a backlog, so without a hold, other sources would
-// relay all of it a second time.
+// known vector advances only at the end of such a backlog, so other sources would relay all of it a
+// second time unless the receiver asked them to wait (see ack.Hold).
 type backlogDetector struct {
 	mu     sync.Mutex // guards the fields below
 	source string

@@ -11,7 +11,7 @@ func TestBacklogDetector_HoldsOthersOnlyWhileABacklogArrives(t *testing.T) {
 	f := func(source string, moreToCome, want bool) {
 		t.Helper()
 		if got := c.observe(source, moreToCome, now); got != want {
-			t.Errorf("%s is held: %t, want %t", source, got, want)
+			t.Errorf("observe(%s) = %t, want %t", source, got, want)
 		}
 	}
 	f("b", false, false)

@@ -34,7 +34,7 @@ func vectorsOf(tx *storage.ReadTx, store *bundle.Store) (s replicaVectors, err e
 }
 
 // needsCensus reports whether other replicas may have purged tombstones that this replica has not
-// seen. theirs is their settled vector. An empty replica never needs a census.
+// seen, given another replica's settled vector. An empty replica never needs a census.
 func (v *replicaVectors) needsCensus(theirs changevector.Vector) bool {
 	return len(v.known) > 0 && !docstore.Contains(changevector.Merge(v.known, v.settled), theirs)
 }
@@ -75,7 +75,8 @@ func (l *link) handshake(ctx context.Context, rawConn *transport.Conn) (conn *se
 		Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: l.set.o.Tag, Nonce: l.set.newNonce(),
 		turnRequest: l.turnRequest(0),
 	}
-	// a census cannot vouch for settled writes that have not arrived here yet
+	// Announce only the settled writes that this replica has: its census would lack the documents
+	// of settled writes that have not arrived here yet.
 	open.Settled = changevector.Intersect(local.known, local.settled).String()
 	open.Received = local.known.Latest(l.member.Tag, l.member.Replica).Etag
 	text, err := json.Marshal(open)
@@ -197,7 +198,9 @@ func (l *link) checkRetention(ctx context.Context, feed *database.Consumer) {
 	if err != nil {
 		return // the database is closing
 	}
-	defer l.set.censusLock.lock()() // a source accepted after this sees the settled vector without the overdue replica
+	// The lock ensures that a source that is accepted later sees the settled vector that excludes
+	// the overdue replica.
+	defer l.set.censusLock.lock()()
 	overdue := (l.isOverdue() || held > l.set.o.HeldTombstonesMax) && !l.set.isReceivingFrom(l.member.Replica) && l.set.reachesMajority()
 	if overdue && !l.isOverdue() {
 		l.set.o.Logger.Warn("replica is offline for too long: no longer retaining tombstones for it",

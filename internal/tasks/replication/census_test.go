@@ -45,18 +45,18 @@ func TestSet_CensusAfterLongOutage(t *testing.T) {
 		c.put(t, "docs/new", `{}`)
 		time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 		if n := g.purgeTombstones(); n < 18 {
-			t.Errorf("purged %d tombstones, want those of two replicas", n)
+			t.Errorf("purged %d tombstones, want at least 18 from the two connected replicas", n)
 		}
 		states := a.set.States()
 		if !states[1].Overdue || states[0].Overdue {
-			t.Errorf("the links are %+v", states)
+			t.Errorf("link states = %+v, want only the link to C overdue", states)
 		}
 		g.stop(a)
 		g.start(a)
 		g.network.Heal("C")
 		got := g.wantSame()
 		if strings.Count(got, "docs/") != 13 || !strings.Contains(got, "again") || !strings.Contains(got, "away") || !strings.Contains(got, "docs/new") {
-			t.Errorf("after a long absence they have\n%s", got)
+			t.Errorf("after the outage, want 13 documents, including the recreated docs/0 and both writes of C; got\n%s", got)
 		}
 		c.put(t, "docs/1", `{}`)
 		if got := g.wantSame(); strings.Contains(got, "likes") {
@@ -65,8 +65,7 @@ func TestSet_CensusAfterLongOutage(t *testing.T) {
 	})
 }
 
-// Replicas converge regardless of which ones are offline and how often tombstones are purged, and a
-// delete that had seen the latest version stays in effect.
+// Replicas converge regardless of which ones are offline and how often tombstones are purged.
 func TestSet_RandomOutages(t *testing.T) {
 	tiertest.Medium(t)
 	runs, first := envUint("ROOKERY_REPLICATION_RUNS", 20), envUint("ROOKERY_REPLICATION_SEED", 1)
@@ -94,11 +93,12 @@ func TestSet_RandomOutages(t *testing.T) {
 	}
 }
 
+// outageStep performs one random action: a partition, its end, a pause, a purge, a delete or a put.
 func (h *history) offlineStep() {
 	c, id := h.replicas[h.rng.IntN(len(h.replicas))], h.id()
 	switch h.rng.IntN(8) {
 	case 0:
-		h.logf(c.tag, "cut")
+		h.logf(c.tag, "partition")
 		h.network.Cut(c.tag)
 	case 1:
 		h.logf(c.tag, "heal")

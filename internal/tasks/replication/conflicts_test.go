@@ -24,7 +24,7 @@ func TestSet_ReplicatesConflictsToNewReplicas(t *testing.T) {
 			ID: "docs/1", ChangeVector: "Z:1-AAAAAAAAAAAAAAAAAAAAAA", LastModified: time.Now(), Collection: "Docs", Data: other,
 		}}}
 		if err := a.db.Do(t.Context(), conflict); err != nil || !conflict.Added {
-			t.Fatalf("added %v: %v", conflict.Added, err)
+			t.Fatalf("AddConflict: Added = %v, error %v; want true, nil", conflict.Added, err)
 		}
 		g.network.Heal("B")
 		g.wantSame()
@@ -39,7 +39,7 @@ func TestSet_ReplicatesConflictsToNewReplicas(t *testing.T) {
 			return nil
 		})
 		if err != nil || len(versions) != 2 || !strings.Contains(versions[0], `"v":1`) || !strings.Contains(versions[1], `"v":2`) {
-			t.Errorf("the new replica has %q: %v", versions, err)
+			t.Errorf("versions on the new replica = %q, %v; want both versions", versions, err)
 		}
 	})
 }

@@ -13,14 +13,16 @@ type destination struct {
 	Key                  string // digest of the link, the peer, and the remote database and link
 	Link, Peer           string
 	Database, DatabaseID string
-	Seen                 time.Time // last time in a session, accurate to a minute
+	Seen                 time.Time // when the destination was last in a session, accurate to a minute
 	Acknowledged         time.Time `json:",omitzero"`
 	MissedDeletes        bool      `json:",omitempty"`
 	Streams              []stream  // the current stream comes first
 
-	Marks    string `json:",omitempty"` // the high-water marks of the destination's replicas, as one change vector
-	Received string `json:",omitempty"` // likewise, from the batches that it has sent over other links
-	// how often the destination lost changes; Streams and Marks restart each time
+	Marks string `json:",omitempty"` // the high-water marks of the destination's replicas, as one change vector
+	// like Marks, but taken from the batches that the destination has sent over other links
+	Received string `json:",omitempty"`
+	// Rollbacks counts how often the destination has lost changes. Streams and Marks are reset each
+	// time.
 	Rollbacks int `json:",omitempty"`
 	Resent    int `json:",omitempty"` // the last rollback from which the destination has caught up
 }
@@ -32,7 +34,7 @@ type stream struct {
 	Upto  map[string]int64 // by replica ID, the etag in that replica's feed
 }
 
-// position returns the etag of a replica up to which the destination needs no more changes.
+// position returns the etag in a replica's feed up to which the destination needs no more changes.
 func (d *destination) position(replica string) int64 {
 	if len(d.Streams) == 0 {
 		return 0

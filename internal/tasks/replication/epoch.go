@@ -15,8 +15,8 @@ import (
 type EpochOptions struct {
 	// Allowed reports whether the cluster version permits epochs.
 	Allowed func() bool
-	// IsNew means that the replica was created while this process ran. If its files have no write
-	// of its own, it then cannot have lost any.
+	// IsNew means that the replica was created while this process ran. If its files contain no
+	// write of its own, it cannot have lost any writes.
 	IsNew bool
 	// HasUnverifiableReaders reports whether the replica's changes go to a system that stores its
 	// own position in them, such as the destination of an ETL task. It may be nil.
@@ -50,7 +50,7 @@ type epochGuard struct {
 	// The maps below are keyed by the peer's replica ID.
 	confirmed    map[string]bool  // the peer has nothing newer than the files
 	tried        map[string]bool  // the first handshake has ended, whatever the result
-	changed      chan struct{}    // closed and replaced when tried grows
+	changed      chan struct{}    // closed and replaced when attempted grows
 	sent         map[string]int64 // the highest position sent since the database was opened
 	acknowledged map[string]int64 // the highest sent position that the peer has acknowledged
 }
@@ -66,7 +66,8 @@ func newEpochGuard(s *Set) *epochGuard {
 	}
 	store := s.o.DB.Store()
 	var written changevector.Vector
-	err := s.o.DB.View(func(tx *storage.ReadTx) (err error) { // After an error no peer confirms, which is safe.
+	// If the read fails, no peer confirms the files, which is safe.
+	err := s.o.DB.View(func(tx *storage.ReadTx) (err error) {
 		if g.opened, err = store.LastEtag(tx); err == nil {
 			written, err = store.AuthoredVector(tx)
 		}
@@ -112,8 +113,9 @@ func (g *epochGuard) decide() (docstore.Epoch, bool) {
 	return epoch, true
 }
 
-// newEpochLocked returns the next epoch. The clock puts it after any etag that lost writes can have
-// had, which keeps positions in the change feed valid and generated document IDs unique.
+// newEpochLocked returns the next epoch. The epoch begins at the current time in microseconds,
+// which is higher than any etag that lost writes can have had. That keeps positions in the change
+// feed valid and generated document IDs unique.
 func (g *epochGuard) newEpochLocked() docstore.Epoch {
 	o := &g.set.o
 	g.epochAfter = min(o.Now().UnixMicro(), epochClockMax)
@@ -195,7 +197,9 @@ func (g *epochGuard) verify(peer Member, response *openResponse, theirs changeve
 		return from, nil
 	}
 	g.recordLostLocked(peer.Tag, max(received, known))
-	if known > last { // Writes up to last prove nothing: another replica may have relayed them.
+	// The peer's position alone does not show how much it has, because another replica may have
+	// relayed writes to it.
+	if known > last {
 		received = max(received, known)
 	}
 	g.planForkLocked(peer, received, theirs)

@@ -2,7 +2,7 @@ package replication
 
 import "github.com/rookerydb/rookery/internal/documents/bundle"
 
-// Message kinds, for tests that act as the other side.
+// Message kinds, exported for tests that act as the peer.
 const (
 	HelloKind  = openKind
 	RefuseKind = refuseKind
@@ -13,10 +13,10 @@ const (
 	GoneKind   = goneKind
 )
 
-// Ack is the message that an importer sends.
+// Ack is the acknowledgement that the receiving side of external replication sends.
 type Ack = externalAck
 
-// BatchOf encodes items as a batch message.
+// EncodeBatch encodes items as a batch message.
 func BatchOf(items ...bundle.Item) []byte {
 	b := batch{batchHeader: batchHeader{To: bundle.Position{Own: 1}, Items: len(items)}}
 	for i := range items {
@@ -28,7 +28,7 @@ func BatchOf(items ...bundle.Item) []byte {
 // DecodeExternalBatch decodes and validates a batch from outside the group.
 var DecodeExternalBatch = decodeExternalBatch
 
-// Negotiate checks a hello on behalf of a side that allows everything.
+// Negotiate validates a peer's hello message, for a session that may send and receive everything.
 func Negotiate(text []byte) error {
 	_, err := negotiate(&hello{GroupID: "own", Replica: "own"}, &Session{Send: &Flow{}, Receive: &Flow{}}, text)
 	return err

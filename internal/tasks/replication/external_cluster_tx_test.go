@@ -17,14 +17,14 @@ func parsed(t *testing.T, text string) jsondoc.Doc {
 	return doc
 }
 
-// applyClusterTx applies a cluster-wide transaction on one replica.
+// applyClusterTx applies a cluster-wide transaction with the given Raft index on one replica.
 func (g *group) applyClusterTx(number int, index int64, writes ...database.ClusterTxWrite) {
 	g.t.Helper()
 	g.replicas[number].do(g.t, &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: index, ID: replicaID(g.base + 200), At: time.Now()}, Writes: writes})
 }
 
-// A partitioned node receives the successor of a cluster-wide transaction from outside the group
-// before it applies the transaction itself.
+// A partitioned node receives a later version of a document from outside the group, before it
+// applies the cluster-wide transaction that wrote the earlier version.
 func TestExchange_LateClusterTxDoesNotOverwriteSuccessor(t *testing.T) {
 	withWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(2), w.add(1)
@@ -40,7 +40,7 @@ func TestExchange_LateClusterTxDoesNotOverwriteSuccessor(t *testing.T) {
 		x.network.Heal("B")
 		settle()
 		if lines := w.wantSame("", true, x, y); !strings.Contains(lines[0], `"n":2`) {
-			t.Errorf("all have %s", lines)
+			t.Errorf("content = %s, want the later version with n = 2", lines)
 		}
 	})
 }

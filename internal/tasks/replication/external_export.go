@@ -51,7 +51,7 @@ func (e *exporter) start() error {
 	if err != nil {
 		return err
 	}
-	// a position beyond our last etag means that older files were restored here
+	// A position beyond the local last etag means that older files were restored here.
 	if e.lastAck.Answered != 0 || e.lastAck.Stored < 0 || e.lastAck.Stored > last {
 		e.lastAck = externalAck{}
 	}
@@ -92,8 +92,8 @@ func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
 	return 0, e.conn.Send(batchKind, text)
 }
 
-// recordProgress shares the destination's progress with the group. Skipped changes count once
-// everything before them is acknowledged.
+// recordProgress shares the destination's progress with the group. Changes that the reader skipped
+// count as delivered once everything before them is acknowledged.
 func (e *exporter) recordProgress() {
 	stored, safe := e.lastAck.Stored, e.lastAck.Safe
 	if stored >= e.sentUpTo {

@@ -42,7 +42,7 @@ func TestExchange_FeedsTasksOfTheDestination(t *testing.T) {
 			d, _ := c.document(t, "docs/199")
 			done, _ := changevector.Parse(feed.ChangeVector(position))
 			if v, _ := changevector.Parse(d.ChangeVector); !docstore.Contains(done, v) {
-				t.Errorf("the position ends at %s: it has to list %s individually", done, v)
+				t.Errorf("the change vector of the position is %s, want it to contain %s", done, v)
 			}
 		}
 		hub.replicas[0].put(t, "old/1", `{}`)

@@ -26,7 +26,7 @@ func TestExchange_KeepsProgressAfterCompaction(t *testing.T) {
 		x.start(a)
 		must(t, err)
 		if settle(); l.status(0).Acknowledged == 0 {
-			t.Errorf("the progress is lost: %+v", l.status(0))
+			t.Errorf("status after compaction = %+v, want Acknowledged > 0", l.status(0))
 		}
 	})
 }

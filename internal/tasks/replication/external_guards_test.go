@@ -21,7 +21,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// mockPeer acts as a database outside the group, and sends whatever a test wants.
+// mockPeer acts as a database outside the group, and sends the messages that a test specifies.
 type mockPeer struct {
 	t       *testing.T
 	conn    *transport.Conn
@@ -30,10 +30,11 @@ type mockPeer struct {
 
 const mockHello = `{"Oldest":1,"Newest":1,"Database":"mock","GroupID":"g","Replica":"r","Send":{"Paths":["*"]},"Receive":{"Paths":["*"]}}`
 
-// mockWrite is the change vector of a write by the mockPeer.
+// mockVector is the change vector of a write by the mockPeer.
 var mockWrite = "FRGN:1-" + replicaID(77)
 
-// dial connects a mockPeer to the first replica of a group.
+// dialMockPeer connects a mockPeer to the first replica of a group, and exchanges the hello
+// messages.
 func dial(t *testing.T, g *group, session replication.Session) *mockPeer {
 	t.Helper()
 	a, b := net.Pipe()
@@ -47,13 +48,14 @@ func dial(t *testing.T, g *group, session replication.Session) *mockPeer {
 	return m
 }
 
-// send sends a batch, and waits until it is stored or refused. It reports every requested content
-// as gone.
+// send sends a batch, and waits until it is stored or refused.
 func (m *mockPeer) send(items ...bundle.Item) error {
 	m.batches++
 	return m.roundTrip(replication.BatchKind, replication.BatchOf(items...))
 }
 
+// roundTrip sends a message, and waits for a refusal or for the acknowledgement of the last batch.
+// If the other side requests attachment contents, it replies that they no longer exist.
 func (m *mockPeer) roundTrip(kind byte, body []byte) error {
 	go func() { _ = m.conn.Send(kind, body) }() // a pipe is unbuffered, and the other side may be sending too
 	for {
@@ -75,7 +77,7 @@ func (m *mockPeer) roundTrip(kind byte, body []byte) error {
 	}
 }
 
-// document returns a document item, or a tombstone if text is empty.
+// newDocumentItem returns a document item, or a tombstone if text is empty.
 func document(t testing.TB, id, vector, text string) bundle.Item {
 	t.Helper()
 	item := bundle.Item{Kind: bundle.Tombstones, ID: id, ChangeVector: vector, Ticks: docrow.TicksOf(time.Now()), Collection: "Docs"}
@@ -147,7 +149,7 @@ func TestExchange_RejectsInvalidBatchesFromSink(t *testing.T) {
 			wantRefusal(t, dial(t, hub, session).send(item), "outside the allowed paths")
 		}
 		if after := hub.replicas[0].dump(t); after != before {
-			t.Errorf("the hub has changed:\n%s", after)
+			t.Errorf("refused batches changed the content of the hub:\n%s", after)
 		}
 
 		secret := externalItems(t, hub.replicas[0].db)
@@ -166,7 +168,7 @@ func TestExchange_RejectsInvalidBatchesFromSink(t *testing.T) {
 		must(t, dial(t, hub, session).send(claim, document(t, "mine/2", mockWrite, `{"@metadata":{"@collection":"@failed-deliveries"}}`)))
 		if d, _ := hub.replicas[0].document(t, "mine/1"); d.ID == "" || d.Extensions.Attachments != nil || d.Etag > 100 ||
 			hub.replicas[0].count(t, "mine") != 1 {
-			t.Errorf("the hub has %+v", d)
+			t.Errorf("mine/1 on the hub = %+v, want it to be the only document under mine/, with no attachments and an etag of at most 100", d)
 		}
 	})
 }
@@ -187,7 +189,9 @@ func TestExchange_IgnoresForgedWrites(t *testing.T) {
 		settle()
 		w.wantSame("", true, hub, sink)
 
-		for range 50 { // push the sink's etags ahead of those of its twin
+		// advance the sink's etags beyond those of the twin group below, which has the same replica
+		// ID
+		for range 50 {
 			sink.replicas[0].do(t, increment("docs/0"))
 		}
 		twin := w.add(2, func(g *group) { g.base = sink.base })
@@ -198,7 +202,7 @@ func TestExchange_IgnoresForgedWrites(t *testing.T) {
 		}
 		twin.replicas[0].put(t, "docs/0", `{}`)
 		if text := twin.replicas[0].dump(t); strings.Contains(text, "counter") {
-			t.Errorf("a replica has taken increments that it never made:\n%s", text)
+			t.Errorf("the replica accepted forged counter increments under its own ID:\n%s", text)
 		}
 	})
 }

@@ -26,7 +26,8 @@ type hello struct {
 	Replica, Tag      string
 	Link              string    `json:",omitempty"`
 	Send, Receive     *wireFlow `json:",omitempty"`
-	// the replica's high-water mark; nil in messages from older builds
+	// Mark is the replica's high-water mark (see external_rollback.go). It is nil in messages from
+	// older builds.
 	Mark *string `json:",omitempty"`
 	// Writer is the ID under which the replica writes from now on; empty from older builds.
 	Writer string `json:",omitempty"`

@@ -22,9 +22,11 @@ import (
 // importer is the receiving half of an exchange.
 type importer struct {
 	*exchange
-	source       string // key under which this replica stores its position in the sender's feed
-	ack          externalAck
-	unreplicated []pendingPosition // at most two: the oldest, so that one completes even under load, and the newest
+	source string // key under which this replica stores its position in the sender's feed
+	ack    externalAck
+	// positions that no second replica has yet; at most two: the oldest, so that one completes even
+	// under load, and the newest
+	unreplicated []pendingPosition
 
 	// isRestricted is set if this side limits the sender's paths. The sender's claims are then not
 	// trusted without proof.
@@ -185,8 +187,9 @@ func (m *importer) store(ctx context.Context, cmd *database.ReplicationBatch) er
 		err := retryWhileDiskFull(ctx, func() error { return m.set.o.DB.Do(ctx, cmd) })
 		if _, isAhead := errors.AsType[*bundle.AheadError](err); !isAhead || cmd.External.TrimUnknown ||
 			retry.Sleep(ctx, backoffMin) != nil {
-			// Otherwise the batch contains a write of another replica that has not arrived here
-			// directly yet, so wait for it.
+			// An *AheadError means that the batch contains a write of another replica of this group
+			// that has not arrived here directly yet. In that case the loop waits for the write and
+			// retries.
 			return err
 		}
 	}
@@ -229,8 +232,8 @@ func (m *importer) fetch(
 
 // missingContents returns one attachment for each content that the sender has to transfer. A
 // restricted sender must transfer even a content that is stored here, unless the same document has
-// it already. Otherwise knowing a hash would give it access to the attachments of documents that it
-// may not see.
+// it already. Otherwise knowing a hash would give the sender access to the attachments of documents
+// that it may not see.
 func (m *importer) missingContents(list []bundle.ValidatedItem) (wanted []bundle.Attachment, err error) {
 	store, listed := m.set.o.DB.Store(), map[blob.Hash]bool{}
 	return wanted, m.set.o.DB.View(func(tx *storage.ReadTx) error {

@@ -27,7 +27,7 @@ func TestExchange_RandomHistories(t *testing.T) {
 	}
 }
 
-// worldHistory is a random history that spans all groups of a world.
+// externalHistory is a random history that spans all groups of a testEnv.
 type worldHistory struct {
 	*world
 	rng *rand.Rand
@@ -52,7 +52,7 @@ func playWorld(w *world, seed uint64) {
 	s.connectAs(shape)
 	w.t.Cleanup(func() {
 		if w.t.Failed() {
-			w.t.Logf("shape %d, conflicts %v, revisions %v\n%s", shape, keepsConflicts, keepsRevisions, strings.Join(s.log.trace, "\n"))
+			w.t.Logf("topology %d, conflicts %v, revisions %v\n%s", shape, keepsConflicts, keepsRevisions, strings.Join(s.log.trace, "\n"))
 		}
 	})
 	for range 20 + s.rng.IntN(80) {
@@ -76,8 +76,8 @@ func playWorld(w *world, seed uint64) {
 	}
 }
 
-// connectAs sets up one of four topologies: two opposite external replications, a sink, a ring, or
-// a hub with two sinks whose paths are narrow at first.
+// connectTopology sets up one of four topologies: two opposite external replications, a sink, a
+// ring, or a hub with two sinks whose paths are narrow at first.
 func (h *worldHistory) connectAs(shape uint64) {
 	g := h.groups
 	switch shape {
@@ -102,7 +102,7 @@ func (h *worldHistory) connectAs(shape uint64) {
 func (h *worldHistory) reconnect(l *externalTask) {
 	h.wantNoRefusal(l)
 	from, to := h.rng.IntN(len(l.from.replicas)), h.rng.IntN(len(l.to.replicas))
-	h.log.logf("", "line %s from %d/%c to %d/%c", l.clientSession.Link, l.from.base, 'A'+from, l.to.base, 'A'+to)
+	h.log.logf("", "connect task %s from %d/%c to %d/%c", l.clientSession.Link, l.from.base, 'A'+from, l.to.base, 'A'+to)
 	l.connect(from, to)
 }
 
@@ -121,7 +121,7 @@ func (h *worldHistory) step() {
 	l, g := h.tasks[h.rng.IntN(len(h.tasks))], h.groups[h.rng.IntN(len(h.groups))]
 	switch n := h.rng.IntN(30); {
 	case n < 2:
-		h.log.logf("", "cut line %s", l.clientSession.Link)
+		h.log.logf("", "disconnect task %s", l.clientSession.Link)
 		l.disconnect()
 	case n < 6:
 		l.clientSession.Delay = time.Duration(max(0, h.rng.IntN(8)-5)) * time.Second
@@ -182,7 +182,7 @@ func (g *group) wantSameVectors() {
 		want, _ := g.replicas[0].document(g.t, fmt.Sprint("docs/", i))
 		for _, c := range g.replicas[1:] {
 			if got, _ := c.document(g.t, fmt.Sprint("docs/", i)); got.ChangeVector != want.ChangeVector {
-				g.t.Errorf("%s has %q on node A of group %d, and %q on %s", want.ID, want.ChangeVector, g.base, got.ChangeVector, c.tag)
+				g.t.Errorf("%s has change vector %q on node A of group %d, but %q on node %s", want.ID, want.ChangeVector, g.base, got.ChangeVector, c.tag)
 			}
 		}
 	}

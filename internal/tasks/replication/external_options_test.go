@@ -32,7 +32,7 @@ func TestExchange_Delays(t *testing.T) {
 		a.do(t, &database.Delete{ID: "docs/1"})
 		advanceTime(59 * time.Second)
 		y.wantIDs("docs/1", "docs/2")
-		x.stop(a) // after a restart, the counter is assumed to be as old as the delete after it
+		x.stop(a) // after a restart, the counter change is assumed to be as old as the delete that follows it
 		x.start(a)
 		l.connect(0, 0)
 		advanceTime(2 * time.Second)
@@ -61,7 +61,7 @@ func TestExchange_Filters(t *testing.T) {
 		settle()
 		sink.wantIDs("local/1", "orders/1", "users/1")
 		if text := sink.replicas[0].dump(t); strings.Contains(text, "secret") || strings.Contains(text, "orders/2") || hub.replicas[0].count(t, "local") > 0 {
-			t.Errorf("the sink has:\n%s", text)
+			t.Errorf("a document outside the allowed paths was replicated; the sink has:\n%s", text)
 		}
 		_, before := l.rows()
 		l.clientSession.Receive = flow(t)
@@ -86,10 +86,10 @@ func TestExchange_PreventsDeletions(t *testing.T) {
 		sink.wantIDs("docs/2")
 		wantLine(t, hub.replicas[0].dumpLines(t, "docs/1", false), "photo", "counter likes 1", "series pulse")
 		if _, body := hub.replicas[0].document(t, "docs/2"); body == "" || strings.Contains(body, "2050") {
-			t.Errorf("the hub has %q", body)
+			t.Errorf("docs/2 on the hub = %q, want it without @expires and @refresh", body)
 		}
 		if _, body := sink.replicas[0].document(t, "docs/2"); !strings.Contains(body, "@expires") {
-			t.Errorf("the sink has %q", body)
+			t.Errorf("docs/2 on the sink = %q, want it to keep @expires", body)
 		}
 		must(t, dial(t, hub, l.serverSession).send(document(t, "docs/1", "FRGN:1000-"+replicaID(sink.base), "")))
 		hub.wantIDs("docs/1", "docs/2")

@@ -19,9 +19,9 @@ import (
 // over all changes that the paths allow, regardless of which replica wrote them.
 //
 // Any replica may take over the sending, but etags are local to a replica. The reader therefore
-// takes checkpoints of how far this replica has received the feed of each other one. Once the
-// destination has everything that this replica had at a checkpoint, it also has the other feeds up
-// to those positions, and any replica can resume from its own.
+// takes checkpoints, which record how far this replica has received the feed of every other
+// replica. Once the destination has everything that this replica had at a checkpoint, it also has
+// the other feeds up to the recorded positions, and any replica can resume from its own position.
 type externalReader struct {
 	set      *Set
 	flow     Flow
@@ -33,7 +33,7 @@ type externalReader struct {
 	resendUpTo   int64 // see exporter.beginResend
 	sendsOrigins bool  // the receiver can decode origins
 
-	hasLostWrite func(changevector.Vector) bool // see exchange.lostWrites
+	hasLostWrite func(changevector.Vector) bool // see exchange.lostWritePredicate
 
 	ahead          []feedCheckpoint // checkpoints that the reader has not reached yet, oldest first
 	behind         []feedCheckpoint // checkpoints that the reader has passed
@@ -195,8 +195,8 @@ func (r *externalReader) addCheckpoint(tx *storage.ReadTx, last int64) error {
 	return nil
 }
 
-// passCheckpoints moves the checkpoints that the reader has reached from ahead to behind. last is
-// the last etag of the current snapshot.
+// passCheckpoints moves the checkpoints that the reader has reached from pendingCheckpoints to
+// passedCheckpoints. last is the last etag of the current snapshot.
 func (r *externalReader) passCheckpoints(last int64) {
 	for len(r.ahead) > 0 && r.ahead[0].etag <= r.at {
 		m := r.ahead[0]
@@ -258,8 +258,8 @@ type writeTimes struct {
 	nextTime time.Time
 }
 
-// of returns the modification time of c, or the time when this replica first saw it if that is
-// earlier, so that a clock which runs ahead cannot hold up all later changes. Counters and time
+// estimate returns the modification time of c, or the time when this replica first saw c if that is
+// earlier, so that a clock which runs ahead cannot delay all later changes. Counters and time
 // series have no modification time, but are older than the next document.
 func (t *writeTimes) of(c *bundle.Change) (time.Time, error) {
 	written := t.now

@@ -54,7 +54,7 @@ func TestExchange_AcceptsRecreatedDocument(t *testing.T) {
 			})
 		})
 	}
-	t.Run("a write that has not seen the delete conflicts", func(t *testing.T) {
+	t.Run("a write concurrent with a cluster-wide delete loses", func(t *testing.T) {
 		withWorld(t, func(w *world) {
 			t, x, y := w.t, w.add(1), w.add(1)
 			l := w.sink(x, y).connect(0, 0)

@@ -9,8 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// The version of a cluster-wide transaction's first document is a prefix of the versions of its
-// other documents.
+// A cluster-wide transaction writes several documents, and the version string of the first is a
+// prefix of the version strings of the others. Sending their revisions twice must not duplicate
+// any.
 func TestExchange_DoesNotDuplicateRevisions(t *testing.T) {
 	withWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(1, keepingRevisions), w.add(1)
@@ -37,7 +38,7 @@ func TestExchange_LookupOfMissingRevisionIsCheap(t *testing.T) {
 		}
 		must(t, a.db.View(func(tx *storage.ReadTx) (err error) {
 			if n := testing.AllocsPerRun(1, func() { _, _, err = a.db.Store().ChangeFeed().RevisionStep(tx, "docs/1", 0, "A:9999-"+a.db.ID()) }); n >= revisions {
-				t.Errorf("looking among %d revisions takes %v allocations", revisions, n)
+				t.Errorf("a lookup among %d revisions took %v allocations, want fewer than one per revision", revisions, n)
 			}
 			return err
 		}))

@@ -7,10 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A destination outside the group may come back with older files. It then lacks changes that it
-// has acknowledged, and its own writes that it has sent here. To notice that, each side reports its
-// high-water mark: the last etag that its replica has written or received in each epoch. A hello
-// with a lower mark than an earlier message had restarts the destination's progress.
+// A destination outside the group may come back with older files. It then lacks changes that it has
+// acknowledged, and also its own writes that it has sent here. To detect this, each side reports
+// its high-water mark: the last etag that its replica has written or received in each epoch. If a
+// hello has a lower mark than an earlier message, the destination's progress is reset.
 //
 // Messages on other links can overtake a hello, so they prove a loss only for the epochs that the
 // replica has ended. The hello therefore names the ID under which the replica still writes.
@@ -21,19 +21,19 @@ func (s *Set) highWaterMark(tx storage.Tx) (string, error) {
 	return marksOf(known, s.o.Tag, s.o.DB.ID()).String(), err
 }
 
-// marksOf returns the entries of v that belong to the high-water mark of a replica.
+// extractMark returns the entries of v that belong to the high-water mark of a replica.
 func marksOf(v changevector.Vector, tag, replica string) changevector.Vector {
 	return changevector.Merge(v.OfReplica(tag, replica), v.OfReplica(changevector.ReceivedTag, replica))
 }
 
-// theirMark parses a mark that the other side has reported. An invalid one counts as empty.
+// parseRemoteMark parses a mark that the other side has reported. An invalid mark counts as empty.
 func (x *exchange) theirMark(text string) changevector.Vector {
 	v, _ := changevector.Parse(text)
 	return marksOf(v, x.theirs.Tag, x.theirs.Replica)
 }
 
-// lostWrites returns a function that reports whether a change vector has a write of the other
-// side's replica that the replica lacked when it sent its hello.
+// lostWritePredicate returns a function that reports whether a change vector includes a lost write:
+// a write that the remote replica made, but no longer had when it sent its hello.
 func (x *exchange) lostWrites() func(changevector.Vector) bool {
 	if x.theirs.Mark == nil || x.theirs.Writer == "" {
 		return func(changevector.Vector) bool { return false }
@@ -77,8 +77,9 @@ func (x *exchange) recordMark(text string) {
 	})
 }
 
-// noteBatchMark is recordMark for a batch. It also records the mark for the other links that send to
-// the same database, because those withhold the writes that came from there.
+// recordBatchMark is like recordMark, for the mark of a batch. It also records the mark for the
+// other links that send to the same database, because these links do not send back the writes that
+// came from that database.
 func (x *exchange) noteBatchMark(text string) {
 	x.recordMark(text)
 	mark := x.theirMark(text).String()
@@ -122,7 +123,8 @@ func (e *exporter) beginResend(last int64) error {
 	})
 }
 
-// endResend records that the destination has caught up, once safe covers all that was to be resent.
+// endResend records that the destination has caught up, once the etag safe covers all changes that
+// had to be resent.
 func (e *exporter) endResend(safe int64) {
 	if e.reader.resendUpTo > 0 && safe >= e.reader.resendUpTo {
 		e.reader.resendUpTo = 0

@@ -158,8 +158,8 @@ func isLocalRefusal(err error) bool {
 	return ok && !r.Remote
 }
 
-// readLoop reads and dispatches messages. Both directions share the connection, so it must never
-// block on a half that is itself waiting for the other side.
+// readLoop reads and dispatches messages. Both directions share the connection, so readLoop must
+// never block on the exporter or the importer while that one is itself waiting for the other side.
 func (x *exchange) readLoop(ctx context.Context) error {
 	limit := controlBytesMax
 	if x.in != nil {

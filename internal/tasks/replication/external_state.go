@@ -46,15 +46,16 @@ type peer struct {
 	err             error
 	sent, received  Volume
 	lastReceived    time.Time
-	stored          int64            // the peer has acknowledged everything up to this etag, possibly on only one replica
-	checkpoints     []feedCheckpoint // unreached checkpoints of the last session, kept for the next one
+	// the peer has acknowledged everything up to this etag, possibly on only one replica
+	stored      int64
+	checkpoints []feedCheckpoint // unreached checkpoints of the last session, kept for the next one
 
 	held        int64
 	isOverdue   bool
 	safeToPurge int64 // at the last check, tombstones up to this etag were already purged or delivered
 }
 
-// loadLocked reads the stored records on first use. The caller must hold o.mu.
+// loadLocked reads the stored records on first use. The caller must hold e.mu.
 func (e *externalState) loadLocked() error {
 	if e.peers != nil {
 		return nil
@@ -120,7 +121,7 @@ func (e *externalState) startSession(x *exchange) (*peer, error) {
 
 // evictIfFullLocked makes space for a new peer of link by evicting the least recently seen one if
 // necessary. It returns false if the link is full and all of its peers are connected. The caller
-// must hold o.mu.
+// must hold e.mu.
 func (e *externalState) evictIfFullLocked(link string) bool {
 	if len(e.peers) < peersMax {
 		return true
@@ -135,7 +136,7 @@ func (e *externalState) evictIfFullLocked(link string) bool {
 	return len(list) > 0
 }
 
-// peersOfLocked returns the peers of a link in a stable order. The caller must hold o.mu.
+// linkPeersLocked returns the peers of a link in a stable order. The caller must hold e.mu.
 func (e *externalState) peersOfLocked(link string) (list []*peer) {
 	for _, p := range e.peers {
 		if p.Link == link {
@@ -148,7 +149,7 @@ func (e *externalState) peersOfLocked(link string) (list []*peer) {
 	return list
 }
 
-// removeLocked removes a peer. The caller must hold o.mu.
+// removeLocked removes a peer. The caller must hold e.mu.
 func (e *externalState) removeLocked(p *peer) {
 	if delete(e.peers, p.Key); p.record != nil {
 		e.removed = append(e.removed, p.Key)
@@ -286,7 +287,7 @@ func (e *externalState) sendsAny() bool {
 	return e.trackerRunning
 }
 
-// delivered returns the local etag up to which another group has received changes, through any
+// deliveredEtag returns the local etag up to which another group has received changes, through any
 // link.
 func (e *externalState) delivered(groupID string) (etag int64) {
 	e.mu.Lock()

@@ -18,20 +18,24 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
+// keepRevisions is an option for testEnv.addGroup that enables revisions.
 func keepingRevisions(g *group) {
 	g.configure = func(s *docstore.Store) {
 		s.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 	}
 }
 
+// keepConflicts is an option for testEnv.addGroup that disables automatic conflict resolution.
 func keepingConflicts(g *group) {
 	g.configure = func(s *docstore.Store) { s.SetKeptConflicts(&docstore.KeptConflicts{All: true}) }
 }
 
+// increment returns a command that adds 1 to the counter "likes" of a document.
 func increment(id string) database.Command {
 	return &database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: 1}}}
 }
 
+// appendEntry returns a command that appends an entry to the time series "Pulse" of a document.
 func appendEntry(id string, at int) database.Command {
 	return &database.ChangeSeries{
 		In: bundle.SeriesChange{ID: id, Name: "Pulse", Appends: []timeseries.Entry{{At: timeseries.Instant(at), Values: []float64{60}}}},
@@ -72,13 +76,13 @@ func TestExchange_ReplicatesDocumentsWithExtensions(t *testing.T) {
 		y.wantIDs("docs/1", "docs/2")
 		if s := l.status(0); !s.Connected || s.Behind.Items != 0 || s.LastAcknowledged.IsZero() || s.Sent.Contents != 1 ||
 			s.Sent.ContentBytes != 300_000 || s.Node != "B" {
-			t.Errorf("the status is %+v", s)
+			t.Errorf("unexpected peer status %+v", s)
 		}
 		if d, _ := y.replicas[0].document(t, "docs/1"); !strings.Contains(y.replicas[0].dump(t), "docs/1 revision "+d.ChangeVector) {
 			t.Errorf("no revision has the change vector of the document, %s", d.ChangeVector)
 		}
 		if advanceTime(5 * time.Minute); !l.status(0).Connected {
-			t.Errorf("a quiet connection has ended: %v", l.status(0).Err)
+			t.Errorf("the idle connection was closed: %v", l.status(0).Err)
 		}
 	})
 }
@@ -105,7 +109,7 @@ func TestExchange_RaisesHiLo(t *testing.T) {
 		settle()
 		for _, g := range w.groups {
 			if d, body := g.replicas[0].document(t, "Raven/Hilo/users"); !strings.Contains(body, `"Max":64`) || strings.Contains(d.ChangeVector, ",") {
-				t.Errorf("group %d has %s under %s", g.base, body, d.ChangeVector)
+				t.Errorf("group %d has %s with change vector %s, want Max 64 and a single entry", g.base, body, d.ChangeVector)
 			}
 		}
 	})
@@ -118,7 +122,7 @@ func TestExchange_SendsNoEcho(t *testing.T) {
 		g.replicas[0].put(w.t, id+"/gone", `{}`)
 		g.replicas[0].do(w.t, &database.Delete{ID: id + "/gone"})
 	}
-	t.Run("both ways, by other nodes", func(t *testing.T) {
+	t.Run("both directions, through different nodes", func(t *testing.T) {
 		withWorld(t, func(w *world) {
 			x, y := w.add(2), w.add(2)
 			there, back := w.replicate(x, y), w.replicate(y, x)
@@ -164,7 +168,7 @@ func TestExchange_SendsNoEcho(t *testing.T) {
 
 func TestExchange_AppliesTransactionsAtomically(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it writes several batches")
+		t.Skip("slow: writes several batches")
 	}
 	withWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(1), w.add(1)
@@ -234,10 +238,11 @@ func TestExchange_ResendsUnreplicatedBatches(t *testing.T) {
 	})
 }
 
-// Another node takes over before the first has reached the end of the database.
+// A sender without saved progress, as after a takeover, offers a large backlog before sending it,
+// and skips the rows that the destination already has.
 func TestExchange_OffersBeforeSendingLargeBacklog(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it writes several batches")
+		t.Skip("slow: writes several batches")
 	}
 	withWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(1), w.add(1)
@@ -269,7 +274,7 @@ func TestExchange_RetainsTombstones(t *testing.T) {
 		hub.start(hub.replicas[1])
 		hub.wantTombstones(2)
 		if s := hub.replicas[1].set.Peers("hub")[0]; s.HeldTombstones != 2 || s.Overdue || s.Behind.Items == 0 || s.Connected {
-			t.Errorf("the status is %+v", s)
+			t.Errorf("unexpected peer status %+v", s)
 		}
 		l.connect(1, 1)
 		hub.wantTombstones(0)
@@ -284,7 +289,7 @@ func TestExchange_RetainsTombstones(t *testing.T) {
 		hub.wantIDs() // the sink still has the documents, but knows that they came from the hub or were sent to it
 		for _, c := range hub.replicas {
 			if s := c.set.Peers("hub")[0]; !s.MissedDeletes || s.Overdue {
-				t.Errorf("the status on %s is %+v", c.tag, s)
+				t.Errorf("status on node %s = %+v, want MissedDeletes and not Overdue", c.tag, s)
 			}
 		}
 
@@ -334,7 +339,7 @@ func TestExchange_JoinsDatabasesRestoredFromOneBackup(t *testing.T) {
 		wantLine(t, w.wantSame("", true, x, y), "counter likes 3", `"n":2`)
 		x.wantIDs("docs/2", "docs/3")
 		if s := l.status(0); s.Sent.Contents+s.Received.Contents > 0 {
-			t.Errorf("contents were transferred: %+v", s)
+			t.Errorf("status = %+v, want no attachment contents transferred", s)
 		}
 	})
 }
@@ -362,7 +367,7 @@ func TestExchange_ResolvesConflictsConsistently(t *testing.T) {
 			settle()
 			w.wantSame("", true, x, y)
 			if _, body := x.replicas[0].document(t, "docs/1"); !strings.Contains(body, `"n":2`) {
-				t.Errorf("%s has won", body)
+				t.Errorf("docs/1 = %s, want n = 2 from the cluster-wide transaction", body)
 			}
 		})
 	})
@@ -376,10 +381,10 @@ func TestExchange_ResolvesConflictsConsistently(t *testing.T) {
 			w.replicate(y, z).connect(0, 0)
 			settle()
 			if text := y.replicas[0].dump(t); strings.Count(text, " version ") != 2 {
-				t.Errorf("the database that keeps conflicts has:\n%s", text)
+				t.Errorf("want two conflicting versions in the database that keeps conflicts, got:\n%s", text)
 			}
 			if _, body := z.replicas[0].document(t, "docs/1"); !strings.Contains(body, `"n":2`) {
-				t.Errorf("the downstream database has %s", body)
+				t.Errorf("docs/1 in the downstream database = %s, want n = 2", body)
 			}
 		})
 	})

@@ -13,8 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// feedStep performs one step of feeding a replica, at the pacer's rate. It sends a batch, after
-// asking which of the next documents an earlier mentor has already sent, if necessary.
+// feedStep performs one step of feeding a replica, at the pacer's rate. It sends one batch. If an
+// earlier mentor may have sent some of the next documents, it first sends an offer to find out
+// which.
 func (s *session) feedStep(ctx context.Context) error {
 	pacer, r := s.set.o.Pacer, &s.reader
 	paced := s.mentoring.Mentor != "" && s.set.pace(ctx, s.member.Tag)
@@ -34,7 +35,7 @@ func (s *session) feedStep(ctx context.Context) error {
 		err = s.sendBatch(&b)
 	}
 	if paced {
-		// do not charge for new writes, which a regular member would be sent too
+		// Do not charge the pacer for new writes, which would also be sent to a regular member.
 		pacer.spend(s.set.o.Now().Sub(began) * pacedItems / time.Duration(r.grown+pacedItems))
 	}
 	if !r.feeding {
@@ -44,12 +45,13 @@ func (s *session) feedStep(ctx context.Context) error {
 	return err
 }
 
-// collectAll is collect for a mentor. It makes a single pass over everything that the receiver
-// lacks, including other replicas' writes, and needs no relay delay because no other source is
-// sending. It returns true at the end of the feed.
+// collectAll is the mentor's version of collect. It makes a single pass over everything that the
+// receiver lacks, including other replicas' writes, and needs no relay delay because no other
+// source is sending. It returns true at the end of the feed.
 func (r *reader) collectAll(tx *storage.ReadTx, b *batch, last int64, theirs changevector.Vector) (ended bool, err error) {
 	upto := last
-	// Send a short remainder without an offer: under load there always is one.
+	// Send a short remainder without an offer, because under load new writes always leave a
+	// remainder.
 	if r.offers && last-r.offered > offerMax {
 		upto = r.offered
 	} else {
@@ -129,8 +131,8 @@ func (r *reader) nextOffer(theirs changevector.Vector) (o offer, etags []int64, 
 	return o, etags, err
 }
 
-// isPresent reports whether the receiver has responded to an offer that it has the change with the
-// given etag.
+// isPresent reports whether the receiver, in its response to an offer, reported that it has the
+// change with the given etag.
 func (r *reader) isPresent(etag int64) bool {
 	_, ok := slices.BinarySearch(r.present, etag)
 	return ok

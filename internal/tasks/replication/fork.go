@@ -18,15 +18,15 @@ import (
 // errForked ends a handshake whose response was made before the replica forked.
 var errForked = errors.New("this replica was rolled back, and is being repaired")
 
-// fork is the command that repairs a replica which has reused etags.
+// forkCommand repairs a replica that has reused etags.
 type fork struct {
 	end   changevector.Entry
 	next  docstore.Epoch
 	peers []string
 }
 
-// Run also restarts the peers' positions, since they have skipped the writes that the replica
-// seemed to have.
+// Run forks the store. It also resets this replica's positions in the peers' feeds, because the
+// peers have skipped the writes that the replica seemed to have.
 func (c *fork) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if err := store.Fork(tx, c.end, c.next); err != nil {
 		return err
@@ -54,7 +54,7 @@ func (g *epochGuard) isOvertakenLocked(theirs changevector.Vector) bool {
 	return theirs.Etag(tag, id) == 0 && theirs.Includes(changevector.Entry{Tag: tag, Etag: last, DatabaseID: id})
 }
 
-// awaitsFork reports whether the replica has to fork before it accepts a source with this settled
+// needsFork reports whether the replica has to fork before it accepts a source with this settled
 // vector.
 func (g *epochGuard) awaitsFork(settled changevector.Vector) bool {
 	g.mu.Lock()

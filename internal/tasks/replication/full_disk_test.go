@@ -24,7 +24,7 @@ func TestSet_StartsOnFullDisk(t *testing.T) {
 		time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
 		c.put(g.t, "docs/2", `{}`)
 		if got := g.wantSame(); strings.Count(got, "docs/") != 2 {
-			t.Errorf("they have\n%s", got)
+			t.Errorf("want 2 documents on the replicas, got\n%s", got)
 		}
 	})
 }

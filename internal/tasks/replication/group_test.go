@@ -64,7 +64,7 @@ type group struct {
 	links     []replication.Link
 	mentoring func(from, to string) replication.Mentoring             // if nil, all replicas are regular members
 	tap       func(number int, n transport.Network) transport.Network // optionally wraps each node's network
-	// if set, applied to each replica when it opens
+	// configure, if set, is applied to each replica when it opens.
 	configure func(*docstore.Store)
 }
 
@@ -309,6 +309,8 @@ func writeSorted(b *strings.Builder, lines []string) {
 	}
 }
 
+// wantSame gives replication time to finish, checks that all replicas have the same content, and
+// returns that content as formatted by dump.
 func (g *group) wantSame() string {
 	g.t.Helper()
 	time.Sleep(20 * time.Second) //nolint:forbidigo // virtual time
@@ -321,6 +323,7 @@ func (g *group) wantSame() string {
 	return want
 }
 
+// withGroup runs test in a synctest bubble, with a new group of n replicas.
 func withGroup(t *testing.T, n int, test func(g *group)) {
 	t.Helper()
 	withConfiguredGroup(t, n, nil, test)

@@ -51,6 +51,7 @@ func (g *group) handOverAfterOutage(whileOffline func(c *testReplica)) (got stri
 	return got, purged
 }
 
+// groupWithout returns a group with only the other replicas, for use in assertions.
 func (g *group) without(c *testReplica) *group {
 	rest := &group{t: g.t}
 	for _, other := range g.replicas {
@@ -66,7 +67,7 @@ func TestSet_HandsOverAfterTombstonesWerePurged(t *testing.T) {
 		g.setTombstoneLimit(5)
 		got, forgotten := g.handOverAfterOutage(func(c *testReplica) { c.put(g.t, "docs/own", `{}`) })
 		if forgotten != 20 || strings.Count(got, "docs/") != 4 || !strings.Contains(got, "docs/own") {
-			g.t.Errorf("they had purged %d tombstones, want 20; and have\n%s", forgotten, got)
+			g.t.Errorf("purged %d tombstones, want 20; want 4 documents including docs/own, got\n%s", forgotten, got)
 		}
 	})
 }
@@ -75,7 +76,7 @@ func TestSet_LaterDeleteWinsOverHandedOverWrite(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		got, _ := g.handOverAfterOutage(func(c *testReplica) { c.put(g.t, "docs/1", `{"changed":"away"}`) })
 		if strings.Contains(got, "docs/1 A") || strings.Contains(got, "docs/1 B") {
-			g.t.Errorf("a deleted document is back:\n%s", got)
+			g.t.Errorf("the deleted document docs/1 was resurrected:\n%s", got)
 		}
 	})
 }
@@ -90,7 +91,7 @@ func TestSet_RemovesConsumersOfMembersThatLeftWhileClosed(t *testing.T) {
 		must(g.t, g.replicas[0].db.Do(g.t.Context(), &database.Delete{ID: "docs/1"}))
 		g.wantSame()
 		if n := g.purgeTombstones(); n != 2 {
-			g.t.Errorf("purged %d tombstones, want those of both replicas", n)
+			g.t.Errorf("purged %d tombstones, want 2, one on each replica", n)
 		}
 	})
 }

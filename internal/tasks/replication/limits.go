@@ -24,8 +24,8 @@ const (
 	// relayDelay is how long a change of another replica is held back before it is relayed. Usually
 	// that replica has sent it directly by then.
 	relayDelay = time.Second
-	// relayLagMax is the lag up to which a link counts as relaying such changes. They wait up to
-	// twice relayDelay on a healthy link.
+	// relayLagMax is the lag up to which a link counts as relaying the changes of other replicas.
+	// On a healthy link, these changes wait up to twice relayDelay.
 	relayLagMax = 4 * relayDelay
 	// backoffMin and backoffMax bound the exponential backoff before a link is retried.
 	backoffMin = 100 * time.Millisecond
@@ -33,11 +33,12 @@ const (
 	// handshakeWaitMax is how long incoming sessions wait for the first handshakes after the
 	// database is opened.
 	handshakeWaitMax = time.Second
-	// epochGapMin is how many etags an epoch skips if the clock is behind. As microseconds it is a
-	// second, so the clock can catch up. A larger difference of etags is assumed to be such a gap.
+	// epochGapMin is how many etags an epoch skips if the clock is behind. Read as microseconds, it
+	// is about a second, so the clock can catch up. A larger difference of etags is assumed to be
+	// such a gap.
 	epochGapMin = 1 << 20
-	// epochClockMax bounds the clock's influence on etags, which stay below 2^52 between groups.
-	// As microseconds, it is in the year 2103.
+	// epochClockMax caps the clock value from which an epoch takes its first etag, because etags
+	// sent between groups must stay below 2^52. Read as Unix microseconds, it is in the year 2103.
 	epochClockMax = 1<<52 - 1<<48
 	// consumerAckInterval is how often a link saves the receiver's position in its change feed
 	// consumer. Each save is a write.
@@ -55,7 +56,7 @@ const (
 	standbyInterval = 200 * time.Millisecond
 	// offerMax limits the documents in one offer.
 	offerMax = 2048
-	// skippedPerItem is the number of rows that can be skipped for the cost of sending one.
+	// skippedRowsPerItem is the number of rows that can be skipped for the cost of sending one.
 	skippedPerItem = 8
 
 	// A node counts as busy if it serves busyRequests within loadWindow. That is 20 per second,
@@ -67,8 +68,8 @@ const (
 	// catch-up).
 	pacedItems     = 512
 	pacedItemBytes = 2 << 10
-	// A paced mentor pauses for pausePerWork times as long as it has worked, but between pauseMin
-	// and pauseMax, so that few requests coincide with a batch.
+	// A paced mentor pauses for pauseToWorkRatio times as long as it has worked, but between
+	// pauseMin and pauseMax, so that few requests coincide with a batch.
 	pausePerWork = 150
 	pauseMin     = 10 * time.Millisecond
 	pauseMax     = 500 * time.Millisecond
@@ -76,16 +77,17 @@ const (
 	// speed.
 	pacedWaitMax = time.Second
 
-	// loadLagTarget is how far a load may run ahead of the majority, in the time that the majority
-	// needs to catch up. It covers a round trip between regions.
+	// loadLagTarget is how far a bulk load may run ahead of the majority, measured as the time that
+	// the majority needs to catch up. It covers a round trip between regions.
 	loadLagTarget = 500 * time.Millisecond
-	// catchUpFactor is how many changes a majority that lags must receive for each one that is
-	// written.
+	// catchUpFactor is how many changes a lagging majority must receive for each change that a bulk
+	// load may write.
 	catchUpFactor = 2
-	// loadIdleTimeout is the pause after which a batch begins a new load, and does not wait.
+	// loadIdleTimeout is the idle time after which the next batch counts as the start of a new bulk
+	// load, and is not throttled.
 	loadIdleTimeout = 5 * time.Second
-	// loadStallTimeout is how long a load waits for a link that acknowledges nothing. It is the
-	// time that a full batch takes at 70 kB/s.
+	// loadStallTimeout is how long a bulk load waits for a link that acknowledges nothing. It is
+	// the time that a full batch takes at 70 kB/s.
 	loadStallTimeout = 30 * time.Second
 
 	// stagingStallTimeout is how long an upload waits for staging while no piece is sent.
@@ -129,13 +131,13 @@ const (
 	externalHeaderBytesMax = 1 << 10
 	refusalBytesMax        = 1 << 10
 	nameBytesMax           = 256
-	// escapedBytes is the maximum size of one byte after JSON escaping.
+	// escapedByteSizeMax is the maximum size of one byte after JSON escaping.
 	escapedBytes = 6
 	// acksMax exceeds the number of acknowledgements that a receiver can send before the sender has
 	// to read one.
 	acksMax = 8
-	// contentRequestsMax limits the contents requested at once. provenMax limits the received
-	// contents that a session remembers.
+	// contentRequestsMax limits the contents requested at once. transferredContentsMax limits the
+	// received contents that a session remembers.
 	contentRequestsMax = 4096
 	provenMax          = 64 << 10
 	// recordsBytesMax is the approximate limit for the destination records in a batch within the
@@ -146,8 +148,8 @@ const (
 	// checkpointsMax, and spaces them further apart under a long delay.
 	checkpointIntervalMin = 250 * time.Millisecond
 	checkpointsMax        = 2048
-	// transactionSpanMax exceeds the spread of the estimated write times within one transaction. A
-	// delay uses it to hold back transactions as a whole.
+	// transactionSpanMax exceeds the spread of the estimated write times within one transaction.
+	// Delayed replication uses it to hold back a transaction as a unit.
 	transactionSpanMax = 2 * time.Second
 	// lookAheadRows limits the documents that are scanned to estimate the age of counters and time
 	// series.

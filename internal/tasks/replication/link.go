@@ -23,8 +23,8 @@ type link struct {
 	member Member
 	stop   context.CancelFunc
 	done   chan struct{}
-	// the replica is being deleted: it is sent nothing, but tombstones are retained until it has
-	// handed over
+	// isLeaving is true if the other replica is being deleted. It is sent nothing, but tombstones
+	// are retained until it has handed over its writes.
 	isLeaving bool
 
 	mentoring Mentoring // as last seen; owned by the run goroutine
@@ -103,7 +103,7 @@ func (l *link) run(ctx context.Context) {
 	}
 }
 
-// nextRetry returns the pause that follows the given one while an operation keeps failing.
+// nextBackoff returns the pause that follows the given one while an operation keeps failing.
 func nextRetry(pause time.Duration) time.Duration {
 	return retry.Backoff{Min: backoffMin, Max: backoffMax}.Next(pause)
 }
@@ -111,7 +111,8 @@ func nextRetry(pause time.Duration) time.Duration {
 // unreachableError reports that the other node could not be reached.
 type unreachableError struct {
 	error
-	reachable <-chan struct{} // closed when the node is reachable; obtained before the attempt, so no event is missed
+	// closed when the node is reachable; obtained before the attempt, so no event is missed
+	reachable <-chan struct{}
 }
 
 func (e *unreachableError) Unwrap() error { return e.error }
@@ -136,7 +137,7 @@ func (l *link) openConsumer(ctx context.Context) *database.Consumer {
 	}
 }
 
-// sleepOrWake waits for the pause, or until enough is ready. It reports false if ctx ends first.
+// sleepOrWake sleeps for the pause, or until wake is ready. It reports false if ctx ends first.
 func sleepOrWake(ctx context.Context, pause time.Duration, wake <-chan struct{}) bool {
 	timer := time.NewTimer(pause)
 	defer timer.Stop()
@@ -168,7 +169,8 @@ type session struct {
 	failed          chan error // capacity 1
 	inFlight        int        // unacknowledged batches and offers
 	theirs          changevector.Vector
-	// from Set.nextKnownChange, obtained before the last batch was read so that no wakeup is lost
+	// knownChanged comes from Set.nextKnownChange. It is obtained before a batch is read, so that
+	// no wakeup is lost.
 	knownChanged <-chan struct{}
 	has          []byte          // the response to the last offer
 	published    <-chan struct{} // closed when there are new destination records to send
@@ -180,7 +182,7 @@ type ack struct {
 	Known string
 	Hold  bool `json:",omitempty"` // another source is sending its backlog, so do not relay for a while
 
-	// the only field in the response to an offer: 1 for each document that the receiver has
+	// Has is the only field in the response to an offer: 1 for each document that the receiver has.
 	Has []byte `json:",omitempty"`
 }
 
@@ -384,7 +386,7 @@ func (s *session) handleAck(a ack) error {
 	}
 	s.durable = min(a.To.Own, a.To.Relayed)
 	s.updateState(func(st *LinkState) { st.Confirmed, st.Relayed = a.To.Own, s.durable })
-	s.confirm(known) // last, because it wakes the loads that wait for Confirmed
+	s.confirm(known) // Do this last, because it wakes the bulk loads that wait for Confirmed.
 	return nil
 }
 
@@ -400,7 +402,7 @@ func (s *session) advanceConsumer(ctx context.Context) error {
 	return nil
 }
 
-// roundTrip sends a JSON request, and decodes a response of the kind want.
+// roundTrip sends a JSON request, and decodes a response of the kind wantKind.
 func roundTrip(conn *sealedConn, kind byte, request any, want byte, response any) error {
 	if err := sendJSON(conn, kind, request); err != nil {
 		return err
@@ -418,7 +420,7 @@ func sendJSON(conn *sealedConn, kind byte, message any) error {
 }
 
 // decodeResponse decodes the results of Receive into response. It turns a refusal or a message of a
-// kind other than want into an error.
+// kind other than wantKind into an error.
 func decodeResponse(got byte, text []byte, err error, want byte, response any) error {
 	switch {
 	case err != nil:

@@ -11,17 +11,18 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 )
 
-// A replica that is catching up is fed by one source, its mentor, while the others are on standby.
-// The right to feed it is called the turn. The replica grants the turn itself, because only it
-// knows which nodes can reach it, so a takeover needs neither a leader nor a Raft command. The
-// mentor that the cluster designates merely gets to ask first. See docs/adr/0073.
+// A replica that is catching up is fed by one source, its mentor, while the other sources are on
+// standby. The exclusive right to feed the replica is called the turn. The replica grants the turn
+// itself, because only it knows which nodes can reach it, so a takeover needs neither a leader nor
+// a Raft command. The mentor that the cluster designates is merely the first source allowed to
+// request the turn. See docs/adr/0073.
 
 // Mentoring describes how another replica is to be fed. The zero value is for a regular member, to
 // which all replicas send.
 type Mentoring struct {
 	Mentor string // tag of the designated mentor
-	// this node should feed the replica only if no other does, because it is draining or not a
-	// member
+	// LastResort means that this node should feed the replica only if no other node does, because
+	// this node is draining or is not a member.
 	LastResort bool
 	IsNew      bool // no client reads the replica yet, so transactions may be split across batches
 }
@@ -43,7 +44,8 @@ var errMentorChanged = errors.New("the replica has another mentor now")
 // turnRequest is a source's request for the turn. It is sent in the OpenRequest, and repeated while
 // the source is on standby.
 type turnRequest struct {
-	// the source regards the receiver as a promotable or in rehab, and waits for the turn
+	// Filling means that the source regards the receiver as a promotable or in rehab, and waits for
+	// the turn.
 	Filling bool `json:",omitempty"`
 	Take    bool `json:",omitempty"` // the source takes the turn if it is vacant
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// backlogEach is the number of documents that each of two members has written before a third
+// docsPerMember is the number of documents that each of two members has written before a third
 // replica catches up.
 const backlogEach = 400
 
@@ -61,12 +61,14 @@ func (g *group) serveUntil(done func() bool) time.Duration {
 
 func (r *testReplica) isCaughtUp() bool { return r.caughtUpFrom.Load() != nil }
 
+// wantCaughtUpFrom checks that C has caught up from the node with the given tag, and has received
+// exactly the given number of changes, so none twice.
 func (g *group) wantFedOnceBy(tag string, changes int) {
 	g.t.Helper()
 	c := g.replicas[2]
 	g.wantSame()
 	if by, got := c.caughtUpFrom.Load(), c.set.Traffic(); by == nil || by.Tag != tag || got.Changes != changes {
-		g.t.Errorf("C was filled by %v with %+v, want by %s with %d changes", by, got, tag, changes)
+		g.t.Errorf("C caught up from %v with traffic %+v, want from %s with %d changes", by, got, tag, changes)
 	}
 }
 
@@ -80,7 +82,7 @@ func TestMentor_FeedsAloneAndAtFullSpeedWhenIdle(t *testing.T) {
 			<-time.After(time.Millisecond)
 		}
 		if got := g.replicas[2].set.Traffic().Changes; got != 2*backlogEach {
-			g.t.Errorf("an idle mentor has paused after %d changes", got)
+			g.t.Errorf("the idle mentor paused after %d changes, want the whole backlog at once", got)
 		}
 		g.wantFedOnceBy("B", 2*backlogEach)
 	})
@@ -94,7 +96,7 @@ func TestMentor_IsPacedAndCatchesUpWithWriters(t *testing.T) {
 		g.network.Heal("C")
 		g.serveUntil(func() bool { return c.set.Traffic().Changes > 0 })
 		if fed, waits := b.set.States()[1], a.set.States()[1]; !fed.Feeding || waits.Feeding || c.isCaughtUp() {
-			g.t.Errorf("after the first batch B has %+v, and A %+v", fed, waits)
+			g.t.Errorf("after the first batch, the link from B is %+v and the link from A is %+v; want only B feeding, and C not caught up", fed, waits)
 		}
 		writes := 0
 		g.serveUntil(func() bool {

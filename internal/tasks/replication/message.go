@@ -51,7 +51,7 @@ type openResponse struct {
 	Nonce    string `json:",omitempty"`
 	Settled  string `json:",omitempty"` // the receiver's settled vector
 	Census   bool   `json:",omitempty"` // the receiver was offline for too long, and needs a census first
-	// the source is the mentor: no other source sends until it has sent everything
+	// Feed means that the source is the mentor: no other source sends until it has sent everything.
 	Feed    bool `json:",omitempty"`
 	Partial bool `json:",omitempty"` // the receiver has more than Known covers, from an earlier mentor
 	Busy    bool `json:",omitempty"` // an earlier session of the source may still store a batch
@@ -63,10 +63,11 @@ type openResponse struct {
 type batchHeader struct {
 	From, To bundle.Position
 	Items    int
-	// change vector of the writes that the receiver has once it has stored this batch
+	// Known is the change vector of the writes that the receiver has once it has stored this batch.
 	Known   string `json:",omitempty"`
 	Settled string `json:",omitempty"` // change vector of the writes that all replicas have
-	// with this batch, the receiver has everything that the source had when it connected
+	// Complete means that with this batch, the receiver has everything that the source had when it
+	// connected.
 	Complete bool   `json:",omitempty"`
 	Mark     string `json:",omitempty"` // the sender's high-water mark; only between groups
 

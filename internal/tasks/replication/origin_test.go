@@ -22,6 +22,7 @@ const (
 
 func storeOrigins(s *docstore.Store) { s.SetOrigins(true) }
 
+// enableGroupOrigins is an option for testEnv.addGroup that makes the replicas store origins.
 func storingOrigins(g *group) { g.configure = storeOrigins }
 
 func runSchedule(schedule docstore.Schedule) database.Command {
@@ -46,11 +47,12 @@ func wantFresh(t *testing.T, text string) {
 		}
 	}
 	if strings.Contains(text, " version ") || strings.Contains(text, "Conflicted") {
-		t.Errorf("there was a conflict:\n%s", text)
+		t.Errorf("unexpected conflict:\n%s", text)
 	}
 }
 
-// derivedWrites returns the writes of docs/1 that are not a user's change of its body.
+// derivedWrites returns, by name, functions that write a new version of docs/1 without being a
+// user's change of its body.
 func derivedWrites(t *testing.T) map[string]func(*testReplica) {
 	t.Helper()
 	policies, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Docs":{"Policies":[{"Name":"BySecond",
@@ -175,7 +177,7 @@ func TestSet_DerivedWriteDuringLongAbsenceRevivesNothing(t *testing.T) {
 		g.wantSame()
 		g.wantIDs("docs/2")
 		if _, body := c.document(t, "docs/2"); body != freshBody {
-			t.Errorf("got %s, want %s", body, freshBody)
+			t.Errorf("body = %s, want %s", body, freshBody)
 		}
 	})
 }
@@ -194,14 +196,14 @@ func TestSet_ExpirationDeletesExtensionsInTheEnd(t *testing.T) {
 				must(t, a.db.View(func(tx *storage.ReadTx) error {
 					stats, err := a.db.Store().AttachmentStats(tx)
 					if groups := a.db.Store().CounterGroups(tx); groups != 0 || stats.Attachments != 0 {
-						t.Errorf("%d groups of counters and %d attachments are left", groups, stats.Attachments)
+						t.Errorf("%d groups of counters and %d attachments are left, want none", groups, stats.Attachments)
 					}
 					return err
 				}))
 			}
 			a.put(t, "docs/1", freshBody)
 			if text := g.wantSame(); strings.Count(text, "\n") != 1 || strings.Contains(text, "Has") {
-				t.Errorf("the new document has extensions:\n%s", text)
+				t.Errorf("want the recreated document without extensions, got:\n%s", text)
 			}
 		})
 	}
@@ -250,7 +252,7 @@ func TestSet_ResolutionLosesToUserWrite(t *testing.T) {
 		g.network.Heal("B")
 		g.wantSame()
 		if _, body := b.document(t, "docs/1"); body != freshBody {
-			t.Errorf("got %s, want %s", body, freshBody)
+			t.Errorf("body = %s, want %s", body, freshBody)
 		}
 	})
 }
@@ -267,7 +269,7 @@ func TestSet_ImportBeatsDerivedWrite(t *testing.T) {
 		g.network.Heal("B")
 		g.wantSame()
 		if d, body := b.document(t, "docs/1"); body != freshBody || !d.LastModified.Equal(old.At) {
-			t.Errorf("got %s of %v, want the imported document", body, d.LastModified)
+			t.Errorf("got %s, last modified at %v, want the imported document", body, d.LastModified)
 		}
 	})
 }

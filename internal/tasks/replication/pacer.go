@@ -17,7 +17,7 @@ type Pacer struct {
 
 	mu      sync.Mutex // guards the fields below
 	sampled time.Time
-	count   uint64 // request count at the time sampled
+	count   uint64 // request count at sampledAt
 	busy    bool
 	next    time.Time // earliest start of the next step
 }
@@ -28,7 +28,7 @@ func NewPacer(now func() time.Time, requests func() uint64) *Pacer {
 	return &Pacer{now: now, requests: requests, sampled: now(), count: requests()}
 }
 
-// pace returns when the next step of feeding the replica on a node is due or ctx has ended, and
+// pace blocks until the next step of feeding the replica on the given node is due, or ctx ends. It
 // reports whether the step should be small. A replica that writes depend on is never paced.
 func (s *Set) pace(ctx context.Context, tag string) (paced bool) {
 	for s.o.Pacer != nil && !s.isNeeded(tag) {

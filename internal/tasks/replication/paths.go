@@ -44,7 +44,7 @@ func parsePaths(list []string) (Paths, error) {
 	return pathsOf(folded), nil
 }
 
-// pathsOf builds Paths from lower-case paths. It sorts list in place.
+// newPaths builds Paths from lower-case paths. It sorts list in place.
 func pathsOf(list []string) Paths {
 	slices.SortFunc(list, func(a, b string) int {
 		if c := strings.Compare(stem(a), stem(b)); c != 0 {
@@ -103,7 +103,7 @@ func (p Paths) Intersect(other Paths) Paths {
 	return pathsOf(append(p.within(other), other.within(p)...))
 }
 
-// within returns the paths of p that other covers completely.
+// coveredBy returns the paths of p that other covers completely.
 func (p Paths) within(other Paths) (list []string) {
 	for _, path := range p.list {
 		if wider, ok := other.find(stem(path)); ok && (wider == path || wider != stem(wider)) {

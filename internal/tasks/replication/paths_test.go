@@ -38,7 +38,7 @@ func TestPaths_IntersectMatchesModel(t *testing.T) {
 		must(t, err)
 		for range 20 {
 			if id := word(); first.Allows(id) != allows(a, id) || both.Allows(id) != (allows(a, id) && allows(b, id)) {
-				t.Fatalf("%q with %q and %q, which make %q", id, a, b, both.List())
+				t.Fatalf("Allows(%q) differs from the model for paths %q and %q, whose intersection is %q", id, a, b, both.List())
 			}
 		}
 	}
@@ -47,7 +47,7 @@ func TestPaths_IntersectMatchesModel(t *testing.T) {
 func TestParsePaths_RejectsInvalidPaths(t *testing.T) {
 	for _, list := range [][]string{{""}, {"a*b"}, {"a**"}, {strings.Repeat("a", 513)}, slices.Repeat([]string{"a"}, replication.PathsMax+1)} {
 		if _, err := replication.ParsePaths(list); err == nil {
-			t.Errorf("%.20q was accepted", list[0])
+			t.Errorf("ParsePaths(%.20q...) succeeded, want an error", list[0])
 		}
 	}
 }

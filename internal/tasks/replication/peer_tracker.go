@@ -24,7 +24,7 @@ type peerTracker struct {
 }
 
 // wakeTrackerLocked starts the peerTracker, or wakes it if it is running. The caller must hold
-// o.mu.
+// e.mu.
 func (e *externalState) wakeTrackerLocked() {
 	if !e.trackerRunning && e.links != nil && e.set.ctx.Err() == nil {
 		e.trackerRunning = true
@@ -101,7 +101,7 @@ func (t *peerTracker) update(ctx context.Context) error {
 }
 
 // sweepLocked removes the peers of deleted links, and all but the most recent peer of a link that
-// is not a hub. The caller must hold k.mu.
+// is not a hub. The caller must hold t.mu.
 func (t *peerTracker) sweepLocked() {
 	last := map[string]*peer{}
 	for _, p := range t.peers {
@@ -117,7 +117,7 @@ func (t *peerTracker) sweepLocked() {
 }
 
 // measureLocked counts the tombstones retained for each destination. It returns, by link name, the
-// etag after which tombstones must be retained. The caller must hold k.mu.
+// etag after which tombstones must be retained. The caller must hold t.mu.
 func (t *peerTracker) measureLocked(tx *storage.ReadTx) (holds map[string]int64, err error) {
 	store, limit := t.set.o.DB.Store(), t.set.o.HeldTombstonesMax
 	purged, err := store.PurgedEtag(tx)
@@ -162,7 +162,7 @@ func (t *peerTracker) measureLocked(tx *storage.ReadTx) (holds map[string]int64,
 }
 
 // publishLocked makes changed records available to the other replicas, and adds unstored records to
-// save. The caller must hold k.mu.
+// save. The caller must hold t.mu.
 func (t *peerTracker) publishLocked(save saveDestinations) {
 	before := t.published
 	for _, key := range t.removed {
@@ -206,8 +206,8 @@ func (t *peerTracker) store(ctx context.Context, save saveDestinations) error {
 	return nil
 }
 
-// updateConsumers advances the change feed consumers of the links in holds, and removes those of
-// the links in stale.
+// updateConsumers advances the change feed consumers of the links in retainAfter, and removes the
+// consumers of the links in stale.
 func (t *peerTracker) updateConsumers(ctx context.Context, holds map[string]int64, stale []string) (err error) {
 	db := t.set.o.DB
 	for _, link := range stale {

@@ -30,9 +30,9 @@ func (r *testReplica) wantEntries(t *testing.T, name string, want int) {
 	}))
 }
 
-// rollBackPast calls lost, makes all replicas purge their tombstones and deleted ranges, and
-// restores the files that node C had before. It then calls alone while node C is still partitioned,
-// and returns the content on which all replicas agree afterwards.
+// rollBackAfter calls lostWrites, makes all replicas purge their tombstones and deleted ranges, and
+// then rolls node C back to its files from before that call. It calls whilePartitioned before C
+// reconnects, and returns the content on which all replicas agree afterwards.
 func (g *group) rollBackPast(lost, alone func()) string {
 	g.t.Helper()
 	c := g.replicas[2]

@@ -32,7 +32,7 @@ func (r *testReplica) appendEntries(t *testing.T, id, name string, first, end in
 	must(t, r.db.Do(t.Context(), &database.ChangeSeries{In: change}))
 }
 
-// whileOffline partitions node C, calls change, makes the others purge their tombstones, calls
+// runOutage partitions node C, calls change, makes the others purge their tombstones, calls
 // recreate and reconnects node C. It returns the content on which all replicas agree.
 func (g *group) whileOffline(change, recreate func()) string {
 	g.t.Helper()

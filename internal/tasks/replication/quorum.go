@@ -59,11 +59,13 @@ func (s *Set) AwaitMajority(ctx context.Context, w database.Writes) error {
 	return nil
 }
 
-// positionsOf returns the positions that a majority must reach before the writes are acknowledged.
+// requiredPositions returns the positions that a majority must reach before the writes are
+// acknowledged.
 //
 // A command that changed nothing may have found its work done by a write of another replica, which
-// may itself still lack a majority. It therefore also waits for all that this replica has received
-// from the current replicas. In a group of up to three, this replica and the author are a majority.
+// may itself still lack a majority. Such a command therefore also waits for everything that this
+// replica has received from the current replicas. In a group of up to three, this replica and the
+// author of that write are a majority.
 func (s *Set) positionsOf(ctx context.Context, w database.Writes) ([]changevector.Entry, error) {
 	db := s.o.DB
 	tag, id := db.Store().LastWriter()
@@ -89,8 +91,9 @@ func (s *Set) positionsOf(ctx context.Context, w database.Writes) ([]changevecto
 	return append(positions, w.Replayed...), err
 }
 
-// isNeeded reports whether writes depend on the catch-up of the replica on a node: either the
-// up-to-date replicas are not a majority without it, or a write has waited too long for replicas.
+// isNeededForWrites reports whether writes depend on the catch-up of the replica on a node: either
+// the up-to-date replicas are not a majority without it, or a write has waited too long for
+// replicas.
 func (s *Set) isNeeded(tag string) bool {
 	q := s.quorum.Load()
 	if !q.counts(tag) {
@@ -140,7 +143,7 @@ type UnconfirmedError struct {
 func (e *UnconfirmedError) Kind() fault.Kind { return fault.Timeout }
 
 func (e *UnconfirmedError) Error() string {
-	// Programs look for "could not verify that".
+	// Client programs match the text "could not verify that".
 	return fmt.Sprintf("the outcome of the write is unknown: could not verify that a majority of the replicas has it "+
 		"(%d of the required %d after %v). It is stored on this node and replicates when the others can be reached, "+
 		"but is lost if this node is lost first: check the data before you repeat the write",

@@ -44,7 +44,7 @@ func TestAwaitMajority_NoOpWaitsForEarlierWrite(t *testing.T) {
 		for _, c := range []*testReplica{a, b} {
 			got, ok := errors.AsType[*replication.UnconfirmedError](remove(c))
 			if !ok || got.Have != 2 || got.Majority != 3 {
-				t.Errorf("node %s: got %v, want that 2 of 3 replicas have the delete", c.tag, got)
+				t.Errorf("node %s: got %v, want an UnconfirmedError with Have 2 and Majority 3", c.tag, got)
 			}
 		}
 		g.network.Heal("C")
@@ -65,13 +65,13 @@ func TestMentor_DoesNotPaceAReplicaThatWritesDependOn(t *testing.T) {
 				g.network.Heal("C")
 				g.serveUntil(func() bool { return c.set.Traffic().Changes > 0 })
 				if got := c.set.Traffic().Changes; got < 2*backlogEach != wantPaced {
-					g.t.Errorf("the mentor has sent %d of %d changes at once", got, 2*backlogEach)
+					g.t.Errorf("the mentor sent %d of %d changes at once, want all of them if and only if it is not paced", got, 2*backlogEach)
 				}
 			})
 		})
 	}
 	f("the members are a majority", true, func(*group) {})
-	f("the other member is gone", false, func(g *group) {
+	f("the other member is unreachable", false, func(g *group) {
 		g.network.CutLink("A", "")
 		g.network.CutLink("B", "A")
 		<-time.After(10 * time.Second)

@@ -24,7 +24,7 @@ import (
 )
 
 // history generates random writes of every kind on replicas that get partitioned, restart and lose
-// power.
+// power. It records each action in trace.
 type history struct {
 	*group
 	rng   *rand.Rand
@@ -150,7 +150,7 @@ func (h *history) logf(tag, format string, args ...any) {
 	h.trace = append(h.trace, fmt.Sprintf("%s %s "+format, append([]any{time.Now().Format("05.000"), tag}, args...)...))
 }
 
-// check fails the test unless err is nil or a legitimate rejection of the write.
+// checkWriteError fails the test unless err is nil or a legitimate rejection of the write.
 func (h *history) check(err error) {
 	h.t.Helper()
 	if err == nil {
@@ -211,7 +211,7 @@ func playHistory(t *testing.T, seed uint64) {
 			g.t.Fatal(err)
 		}
 		if strings.Contains(g.wantSame(), " version ") {
-			g.t.Error("there are still conflicts")
+			g.t.Error("conflicts remain after a resolution pass")
 		}
 	})
 }

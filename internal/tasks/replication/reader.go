@@ -23,7 +23,7 @@ type reader struct {
 	now func() time.Time
 	at  bundle.Position
 	// sent is the position at which the last batch ended. Skipping changes that the receiver
-	// already has advances only at, which does not justify a message.
+	// already has advances at but not sent, because that alone does not justify a message.
 	sent bundle.Position
 	// Changes of other replicas may be relayed up to the etag relayUpTo. nextRelayUpTo was the last
 	// etag at the time relayAdvancedAt, and becomes the limit relayDelay later.
@@ -32,16 +32,16 @@ type reader struct {
 	heldUntil                time.Time // nothing is relayed before this time
 	checkedAt                time.Time // when receiverHasDelayed last scanned the feed
 
-	// with the last batch read, the receiver has all changes up to this etag, including relayed
-	// ones
+	// caughtUpTo is the etag up to which the receiver has all changes, including relayed ones, once
+	// it has stored the last batch that was read.
 	wholeUpTo      int64
 	known, settled string // the vectors last sent
 
 	applied     string // Set.appliedTransactions, read before the snapshot of the next batch
 	sentApplied string // the last batchHeader.Transactions
 
-	// the receiver is an old build, which has no use for receipts and removed revisions and would
-	// disconnect
+	// isOldBuild is true if the receiver is an old build that has no use for receipts and removed
+	// revisions, and would disconnect if it got them.
 	isOldBuild bool
 
 	external    *externalState
@@ -51,24 +51,25 @@ type reader struct {
 	complete    bool  // all changes up to initialEtag have been sent
 
 	// staleUpTo is set if this replica is handing over, and has missed deletes whose tombstones the
-	// receiver may have purged. The receiver has already had the changes up to this etag. Those
-	// that are normally sent regardless of their vectors are withheld, because they could resurrect
-	// deleted documents.
+	// receiver may have purged. The receiver has already had the changes up to this etag. Up to it,
+	// the reader withholds the changes that it normally sends regardless of their vectors, because
+	// they could resurrect deleted documents.
 	staleUpTo int64
 
 	// The fields below are used by a mentor; see feeding.go.
 	feeding                   bool // true until everything has been sent
 	paced, splitsTransactions bool
 	seen, grown               int64 // the last etag at the previous batch, and its growth since the batch before
-	// reused by paced batches, because more frequent garbage collection would affect clients
+	// buffer is reused by paced batches, because more frequent garbage collection would affect
+	// clients.
 	buffer  []byte
 	offers  bool    // ask the receiver which documents it has before sending them
 	offered int64   // documents up to this etag have been offered
 	present []int64 // ascending etags of offered documents that the receiver has
 }
 
-// next returns the next batch for a receiver whose known vector is theirs. ok is false if the batch
-// has neither changes nor new header information.
+// next returns the next batch for a receiver whose known vector is peerKnown. ok is false if the
+// batch has neither changes nor new header information.
 func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) {
 	b.From = r.sent
 	err = r.db.View(func(tx *storage.ReadTx) error {
@@ -157,23 +158,24 @@ func (r *reader) advanceRelayLimit(last int64) {
 	}
 }
 
-// nextRelayIn returns the time until the relay limit advances. ok is false if no changes are
+// timeUntilRelay returns the time until the relay limit advances. ok is false if no changes are
 // waiting to be relayed.
 func (r *reader) nextRelayIn() (wait time.Duration, ok bool) {
 	return max(0, r.relayAdvancedAt.Add(relayDelay).Sub(r.now())), r.at.Relayed < r.nextRelayUpTo || r.nextRelayUpTo < r.at.Own
 }
 
-// isOwn reports whether this replica is responsible for sending a change at once. That is the case
-// if the receiver lacks a write in v that this replica made or received from outside the group. It
-// also holds for the results of cluster-wide transactions: every replica writes those itself, but
-// the receiver may lack the result until it knows the transaction (see transactions.go).
+// mustSendDirectly reports whether this replica is responsible for sending a change at once. That
+// is the case if the receiver lacks a write in v that this replica made or received from outside
+// the group. It is also the case for the results of cluster-wide transactions: every replica writes
+// these results itself, but the receiver may lack them until it knows the transaction (see
+// transactions.go).
 func (r *reader) isOwn(v, theirs changevector.Vector) bool {
 	isMissing := func(e changevector.Entry) bool { return r.isOwnEntry(e) && !theirs.Includes(e) }
 	return slices.ContainsFunc(v, isMissing) || isClusterTxOnly(v) && !docstore.Contains(theirs, v)
 }
 
-// isOwnEntry reports whether e counts what this replica has written or received from outside, in
-// any epoch.
+// isLocalEntry reports whether e counts what this replica has written or received from outside the
+// group, in any epoch.
 func (r *reader) isOwnEntry(e changevector.Entry) bool {
 	tag, id := r.db.Store().LastWriter()
 	return (e.Tag == tag || e.Tag == changevector.ReceivedTag) && changevector.SameReplica(e.DatabaseID, id)
@@ -243,8 +245,8 @@ func appendChanges(
 	return true, nil
 }
 
-// isFull reports whether the batch must end before the next change. begins indicates that the
-// change starts a transaction, and rows is the number of rows scanned, including this one.
+// isFull reports whether the batch must end before the next change. beginsTransaction indicates
+// that the change starts a transaction, and rows is the number of rows scanned, including this one.
 func (b *batch) isFull(begins bool, rows int) bool {
 	if b.Items >= transactionItemsMax || len(b.items) >= transactionBytesMax || b.rowsMax > 0 && rows > transactionItemsMax*skippedPerItem {
 		return true
@@ -261,16 +263,16 @@ func (b *batch) isFull(begins bool, rows int) bool {
 	return b.Items >= batchItemsMax || len(b.items) >= batchBytesMax
 }
 
-// addVectors adds to the header of b the vectors that have changed. If own is set, the batch
-// completes the local writes, so Known covers them. If all is also set, everything has been
-// relayed, so Known is this replica's whole known vector.
+// addVectors adds to the header of b the vectors that have changed. If directDone is set, the batch
+// completes the local writes, so Known covers them. If allDone is also set, everything has been
+// relayed, so Known is this replica's entire known vector.
 func (r *reader) addVectors(tx *storage.ReadTx, b *batch, own, all bool) error {
 	settled, err := r.db.Store().SettledVector(tx)
 	if err != nil {
 		return err
 	}
-	// Send this before the rows, because a document may have been recreated after its tombstone was
-	// purged.
+	// The settled vector must arrive no later than the rows, because a document may have been
+	// recreated after its tombstone was purged.
 	if text := settled.String(); text != r.settled {
 		r.settled, b.Settled = text, text
 	}

@@ -119,7 +119,8 @@ func (r *receiver) accept(ctx context.Context, conn *sealedConn) error {
 		}
 		local, err := vectorsOf(tx, db.Store())
 		response.Position, response.Known, response.Settled, response.Census = at, local.known.String(), local.settled.String(), local.needsCensus(theirs)
-		// this replica restarted during its initial catch-up
+		// A known vector with only this replica's entries means that it restarted during its
+		// initial catch-up.
 		hasOnlyItself := len(local.known) > 0 && len(local.known.OfReplica(r.set.o.Tag, db.ID())) == len(local.known)
 		response.Partial = r.isMentor && (hasOnlyItself || r.set.turn.isPartial())
 		return err
@@ -141,8 +142,8 @@ func (r *receiver) accept(ctx context.Context, conn *sealedConn) error {
 	return r.receiveCensus(ctx, conn, theirs)
 }
 
-// apply stores a batch. It blocks while the disk is full, which only the source notices, by the
-// missing acknowledgement.
+// apply stores a batch. It blocks while the disk is full; the source notices this only because the
+// acknowledgement is missing.
 func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	h, items, err := decodeBatch(message)
 	if err != nil {
@@ -294,9 +295,9 @@ func ReadContentRequest(conn *transport.Conn) (w ContentRequest, err error) {
 	return w, json.Unmarshal(text, &w)
 }
 
-// SendContent sends the content of an attachment. It reports the content as gone only if it really
-// is, because the receiver treats that as final. After any other error, the caller must close the
-// connection without sending a refusal, so that the receiver retries.
+// SendContent sends the content of an attachment. It reports the content as missing only if it no
+// longer exists, because the receiver treats that as final. After any other error, the caller must
+// close the connection without sending a refusal, so that the receiver retries.
 func (s *Set) SendContent(rawConn *transport.Conn, db *database.DB, w ContentRequest) error {
 	h, ok := s.decodeHash(w.Hash)
 	if !ok {

@@ -6,10 +6,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 )
 
-// Replicated returns an etag such that a connected replica durably has every write that was made
-// here in the snapshot ending at that etag. It returns math.MaxInt64 if there are no other
-// replicas. live reports whether some replica is connected and not being fed by a mentor. changed
-// is closed when etag or live may have changed.
+// Replicated returns an etag up to which at least one connected replica durably has every write
+// that was made on this node. It returns math.MaxInt64 if there are no other replicas. live reports
+// whether some replica is connected and not being fed by a mentor. changed is closed when etag or
+// live may have changed.
 func (s *Set) Replicated() (etag int64, live bool, changed <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

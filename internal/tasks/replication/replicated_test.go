@@ -17,7 +17,7 @@ func TestSet_Replicated(t *testing.T) {
 			must(t, err)
 			one, _, _ := a.set.Replicated()
 			if last, all := stats.Documents.LastEtag, a.set.ReplicatedToAll(); one >= last != byOne || all >= last != byAll {
-				t.Errorf("of %d etags, one replica has %d, and all have %d", last, one, all)
+				t.Errorf("unexpected progress: last etag = %d, Replicated() = %d, ReplicatedToAll() = %d", last, one, all)
 			}
 		}
 		a.put(t, "docs/1", `{}`)

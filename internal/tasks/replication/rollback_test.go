@@ -144,7 +144,7 @@ func TestSet_ContinuesEpochAfterOrdinaryRestart(t *testing.T) {
 		for i := range 3 {
 			c.put(t, "docs/1", `{}`)
 			g.stop(c)
-			synctest.Wait() // a peer confirms nothing until it has closed the replica's previous session
+			synctest.Wait()                         // a peer confirms nothing until it has closed the replica's previous session
 			a.put(t, fmt.Sprint("other/", i), `{}`) // this write is pending when the replica returns
 			g.start(c)
 			g.wantSame()
@@ -166,7 +166,7 @@ func TestSet_BoundsChangeVectorsOverManyEpochs(t *testing.T) {
 			b.put(t, fmt.Sprint("deleted/", i), `{}`)
 			b.do(t, &database.Delete{ID: fmt.Sprint("deleted/", i)})
 			if states := b.set.States(); b.set.Measure() != nil || states[0].Behind.Items > 100 {
-				t.Errorf("the backlog is %+v", states[0].Behind)
+				t.Errorf("lag = %+v, want at most 100 items and no error from Measure", states[0].Behind)
 			}
 			if i%5 == 0 {
 				g.network.Heal("B")
@@ -213,7 +213,7 @@ func TestSet_DoesNotForkForRelayedWrites(t *testing.T) {
 	})
 }
 
-// The lost history has more epochs than a vector can list, in quick succession.
+// The replica loses more epochs, started in quick succession, than a change vector can list.
 func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
 	const epochs = changevector.EpochsMax + 3
 	for _, skew := range []time.Duration{0, -time.Hour} {
@@ -252,8 +252,9 @@ func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
 	}
 }
 
-// A test cannot revert a process. Instead, the peer receives the writes that the replica is
-// supposed to have lost from a twin, while the replica itself is partitioned.
+// A test cannot revert a running process, as restoring a virtual machine's snapshot does. Instead,
+// a twin of the replica sends the peer the writes that the replica is supposed to have lost, while
+// the replica itself is partitioned.
 func TestSet_ForksAfterRevertWithMemory(t *testing.T) {
 	for _, writesAlone := range []int{0, 3, 30} {
 		t.Run(fmt.Sprint(writesAlone, " writes before the first contact"), func(t *testing.T) {
@@ -303,8 +304,8 @@ func TestSet_ForksAfterRevertWithMemory(t *testing.T) {
 	}
 }
 
-// deliverFromTwin writes to a second database on a snapshot of c, and stores the changes in peer
-// as if c had sent them.
+// deliverFromTwin writes to a second database on a snapshot of source, and stores the changes in
+// peer as if source had sent them.
 func deliverFromTwin(t *testing.T, c, peer *testReplica, write func(twin *testReplica)) {
 	t.Helper()
 	db, err := database.Open(database.Options{
@@ -353,7 +354,7 @@ func playRollbacks(g *group, rng *rand.Rand) {
 	victim.put(t, "docs/total", `{}`)
 	g.wantSame()
 	snapshot, orders := victim.snapshot(), map[string]bool{}
-	epochs, epochsInSnapshot := 0, 0 // since all replicas last converged
+	epochs, epochsInSnapshot := 0, 0 // epochs started since all replicas last converged
 	healAll := func() {
 		for _, c := range g.replicas {
 			g.network.Heal(c.tag)
@@ -462,8 +463,8 @@ func TestExchange_RecoversFromRollback(t *testing.T) {
 	}
 }
 
-// With one task in each direction, the other side may never have sent anything, so no
-// acknowledgement has shown it how far the rolled-back replica was.
+// With one task in each direction, the other side may never have sent anything, so it has received
+// no acknowledgement from which it could detect the rollback.
 func TestExchange_ReturnsLostWritesOverASecondLink(t *testing.T) {
 	for _, newWrites := range []int{0, 30} {
 		t.Run(fmt.Sprint("new writes: ", newWrites), func(t *testing.T) {
@@ -489,7 +490,7 @@ func TestExchange_ReturnsLostWritesOverASecondLink(t *testing.T) {
 				victim.wantOrders(t, 10+newWrites)
 				y.replicas[0].wantOrders(t, 10+newWrites)
 
-				// The rollback is repaired once, and new writes have no echo.
+				// The rollback is repaired once, and new writes are not sent back.
 				sent, _ := back.rows()
 				victim.put(t, "docs/later", `{}`)
 				settle()
@@ -582,8 +583,9 @@ func TestExchange_DeliversWritesOfRolledBackSource(t *testing.T) {
 	})
 }
 
-// A replica issues ranges under its plain tag once a peer reports that it has sent everything. That
-// must include a HiLo document which the peer has received or merged only a moment ago.
+// A replica issues HiLo ranges under its plain tag once a peer reports that it has sent all its
+// changes. Those changes must include a HiLo document that the peer received or merged only a
+// moment ago.
 func TestSet_RelaysHiLoDocumentsAtOnce(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t, a, c := g.t, g.replicas[0], g.replicas[2]

@@ -39,7 +39,7 @@ var errKeyMismatch = errors.New("the replicas of this encrypted database have di
 // and must not reveal details.
 var errRedacted = errors.New("the other node cannot go on: see its log")
 
-// wrap returns a sealedConn for one side of a session.
+// newSealedConn returns a sealedConn for one side of a session.
 func (s *Set) wrap(conn *transport.Conn, own, theirs byte, session string) *sealedConn {
 	w := &sealedConn{Conn: conn, localSide: own, remoteSide: theirs, session: session}
 	if s.o.Keys != nil {

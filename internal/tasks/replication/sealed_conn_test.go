@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// tap records the traffic on the connections that a node opens.
+// recordingNetwork records the traffic on the connections that a node opens.
 type tap struct {
 	transport.Network
 	mu   sync.Mutex
@@ -77,14 +77,14 @@ func TestSet_EncryptedDatabases(t *testing.T) {
 		c.put(t, "docs/2", `{"name":"clark-kent"}`)
 		time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 		if got, want := g.replicas[1].dump(t), a.dump(t); got != want || !strings.Contains(got, "clark-kent") || strings.Contains(got, "docs/2") {
-			t.Errorf("the nodes with one key have\n%s\nand\n%s", want, got)
+			t.Errorf("want the nodes that share a key to have the same content, with docs/1 but not docs/2; got\n%s\nand\n%s", want, got)
 		}
 		if got := c.dump(t); strings.Contains(got, "docs/1") {
-			t.Errorf("the node with another key has\n%s", got)
+			t.Errorf("the node with a different key received docs/1:\n%s", got)
 		}
 		for _, state := range a.set.States() {
 			if state.Tag == "C" && (state.Err == nil || !strings.Contains(state.Err.Error(), "different keys")) {
-				t.Errorf("the link to the node with another key has the error %v", state.Err)
+				t.Errorf("error of the link to the node with a different key = %v, want one about different keys", state.Err)
 			}
 		}
 		for _, tap := range taps {

@@ -33,21 +33,23 @@ type Options struct {
 	// the database is not encrypted.
 	Keys func() *crypt.ExternalKeys
 	// HeldTombstonesMax limits the tombstones retained for an offline replica. Beyond the limit,
-	// that replica needs a census when it returns.
+	// that replica is overdue, and needs a census (a comparison that finds the deletes it missed)
+	// when it returns.
 	HeldTombstonesMax int64
-	// OnCaughtUp is called, possibly more than once, when this replica has everything that a member
-	// of the group had.
+	// OnCaughtUp is called, possibly more than once, when this replica has received all changes of
+	// the member from.
 	OnCaughtUp func(from Member)
-	// Mentoring returns how the replica on the node with the given tag should currently be fed. It
-	// is called for each batch. If it is nil, all replicas are regular members.
+	// Mentoring returns the current mentoring state of the replica on the node with the given tag,
+	// which determines the member that sends it changes. It is called for each batch. If it is nil,
+	// all replicas are regular members.
 	Mentoring func(tag string) Mentoring
-	// Pacer slows the feeding of other replicas.
+	// Pacer limits the rate at which this replica, as a mentor, brings other replicas up to date.
 	Pacer *Pacer
 	// HandsOver indicates that this replica is being deleted. It sends the changes that only it
 	// has, and receives nothing.
 	HandsOver bool
-	// IsExcluded, if set, reports whether the cluster refuses this node. The replica then hands
-	// over, too.
+	// IsExcluded, if set, reports whether this node has been excluded from the cluster. The replica
+	// then behaves as if HandsOver were set.
 	IsExcluded func() bool
 	// Epochs protects against files that were rolled back. If it is nil, the replica never starts
 	// an epoch.
@@ -85,7 +87,8 @@ type Set struct {
 	traffic    Traffic
 	// by replica ID, the known vector that came with that replica's latest batch
 	peerKnown map[string]changevector.Vector
-	// closed and replaced when peerKnown, applied or the local known transactions change
+	// closed and replaced when peerKnown or appliedTxVector changes, or when this replica adds
+	// cluster-wide transactions to its known vector
 	knownChanged chan struct{}
 
 	applied          string                         // see SetAppliedTransactions
@@ -324,8 +327,8 @@ func (s *Set) nextKnownChange() <-chan struct{} {
 	return s.knownChanged
 }
 
-// computeSettled returns the writes that all replicas except overdue ones have, given this
-// replica's known vector.
+// computeSettled returns the settled vector, which covers the writes that all replicas except
+// overdue ones have. known is this replica's known vector.
 //
 // It uses the vectors that arrived with each replica's batches rather than acknowledgements. That
 // guarantees that no version older than a settled delete is still in flight; see docs/adr/0046.

@@ -37,7 +37,7 @@ func TestSet_ReplicasConverge(t *testing.T) {
 		}
 		g.replicas[0].put(t, "docs/8", `{"changed":true,"@metadata":{"@collection":"Docs"}}`)
 		if got := g.wantSame(); strings.Count(got, "\n") != 299 || !strings.Contains(got, "changed") {
-			t.Errorf("after a delete and a change they have\n%s", got)
+			t.Errorf("after a delete and an update, want 299 documents including the update; got\n%s", got)
 		}
 	})
 }
@@ -58,7 +58,7 @@ func TestSet_ConvergesAfterPartition(t *testing.T) {
 		g.network.Heal("C")
 		got := g.wantSame()
 		if !strings.Contains(got, `{"by":"C"}`) || strings.Count(got, "docs/of-") != 3 {
-			t.Errorf("after the cut they have\n%s", got)
+			t.Errorf("after the partition, want C's version of docs/1 and one document from each replica; got\n%s", got)
 		}
 	})
 }
@@ -101,11 +101,12 @@ func TestSet_SettlesTombstonesAndGoesIdle(t *testing.T) {
 		before := commits()
 		time.Sleep(time.Hour) //nolint:forbidigo // virtual time
 		if after := commits(); after > before+10 {
-			t.Errorf("%d transactions in a quiet hour", after-before)
+			t.Errorf("%d commits in an idle hour, want at most 10", after-before)
 		}
 	})
 }
 
+// wantContents checks the number of distinct attachment contents on every replica.
 func (g *group) wantContents(want int64) {
 	g.t.Helper()
 	for _, c := range g.replicas {
@@ -158,7 +159,7 @@ func TestSet_Attachments(t *testing.T) {
 		must(t, g.replicas[0].attach(t, "docs/1", "long", long))
 		must(t, g.replicas[1].attach(t, "docs/2", "same", long))
 		if got := g.wantSame(); strings.Count(got, `"Name"`) != 3 {
-			t.Errorf("they have\n%s", got)
+			t.Errorf("the documents do not list the expected extensions:\n%s", got)
 		}
 		g.wantContents(2)
 	})
@@ -183,7 +184,7 @@ func TestSet_Counters(t *testing.T) {
 		}
 		g.network.Heal("B")
 		if got := g.wantSame(); !strings.Contains(got, `["likes"]`) {
-			t.Errorf("they have\n%s", got)
+			t.Errorf("the documents do not list the expected extensions:\n%s", got)
 		}
 		for _, c := range g.replicas {
 			err := c.db.View(func(tx *storage.ReadTx) error {
@@ -223,7 +224,7 @@ func TestSet_TimeSeries(t *testing.T) {
 		}
 		g.network.Heal("B")
 		if got := g.wantSame(); !strings.Contains(got, `["HeartRate"]`) {
-			t.Errorf("they have\n%s", got)
+			t.Errorf("the documents do not list the expected extensions:\n%s", got)
 		}
 		for _, c := range g.replicas {
 			var got []float64
@@ -241,7 +242,7 @@ func TestSet_TimeSeries(t *testing.T) {
 				return nil
 			})
 			if err != nil || !slices.Equal(got, []float64{3, 0, 10, 20}) {
-				t.Errorf("node %s has %v: %v", c.tag, got, err)
+				t.Errorf("values on node %s = %v, %v; want [3 0 10 20]", c.tag, got, err)
 			}
 		}
 	})

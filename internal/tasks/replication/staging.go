@@ -15,11 +15,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A replica applies changes in order, and a document only with the contents of its attachments. If
-// a large content were fetched when its document arrives, all later writes would wait behind it.
-// So it is staged: the other replicas fetch it after the upload and before the command that
-// attaches it gets its etag. Only the upload waits. Staging is an optimization: a replica that
-// lacks a content when the document arrives fetches it then.
+// A replica applies changes in order, and applies a document only when it has the contents of the
+// document's attachments. If it fetched a large content when the document arrived, all later writes
+// would wait for that transfer. Large contents are therefore staged: the other replicas fetch a
+// content after it is uploaded, and before the command that attaches it gets its etag. Only the
+// upload waits. Staging is an optimization: a replica that lacks a content when the document
+// arrives fetches it then.
 
 // StagingService asks a replica to fetch a content that is not attached yet. The request is a
 // ContentRequest, which ReadContentRequest reads.
@@ -38,16 +39,17 @@ type staging struct {
 // stagedContent is one content that is being fetched, or is stored and waits for its document. The
 // goroutine that removes it from staging.contents closes its uploads.
 type stagedContent struct {
-	source  string        // tag of the node that it comes from
+	source  string        // tag of the node that has the content
 	fetched chan struct{} // closed when content is set, or after a failed fetch was removed
-	claimed chan struct{} // closed when a batch has taken it
+	claimed chan struct{} // closed when a batch has claimed the content
 	uploads *database.Uploads
 	content bundle.Content
 }
 
 // Stage asks the replicas that are up to date to fetch an uploaded content. It returns when a
-// majority has it, when no more replicas can get it, or when no transfer has moved for
-// stagingStallTimeout. The others continue to fetch. The error is that of ctx.
+// majority has the content, when all requests have ended, or when no transfer has made progress for
+// stagingStallTimeout. Replicas that have not finished by then continue to fetch. The only error is
+// ctx.Err().
 func (s *Set) Stage(ctx context.Context, h blob.Hash) error {
 	q := s.quorum.Load()
 	s.mu.Lock()
@@ -87,8 +89,8 @@ func (s *Set) Stage(ctx context.Context, h blob.Hash) error {
 	return nil
 }
 
-// requestStaging returns nil when the replica on a node has stored a content. An older build
-// refuses the service.
+// requestStaging asks the replica on the node with the given tag to fetch a content, and returns
+// nil once the replica has stored it. A node that runs an older build refuses the service.
 func (s *Set) requestStaging(ctx context.Context, tag string, h blob.Hash) error {
 	conn, err := s.o.Dial(ctx, tag, StagingService)
 	if err != nil {
@@ -110,8 +112,8 @@ func (s *Set) requestStaging(ctx context.Context, tag string, h blob.Hash) error
 	return err
 }
 
-// ReceiveStaging serves a request of StagingService. It fetches the content, confirms that, and
-// keeps the content until a batch claims it, stagedLifetime has passed or ctx ends.
+// ReceiveStaging serves a request of StagingService. It fetches the content, acknowledges the
+// request, and keeps the content until a batch claims it, stagedLifetime has passed or ctx ends.
 func (s *Set) ReceiveStaging(ctx context.Context, conn *transport.Conn, w ContentRequest) error {
 	h, ok := s.decodeHash(w.Hash)
 	if !ok {
@@ -171,7 +173,8 @@ func (s *Set) fetchStaged(ctx context.Context, w ContentRequest, h blob.Hash, c 
 	return c.uploads.Flush(ctx, []*bundle.Content{&c.content})
 }
 
-// add reports false if the content is being staged already, or too many are.
+// add registers c. It returns false if the content is already being staged, or if stagedMax
+// contents are.
 func (st *staging) add(h blob.Hash, c *stagedContent) bool {
 	st.mu.Lock()
 	defer st.mu.Unlock()
@@ -185,7 +188,8 @@ func (st *staging) add(h blob.Hash, c *stagedContent) bool {
 	return true
 }
 
-// remove reports whether c was still listed, in which case the caller now owns its uploads.
+// remove unregisters c, and reports whether c was still registered. If so, the caller now owns its
+// uploads.
 func (st *staging) remove(h blob.Hash, c *stagedContent) bool {
 	st.mu.Lock()
 	defer st.mu.Unlock()
@@ -203,9 +207,9 @@ func (st *staging) discard(h blob.Hash, c *stagedContent) {
 	}
 }
 
-// claim moves a staged content into the uploads of a batch from source; ok is false if there is
-// none. It waits for a transfer that is still running only if that comes from the same node, since
-// the link to another node may be much slower.
+// claim moves a staged content into the uploads of a batch from the node source; ok is false if the
+// content is not staged. It waits for a running transfer only if that transfer also comes from
+// source, because the link to another node may be much slower.
 func (st *staging) claim(
 	ctx context.Context, source string, h blob.Hash, into *database.Uploads,
 ) (content bundle.Content, ok bool) {

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// looseContents returns how many contents of a replica are uploads or garbage.
+// unreferencedContents returns how many attachment contents of a replica are pending uploads or
+// garbage.
 func (r *testReplica) looseContents(t *testing.T) (n int64) {
 	t.Helper()
 	must(t, r.db.View(func(tx *storage.ReadTx) error {
@@ -33,13 +34,13 @@ func TestStage_WaitsForTheMajorityOnly(t *testing.T) {
 		}
 		a.put(t, "docs/2", `{}`)
 		if _, err := g.await(a, "docs/2", 1, 100*time.Millisecond); err != nil {
-			t.Errorf("the next write is held back: %v", err)
+			t.Errorf("the next write was not replicated within 100 ms: %v", err)
 		}
 		g.wantSame()
 		<-time.After(11 * time.Minute)
 		for _, c := range g.replicas {
 			if n := c.looseContents(t); n != 0 {
-				t.Errorf("node %s keeps %d loose contents", c.tag, n)
+				t.Errorf("node %s has %d unreferenced contents, want 0", c.tag, n)
 			}
 		}
 	})
@@ -51,14 +52,14 @@ func TestStage_ReleasesAContentThatIsNeverAttached(t *testing.T) {
 		g.requireMajority()
 		g.wantSame()
 		if a.attach(t, "missing", "large", strings.Repeat("x", 2<<20)) == nil {
-			t.Fatal("a missing document got an attachment")
+			t.Fatal("attaching to a missing document succeeded, want an error")
 		}
 		if n := b.looseContents(t); n != 1 {
 			t.Errorf("%d contents are staged, want 1", n)
 		}
 		<-time.After(11 * time.Minute)
 		if n := a.looseContents(t) + b.looseContents(t); n != 0 {
-			t.Errorf("%d contents are left", n)
+			t.Errorf("%d unreferenced contents are left, want 0", n)
 		}
 	})
 }

@@ -24,16 +24,16 @@ import (
 type throttle struct {
 	admittedAt   time.Time
 	admittedEtag int64      // the last etag of the database at the last admission
-	history      []progress // when the majority's etag grew, oldest first
+	history      []progress // one sample for each increase of the majority's etag, oldest first
 }
 
-// progress is the etag that the majority had confirmed at one time.
+// progressSample records the etag that the majority had confirmed at a point in time.
 type progress struct {
 	at   time.Time
 	etag int64
 }
 
-// linkFlow is the throttle's state of one link. It is guarded by link.mu.
+// linkFlow is the throttle's state for one link. It is guarded by link.mu.
 type linkFlow struct {
 	ackedAt  time.Time
 	stalled  bool  // a load has waited loadStallTimeout for an acknowledgement
@@ -70,8 +70,9 @@ func (s *Set) Throttle(ctx context.Context) error {
 	return nil
 }
 
-// tryAdmit admits a batch that arrived when last was the last etag, and returns nil. If the batch
-// has to wait, it returns a channel that is closed when it is worth trying again.
+// tryAdmit tries to admit a batch that arrived when the database was at lastEtag, and returns nil
+// on success. If the batch has to wait, it returns a channel that is closed when it is worth trying
+// again.
 func (s *Set) tryAdmit(last int64, arrived time.Time) <-chan struct{} {
 	now := s.o.Now()
 	s.mu.Lock()
@@ -95,8 +96,8 @@ func (s *Set) tryAdmit(last int64, arrived time.Time) <-chan struct{} {
 }
 
 // majorityProgressLocked returns the etag that the majority has confirmed, and how many changes it
-// has received since the last admission. If too few links are active for a majority, all of them
-// count. ok is false if none is.
+// has received since the last admission. If too few links are active for a majority, the active
+// links stand in for it. ok is false if no link is active.
 func (s *Set) majorityProgressLocked() (confirmed, received int64, ok bool) {
 	q := s.quorum.Load()
 	var etags, counts []int64
@@ -134,7 +135,7 @@ func (t *throttle) window(now time.Time, confirmed int64) int64 {
 	return int64(float64(max(0, confirmed-base.etag)) * float64(loadLagTarget) / float64(elapsed))
 }
 
-// markStalled stops counting the links that lack changes up to an etag and have not acknowledged
+// markStalled stops counting the links that lack changes up to lastEtag and have not acknowledged
 // anything for loadStallTimeout, as when the other node's disk is full. They count again after
 // their next acknowledgement.
 func (s *Set) markStalled(last int64) {

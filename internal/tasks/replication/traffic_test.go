@@ -35,7 +35,7 @@ func TestSet_RarelySendsDuplicates(t *testing.T) {
 		for _, c := range g.replicas {
 			got := c.set.Traffic()
 			if got.Changes < 900 || got.RepeatedChanges*100 > got.Changes || got.RepeatedBytes*100 > got.Bytes {
-				t.Errorf("node %s received %+v", c.tag, got)
+				t.Errorf("traffic of node %s = %+v, want at least 900 changes, of which at most 1 in 100 is repeated", c.tag, got)
 			}
 		}
 	})

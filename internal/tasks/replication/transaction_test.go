@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// putBatch writes n documents with an ID prefix in one transaction.
+// putBatch writes n documents with an ID prefix in one transaction. Each has a string of textBytes
+// bytes.
 func (r *testReplica) putBatch(t *testing.T, prefix string, n, bytes int) {
 	t.Helper()
 	batch := &database.Batch{Failed: -1}
@@ -61,14 +62,14 @@ func TestSet_AppliesTransactionsAtomically(t *testing.T) {
 			must(t, b.db.View(func(tx *storage.ReadTx) (err error) { last, err = b.db.Store().LastEtag(tx); return err }))
 			for prefix, want := range sizes {
 				if got := b.count(t, prefix); got != 0 && got != want {
-					t.Fatalf("there are %d documents of a transaction that wrote %d", got, want)
+					t.Fatalf("%d documents of a transaction are visible, want 0 or %d", got, want)
 				}
 			}
 			_, _ = b.db.Await(ctx, last)
 			cancel()
 		}
 		if got := b.count(t, "huge"); got != 20 {
-			t.Errorf("there are %d documents of a huge transaction", got)
+			t.Errorf("%d documents of the transaction over 16 MiB have arrived, want 20", got)
 		}
 		g.wantSame()
 	})

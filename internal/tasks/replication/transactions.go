@@ -14,13 +14,14 @@ import (
 //
 //  1. The cluster's log shows that every replica has applied the transactions up to an index.
 //  2. Each replica then sends its remaining changes, and names that index in the last batch.
-//  3. A replica that has such a batch from all the others learns the lowest index among them.
+//  3. Once a replica has such a batch from all the others, it adds the lowest of their indexes to
+//     its known vector.
 //
 // Having applied a transaction is not enough to know it, because its result depends on what the
 // replica held. For example, a delete leaves no tombstone on a replica that had not received the
-// document yet, and that replica still needs the tombstone of another one.
+// document yet, and that replica still needs the tombstone from another replica.
 
-// SetAppliedTransactions reports that every replica has applied the cluster-wide transactions that
+// SetAppliedTransactions records that every replica has applied the cluster-wide transactions that
 // v covers. It must not be called before the cluster is at state.DurabilityVersion.
 func (s *Set) SetAppliedTransactions(v changevector.Vector) {
 	text := v.String()
@@ -40,9 +41,9 @@ func (s *Set) appliedTransactions() string {
 	return s.applied
 }
 
-// learnTransactions records that a replica has sent its results of the transactions in the change
-// vector text. It then adds to the known vector the transactions for which all replicas have done
-// so. known is this replica's current known vector.
+// learnTransactions records that a replica has sent its results of the transactions that vectorText
+// covers. It then adds to the known vector the transactions for which all replicas have done so.
+// known is this replica's current known vector.
 func (s *Set) learnTransactions(ctx context.Context, replica, text string, known changevector.Vector) error {
 	sent, err := parseVector(text)
 	if err != nil || len(sent) == 0 {

@@ -17,7 +17,7 @@ func (g *group) applyClusterTxEverywhere(index int64, writes ...database.Cluster
 	}
 }
 
-// announce reports to every replica that all have applied the transactions up to index.
+// announceApplied notifies every replica that all have applied the transactions up to index.
 func (g *group) announce(index int64) {
 	for _, c := range g.replicas {
 		c.set.SetAppliedTransactions(docstore.ClusterTxsUpTo(replicaID(g.base+200), index))

@@ -22,13 +22,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// world is a set of groups with external replication tasks between them, in a synctest bubble.
+// testEnv is a set of groups with external replication tasks between them, in a synctest bubble.
 type world struct {
 	t      *testing.T
 	groups []*group
 	tasks  []*externalTask
 }
 
+// withEnv runs test in a synctest bubble, with an empty testEnv that it closes afterwards.
 func withWorld(t *testing.T, test func(w *world)) {
 	t.Helper()
 	cryptotest.SetGlobalRandom(t, 1)
@@ -50,7 +51,7 @@ func (w *world) disconnectAll() {
 	}
 }
 
-// add applies the options to a new group, and opens it with n replicas.
+// addGroup applies the options to a new group, and opens it with n replicas.
 func (w *world) add(n int, options ...func(*group)) *group {
 	w.t.Helper()
 	g := &group{t: w.t, heldMax: 1e6, base: 1000 * (len(w.groups) + 1)}
@@ -70,6 +71,7 @@ type externalTask struct {
 	errs                         [2]error // errors of the last session, on the client side and on the server side
 }
 
+// newFlow returns a Flow that allows the given paths, or all documents if there are none.
 func flow(t *testing.T, paths ...string) *replication.Flow {
 	t.Helper()
 	if len(paths) == 0 {
@@ -80,7 +82,7 @@ func flow(t *testing.T, paths ...string) *replication.Flow {
 	return &replication.Flow{Paths: parsed}
 }
 
-// replicate creates an external replication task, which is not connected yet.
+// addReplication creates an external replication task, which is not connected yet.
 func (w *world) replicate(from, to *group) *externalTask {
 	l := &externalTask{
 		from: from, to: to, clientSession: replication.Session{Link: fmt.Sprint(len(w.tasks)), Send: flow(w.t)},
@@ -91,7 +93,8 @@ func (w *world) replicate(from, to *group) *externalTask {
 	return l
 }
 
-// sink creates a two-way sink whose paths the hub limits.
+// addSink creates a two-way sink task, which the hub limits to the given paths. It is not connected
+// yet.
 func (w *world) sink(sink, hub *group, paths ...string) *externalTask {
 	l := w.replicate(sink, hub)
 	l.clientSession.Receive = flow(w.t)
@@ -107,7 +110,8 @@ func (g *group) link(l replication.Link) {
 	}
 }
 
-// connect starts a session between two replicas, replacing the previous session.
+// connect starts a session between the replicas with the given indexes in the two groups, replacing
+// the previous session.
 func (e *externalTask) connect(from, to int) *externalTask {
 	e.disconnect()
 	var ctx context.Context
@@ -132,12 +136,12 @@ func (e *externalTask) status(number int) replication.PeerStatus {
 	e.from.t.Helper()
 	peers := e.from.replicas[number].set.Peers(e.clientSession.Link)
 	if len(peers) != 1 {
-		e.from.t.Fatalf("the link has %d peers", len(peers))
+		e.from.t.Fatalf("the link has %d peers, want 1", len(peers))
 	}
 	return peers[0]
 }
 
-// rows returns the number of rows transferred in each direction.
+// rows returns the number of rows that the dialing group has sent and received.
 func (e *externalTask) rows() (out, back int64) {
 	for i := range e.from.replicas {
 		out, back = out+e.status(i).Sent.Rows, back+e.status(i).Received.Rows
@@ -148,7 +152,7 @@ func (e *externalTask) rows() (out, back int64) {
 func (e *externalTask) wantRows(out, back int64) {
 	e.from.t.Helper()
 	if gotOut, gotBack := e.rows(); gotOut != out || gotBack != back {
-		e.from.t.Errorf("task %s has transferred %d rows out and %d back, want %d and %d", e.clientSession.Link, gotOut, gotBack, out, back)
+		e.from.t.Errorf("task %s has sent %d rows and received %d, want %d and %d", e.clientSession.Link, gotOut, gotBack, out, back)
 	}
 }
 
@@ -157,6 +161,7 @@ func advanceTime(d time.Duration) {
 	synctest.Wait()
 }
 
+// settle advances virtual time far enough for replication to finish.
 func settle() { advanceTime(10 * time.Second) }
 
 var vectorPattern = regexp.MustCompile(`[A-Z]+:\d+-[\w+/]{22}(, [A-Z]+:\d+-[\w+/]{22})*`)

@@ -41,8 +41,8 @@ type Resolver struct {
 	DB     Database
 	Config *Configuration
 
-	// etag of the last version examined; an unresolved conflict is not examined again until it gets
-	// a new version
+	// After is the etag of the last version examined. An unresolved conflict is not examined again
+	// until it gets a new version.
 	After int64
 }
 
@@ -74,7 +74,8 @@ func (r *Resolver) Pass(ctx context.Context) (done int64, failed error) {
 	}
 }
 
-// next returns the conflict that has the next version after r.After, or nil if there is none.
+// nextConflict returns the conflict that has the next version after r.After, and that version's
+// etag. It returns nil if there is none.
 func (r *Resolver) next() (found *conflict, etag int64, err error) {
 	err = r.DB.View(func(tx *storage.ReadTx) error {
 		for v, err := range r.DB.Store().VersionsSince(tx, r.After) {
@@ -110,7 +111,8 @@ func (c *conflict) read(tx storage.Tx, store *docstore.Store) error {
 }
 
 // dropObsolete removes the versions whose body a user has replaced in another version. Replicas
-// merge most of them on arrival, but not an earlier resolution that outranks the user's write.
+// merge most such versions on arrival, but keep an earlier resolution that outranks the user's
+// write.
 func (c *conflict) dropObsolete() {
 	for i := len(c.versions) - 1; i >= 0; i-- {
 		replaces := func(other docstore.Version) bool { return docstore.IsObsolete(&c.versions[i], &other) }
@@ -149,7 +151,8 @@ func (r *Resolver) resolveByScript(ctx context.Context, found *conflict) (resolv
 	return err == nil, err
 }
 
-// withCollection sets the collection of a script's result, unless the result already names one.
+// setDefaultCollection sets the collection of a script's result, unless the result already names
+// one.
 func withCollection(data jsondoc.Doc, collection string) (jsondoc.Doc, error) {
 	if data == nil || data.Root().Kind() != jsondoc.Object || collection == docstore.EmptyCollection {
 		return data, nil
@@ -185,7 +188,8 @@ func (r *Resolver) write(ctx context.Context, found *conflict, data jsondoc.Doc)
 	return err
 }
 
-// scriptFor returns the script of the first version's collection that has one, or "".
+// conflictScript returns the script for the first of the conflict's versions whose collection has a
+// script, or "".
 func (c *Configuration) scriptFor(found *conflict) string {
 	for i := range found.versions {
 		if text := c.script(found.versions[i].Collection); text != "" {
@@ -195,8 +199,8 @@ func (c *Configuration) scriptFor(found *conflict) string {
 	return ""
 }
 
-// latest returns the most recently modified version. Ties are broken by change vector, so all nodes
-// choose the same one.
+// latestVersion returns the most recently modified version. Ties are broken by change vector, so
+// all nodes choose the same one.
 func latest(versions []docstore.Version) *docstore.Version {
 	best := &versions[0]
 	for i := range versions {
@@ -236,7 +240,7 @@ func adjustErrorPosition(err error) error {
 }
 
 // runScript runs a resolution script on the versions, and returns the resolved document, or nil
-// data for a delete. decided is false if the script returns nothing.
+// data for a delete. resolved is false if the script returns nothing.
 func runScript(ctx context.Context, db Database, text string, versions []docstore.Version) (data jsondoc.Doc, decided bool, err error) {
 	engine, limits := db.Scripts()
 	if engine == nil {

@@ -61,7 +61,7 @@ func TestPass_ComparesTimesOfBodies(t *testing.T) {
 		db.MustView(func(tx *storage.ReadTx) error {
 			d, ok, err := db.Store().Get(tx, "carts/1")
 			if !ok || !strings.Contains(string(d.Data.Text()), "new") {
-				t.Errorf("with scripts %v, the newer body has lost", scripts)
+				t.Errorf("with scripts %v, the older body won, want the newer one", scripts)
 			}
 			return err
 		})
@@ -69,6 +69,8 @@ func TestPass_ComparesTimesOfBodies(t *testing.T) {
 	}
 }
 
+// Each case gives a configuration, the version that conflicts with items ["a"] (empty for a
+// delete), and the expected outcome: the start of the items array, "deleted" or "in conflict".
 func TestApply(t *testing.T) {
 	engine := script.New(script.Options{})
 	defer engine.Close()
@@ -85,7 +87,7 @@ func TestApply(t *testing.T) {
 		r := resolution.Resolver{DB: db.DB, Config: c}
 		_, failed := r.Pass(t.Context())
 		if n, err := r.Pass(t.Context()); n != 0 || err != nil {
-			t.Errorf("%s: a second pass resolves %d: %v", configuration, n, err)
+			t.Errorf("%s: second Pass() = %d, %v; want 0, nil", configuration, n, err)
 		}
 		got := "deleted"
 		db.MustView(func(tx *storage.ReadTx) error {

@@ -37,7 +37,7 @@ func Parse(text []byte) (*Configuration, error) {
 	return &c, nil
 }
 
-// Check compiles the scripts, and returns a *ConfigurationError if one is invalid.
+// Check compiles the scripts, and returns an error of kind fault.Invalid if one does not compile.
 func (c *Configuration) Check(engine *script.Engine) error {
 	for _, s := range c.ResolveByCollection {
 		if _, err := compile(engine, s.Script); err != nil {
@@ -47,8 +47,8 @@ func (c *Configuration) Check(engine *script.Engine) error {
 	return nil
 }
 
-// Kept returns which conflicts a replica must keep, instead of resolving them when it receives a
-// concurrent version.
+// KeptConflicts returns which conflicts a replica must keep, instead of resolving them when it
+// receives a concurrent version.
 func (c *Configuration) Kept() *docstore.KeptConflicts {
 	if c == nil {
 		return nil
@@ -62,7 +62,7 @@ func (c *Configuration) Kept() *docstore.KeptConflicts {
 
 func (c *Configuration) latest() bool { return c.ResolveToLatest == nil || *c.ResolveToLatest }
 
-// script returns the script of a collection, whose name is case-insensitive, or "".
+// collectionScript returns the script of a collection, whose name is case-insensitive, or "".
 func (c *Configuration) script(collection string) string {
 	for name, s := range c.ResolveByCollection {
 		if string(docstore.Folded(name)) == string(docstore.Folded(collection)) {

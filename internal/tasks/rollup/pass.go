@@ -23,8 +23,8 @@ type Database interface {
 	Do(ctx context.Context, cmd database.Command) error
 }
 
-// Apply does all the work that the policies of c require at time now, and returns the number of
-// series processed. A failing series does not stop the others, and all errors are joined. Apply
+// Apply does all the work that the policies of config require at time now, and returns the number
+// of series processed. A failing series does not stop the others, and all errors are joined. Apply
 // stops early if ctx is canceled.
 func Apply(ctx context.Context, db Database, c *timeseries.Configuration, now time.Time) (done int64, err error) {
 	at := timeseries.InstantOf(now)
@@ -52,8 +52,8 @@ func Apply(ctx context.Context, db Database, c *timeseries.Configuration, now ti
 	}
 }
 
-// dueAfter returns the next batch of series with due work after last, or from the first series if
-// last is nil.
+// listDueSeries returns the next batch of series with due work after last, or from the first series
+// if last is nil.
 func dueAfter(
 	db Database, c *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record,
 ) (due []seriesstore.Record, err error) {
@@ -71,7 +71,7 @@ func dueAfter(
 	return due, err
 }
 
-// applyTo processes one series, one transaction at a time, until no more work is due.
+// applyToSeries processes one series, one transaction at a time, until no more work is due.
 func applyTo(ctx context.Context, db Database, c *timeseries.Configuration, now timeseries.Instant, r *seriesstore.Record) error {
 	cmd := database.ApplySeriesPolicies{ID: r.Document, Name: r.Name, Policies: c, Now: now, More: true}
 	for cmd.More {

@@ -31,7 +31,7 @@ func must(t rapid.TB, err error) {
 // baseTime is a full hour, so that frames start at it.
 var baseTime = time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
 
-// node is a test database with one document and a fake clock.
+// testDB is a test database with one document and a fake clock.
 type node struct {
 	*databasetest.DB
 	t rapid.TB
@@ -97,8 +97,9 @@ const forever = `{"Value":2147483647,"Unit":"None"}`
 
 func instantOf(at time.Time) timeseries.Instant { return timeseries.InstantOf(at) }
 
-// bruteForce aggregates all entries ever written, frame by frame. It includes the frames that are
-// complete at until and do not end before from.
+// bruteForce aggregates all entries ever written, frame by frame, into first, last, minimum,
+// maximum, sum and count. It includes the frames that are complete at until and do not end before
+// from.
 func bruteForce(all map[timeseries.Instant]float64, length timeseries.Instant, from, until timeseries.Instant) (want []timeseries.Entry) {
 	for _, at := range slices.Sorted(maps.Keys(all)) {
 		start, v := at-at%length, all[at]
@@ -126,7 +127,7 @@ func TestApply_EqualsBruteForce(t *testing.T) {
 		all := map[timeseries.Instant]float64{}
 		old := func(kept int) timeseries.Instant { return instantOf(n.Now().Add(-time.Duration(kept) * time.Second)) }
 		up := func(at, length timeseries.Instant) timeseries.Instant { return (at + length - 1) / length * length }
-		// writable draws a time whose frames retention has not touched yet.
+		// drawWritable draws a time whose frames retention has not touched yet.
 		writable := func(t *rapid.T, name string) timeseries.Instant {
 			from := max(up(old(rawKept), 10_000), up(old(tensKept), 60_000))
 			return from + timeseries.Instant(rapid.IntRange(0, 70).Draw(t, name))*1000
@@ -156,7 +157,7 @@ func TestApply_EqualsBruteForce(t *testing.T) {
 				n.want("HR@ByMinute", bruteForce(all, 60_000, old(minutesKept), instantOf(n.Now())))
 				for _, e := range n.read("HR") {
 					if e.At < old(rawKept) {
-						t.Fatalf("an entry of %s is there at %s", e.At, n.Now())
+						t.Fatalf("the raw entry at %s still exists at %s, past its retention time", e.At, n.Now())
 					}
 				}
 			},
@@ -196,7 +197,7 @@ func TestApply_RemovesRollupsOfDeletedSeries(t *testing.T) {
 	n.SetNow(baseTime.Add(100 * time.Second))
 	n.apply(c)
 	if got := n.read("HR@ByTen"); len(got) != 3 {
-		t.Fatalf("got %v", got)
+		t.Fatalf("rollup entries = %v, want 3", got)
 	}
 	n.change(bundle.SeriesChange{Deletes: []bundle.SeriesRange{{From: timeseries.InstantMin, To: timeseries.InstantMax}}})
 	n.apply(c)
@@ -209,8 +210,8 @@ func TestApply_RemovesRollupsOfDeletedSeries(t *testing.T) {
 	}))
 }
 
-// An imported series comes with rollups that were computed elsewhere. They track changes to the
-// series even before the first pass.
+// An imported series comes with rollups that were computed elsewhere. Changes to the series update
+// those rollups, even if the changes precede the first pass.
 func TestApply_RemovesRollupsOfSeriesDeletedBeforeFirstPass(t *testing.T) {
 	n := open(t)
 	defer n.MustClose()
@@ -245,10 +246,10 @@ func TestApply_RollsUpManyFramesInBatches(t *testing.T) {
 	n.apply(configuration(t, seconds(1), policy("BySecond", 1, 1e6)))
 	n.want("HR@BySecond", bruteForce(all, 1000, 0, instantOf(n.Now())))
 	if got := n.Batches().Commands - before; got < 3 {
-		t.Errorf("%d commands for 10,000 frames", got)
+		t.Errorf("%d commands for 10,000 frames, want at least 3", got)
 	}
 	if left := n.read("HR"); len(left) != 0 {
-		t.Errorf("%d raw entries are left", len(left))
+		t.Errorf("%d raw entries are left, want 0", len(left))
 	}
 }
 
@@ -270,6 +271,6 @@ func TestApply_RemovesManyDeadSegments(t *testing.T) {
 	stats, err := n.Stats()
 	must(t, err)
 	if stats.Series.Segments != 1 {
-		t.Errorf("%d segments are left", stats.Series.Segments)
+		t.Errorf("%d segments are left, want 1", stats.Series.Segments)
 	}
 }

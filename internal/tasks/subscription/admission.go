@@ -56,8 +56,9 @@ const (
 	admitReplace
 )
 
-// decideAdmission decides about a new worker. incumbent is the strategy of the workers that have
-// the subscription, or empty if there are none.
+// decideAdmission decides whether a new worker with the strategy newcomer joins, waits, replaces
+// the current worker or is refused. incumbent is the strategy of the connected workers, or empty if
+// there are none.
 func decideAdmission(newcomer, incumbent Strategy) admissionResult {
 	switch {
 	case incumbent == "", newcomer == Concurrent && incumbent == Concurrent:
@@ -139,8 +140,9 @@ func (r *run) acceptLocked(w *Worker) {
 	close(w.admitted)
 }
 
-// promoteStandbyLocked accepts the first standby worker if the subscription is free, and ends a
-// current worker that has to make way for it.
+// promoteStandbyLocked accepts the first standby worker if the subscription is free. Otherwise it
+// ends the current worker if that worker is being taken over and has no batch in flight, or is
+// exclusive and overdue.
 func (r *run) promoteStandbyLocked() {
 	if len(r.standby) == 0 || r.err != nil {
 		return

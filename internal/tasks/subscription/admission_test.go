@@ -49,11 +49,13 @@ func wantConnects(t *testing.T, want string, arrivals ...*pendingConnect) {
 	t.Helper()
 	for _, a := range arrivals {
 		if got := a.String(); got != want {
-			t.Fatalf("got %q, want %q", got, want)
+			t.Fatalf("outcome of Connect = %q, want %q", got, want)
 		}
 	}
 }
 
+// Each case gives the strategy of a new worker, and the outcome when the connected worker has
+// OpenIfFree, WaitForFree, TakeOver and Concurrent, in that order.
 func TestConnect_FollowsTheStrategies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := plainNode(t)
@@ -68,7 +70,7 @@ func TestConnect_FollowsTheStrategies(t *testing.T) {
 					got += " instead"
 				}
 				if got != want[i] {
-					t.Errorf("%s meets %s: got %q, want %q", newcomer, present, got, want[i])
+					t.Errorf("%s connects while %s is connected: got %q, want %q", newcomer, present, got, want[i])
 				}
 				n.hub.Drop("orders", "")
 			}
@@ -93,14 +95,14 @@ func TestConnect_StandbysAreFirstComeFirstServed(t *testing.T) {
 		giveUp()
 		wantConnects(t, context.Canceled.Error(), gone)
 		if s := n.hub.Status("orders"); len(s.Workers) != 3 || s.Workers[0].Waiting || !s.Workers[1].Waiting || s.InFlight != 1 {
-			t.Errorf("got %+v", s)
+			t.Errorf("unexpected Status() = %+v", s)
 		}
 		w.Close()
 		wantConnects(t, "accepted", first)
 		wantConnects(t, "waits", second)
 		if dropped := n.hub.Drop("orders", first.worker.want("a").ID()); dropped != 1 ||
 			wantError[*subscription.ClosedError](t, first.worker.Err(), "dropped").CanReconnect {
-			t.Errorf("%d workers were dropped: %+v", dropped, first.worker.Err())
+			t.Errorf("Drop() = %d, and the worker ended with %+v; want 1 and CanReconnect false", dropped, first.worker.Err())
 		}
 		wantConnects(t, "accepted", second)
 		second.worker.want("a")
@@ -121,7 +123,7 @@ func TestConnect_TakeOverWaitsForTheBatch(t *testing.T) {
 		_ = wantError[*subscription.InUseError](t, old.Err(), "taken it over")
 		next.worker.Close()
 
-		k.connect(workerOptions{}).want("b") // and never acknowledges
+		k.connect(workerOptions{}).want("b") // this worker never acknowledges its batch
 		next = k.connectAsync(t.Context(), subscription.TakeOver)
 		advanceTime(2 * time.Second)
 		wantConnects(t, "accepted", next)
@@ -159,8 +161,8 @@ func TestConnect_WaitsForTheClaim(t *testing.T) {
 func TestRun_EndsWorkersWithReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := plainNode(t)
-		// f returns the error that ends a worker after change, and checks that a standby worker
-		// gets the same one.
+		// endErrorAfter returns the error that ends a worker after change, and checks that a
+		// standby worker gets the same error.
 		f := func(name string, change func(def state.Subscription)) error {
 			t.Helper()
 			k := n.create(name, "from Orders", options{}).start()
@@ -237,7 +239,7 @@ func TestWebhook_IsTheOnlyWorker(t *testing.T) {
 			w.Release(w.batch.ID)
 		}
 		if s := n.hub.Status("orders"); s.Trouble != "target is down" || len(s.Errors) != 1 || n.hub.Drop("orders", "") != 0 {
-			t.Errorf("got %+v", s)
+			t.Errorf("unexpected Status() = %+v", s)
 		}
 		_ = wantError[*subscription.BatchExpiredError](t, n.hub.Ack(t.Context(), "orders", w.want("a b").batch.ID, nil), "not in flight")
 		w.ack("b")
@@ -246,7 +248,7 @@ func TestWebhook_IsTheOnlyWorker(t *testing.T) {
 		gone <- errors.New("410")
 		<-w.Done()
 		if err := k.stop(); err == nil || err.Error() != "410" {
-			t.Errorf("the run ends with %v", err)
+			t.Errorf("Run() = %v, want the webhook's error 410", err)
 		}
 	})
 }

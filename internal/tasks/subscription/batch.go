@@ -7,8 +7,8 @@ import "time"
 type Batch struct {
 	ID    string // unique among all batches of the database
 	Items []Item
-	// The JSON objects for the official clients' messages of the same names. Each is nil if there
-	// is nothing to send.
+	// These fields hold the JSON objects for the official clients' messages of the same names. Each
+	// is nil if there is nothing to send.
 	Includes, CounterIncludes, IncludedCounterNames, TimeSeriesIncludes []byte
 }
 

@@ -40,7 +40,7 @@ func BenchmarkCatchUp(b *testing.B) {
 					})
 				}
 				if workers.Wait(); k.stop() != nil || k.count != docs {
-					b.Fatalf("%d documents were handled", k.count)
+					b.Fatalf("the run failed or handled %d documents, want all of them", k.count)
 				}
 			}
 			b.ReportMetric(float64(b.N*docs)/b.Elapsed().Seconds(), "docs/s")

@@ -16,7 +16,7 @@ type Budget struct {
 // NewBudget returns a Budget of the given size.
 func NewBudget(bytes int64) *Budget { return &Budget{Budget: memory.NewBudget(bytes)} }
 
-// grant reserves the memory for one batch, and returns its size in bytes.
+// grantBatch reserves the memory for one batch, and returns its size in bytes.
 func (b *Budget) grant() int { return b.Grant(batchBytesMin, batchBytesMax) }
 
 func (b *Budget) buffer() []byte {

@@ -22,18 +22,18 @@ func TestWorker_GetsEachDocumentUntilItIsAcknowledged(t *testing.T) {
 		k := n.orders(options{})
 		w := k.connect(workerOptions{MaxDocs: 2}).want("a b").want("").ack()
 		if k.saved == "" || k.count != 2 {
-			t.Fatalf("confirmed with the position %q and the count %d", k.saved, k.count)
+			t.Fatalf("after Ack, saved position = %q and count = %d; want a position and 2", k.saved, k.count)
 		}
 		w.want("c").Close()
 
 		w = k.connect(workerOptions{}).want("c")
 		if item := w.batch.Items[0]; !json.Valid(item.Data) || !strings.Contains(string(item.Data), item.ChangeVector) || item.Try != 2 {
-			t.Errorf("got %+v with %s", item, item.Data)
+			t.Errorf("item = %+v with data %s, want Try 2 and valid JSON that includes the change vector", item, item.Data)
 		}
 		n.put("c", "d", "a", "d") // while c is in flight
 		w.ack().want("c a d").ack().want("")
 		if err := w.Ack(t.Context(), w.batch.ID, nil); err != nil {
-			t.Errorf("an acknowledgement that is repeated: %v", err)
+			t.Errorf("repeated Ack() = %v, want nil", err)
 		}
 		n.put("e")
 		w.want("e")
@@ -42,7 +42,7 @@ func TestWorker_GetsEachDocumentUntilItIsAcknowledged(t *testing.T) {
 		_ = wantError[*subscription.ClosedError](t, w.Ack(t.Context(), w.batch.ID, nil), "restarting")
 		k.connect(workerOptions{}).want("e").ack().want("")
 		if s := n.hub.Status("ORDERS"); !s.Running || s.Delivered != 7 || len(s.Workers) != 1 || s.Workers[0].Delivered != 1 {
-			t.Errorf("got %+v", s)
+			t.Errorf("unexpected result %+v", s)
 		}
 	})
 }
@@ -56,7 +56,7 @@ func TestWorker_PositionAdvancesOverUnmatchedDocuments(t *testing.T) {
 		w.want("")
 		advanceTime(time.Second)
 		if k.Position() == "" || k.saved != "" {
-			t.Errorf("got the position %q, and %q saved at once", k.Position(), k.saved)
+			t.Errorf("position = %q, saved position = %q; want the position advanced but not saved", k.Position(), k.saved)
 		}
 		n.put("c:ann")
 		w.want("c").Close()
@@ -76,7 +76,7 @@ func TestWorker_IsNotConfirmedWithoutASave(t *testing.T) {
 			t.Error("CanReconnect is false, want true")
 		}
 		if err := k.stop(); err == nil || len(n.hub.Status("orders").Errors) != 1 {
-			t.Errorf("the run ends with %v and %+v", err, n.hub.Status("orders"))
+			t.Errorf("Run() = %v with status %+v, want an error that is also in the status", err, n.hub.Status("orders"))
 		}
 	})
 }
@@ -102,7 +102,7 @@ func TestWorker_ClosesWhenNoDocsAreLeft(t *testing.T) {
 		other.Close()
 		_, err := w.want("a").ack().Next(t.Context())
 		if closed := wantError[*subscription.ClosedError](t, err, "no documents"); closed.CanReconnect || !closed.NoDocsLeft {
-			t.Errorf("got %+v", closed)
+			t.Errorf("unexpected result %+v", closed)
 		}
 	})
 }
@@ -116,14 +116,14 @@ func TestDeletes_AreDeliveredOnRequest(t *testing.T) {
 		n.db.MustDo(&database.Delete{ID: "a"})
 		without.want("")
 		if data := with.want("a").batch.Items[0].Data; !strings.Contains(string(data), `"@deleted":true`) {
-			t.Errorf("got %s", data)
+			t.Errorf("item = %s, want it marked @deleted", data)
 		}
 		// A delete that waits for a retry is delivered even after its tombstone is purged.
 		with.ack("a")
 		forget := database.PurgeTombstones{BatchMax: 10}
 		forget.Limits.Tombstones = 100
 		if n.db.MustDo(&forget); forget.Out.Tombstones != 1 {
-			t.Fatalf("got %+v", forget.Out)
+			t.Fatalf("unexpected result %+v", forget.Out)
 		}
 		with.wantAfter(time.Second, "a").ack().want("")
 	})
@@ -155,7 +155,7 @@ func TestPoll_KeepsABatchInFlightWithoutAConnection(t *testing.T) {
 				b = &subscription.Batch{}
 			}
 			if err != nil || idsOf(b) != want {
-				t.Fatalf("got %q and %v, want %q", idsOf(b), err, want)
+				t.Fatalf("Poll() = %q, %v; want %q", idsOf(b), err, want)
 			}
 			return b.ID
 		}
@@ -172,7 +172,7 @@ func TestPoll_KeepsABatchInFlightWithoutAConnection(t *testing.T) {
 			t.Fatal(err)
 		}
 		if poll(""); len(n.hub.Status("orders").Workers) > 0 {
-			t.Errorf("got %+v", n.hub.Status("orders"))
+			t.Errorf("unexpected result %+v", n.hub.Status("orders"))
 		}
 	})
 }
@@ -189,10 +189,10 @@ func TestConcurrent_KeepsDocumentsAndKeysWithOneWorker(t *testing.T) {
 		three.want("")
 		two.ack().Close()
 		one.ack()
-		three.want("c") // its share of the keys
+		three.want("c") // this worker gets only its share of the ordering keys
 		one.want("a")
 
-		// Documents confirmed ahead of the oldest batch are not delivered again.
+		// Documents that were confirmed while an older batch was in flight are not delivered again.
 		n.put("e:w")
 		k.concurrent(10).want("e").ack()
 		k.failOver()
@@ -200,8 +200,8 @@ func TestConcurrent_KeepsDocumentsAndKeysWithOneWorker(t *testing.T) {
 	})
 }
 
-// The position has space for the documents confirmed ahead of the oldest batch, however many
-// unmatched documents lie between them.
+// The position has space for the documents that were confirmed while an older batch was in flight,
+// however many unmatched documents are between them.
 func TestConcurrent_ConfirmedAheadSurvivesASparseFilter(t *testing.T) {
 	if testing.Short() {
 		t.Skip("stores 40,000 documents")
@@ -242,7 +242,7 @@ func TestConcurrent_FourWorkersAreOverThreeTimesAsFastAsOne(t *testing.T) {
 			workers.Wait()
 			speedup := float64(docs*each) / float64(time.Since(began))
 			if t.Logf("by %q: %.2f times as fast", key, speedup); speedup < 3.3 || k.count != docs {
-				t.Errorf("by %q: %d documents, %.2f times as fast", key, k.count, speedup)
+				t.Errorf("ordered by %q: handled %d documents with a speedup of %.2f, want 2000 and at least 3.3", key, k.count, speedup)
 			}
 		}
 	})
@@ -257,12 +257,12 @@ func TestBudget_StalledWorkersDoNotStopOthers(t *testing.T) {
 		for i := range 10 {
 			w := n.create(fmt.Sprint("s", i), "from Orders", options{}).start().connect(workerOptions{})
 			if w.nextWithin(time.Second) == "" {
-				t.Fatalf("worker %d gets nothing", i)
+				t.Fatalf("worker %d received no batch", i)
 			}
 			sizes = append(sizes, len(w.batch.Items))
 		}
 		if sizes[0] != 3 || sizes[9] != 1 {
-			t.Errorf("got batches of %v documents", sizes)
+			t.Errorf("batch sizes = %v, want the first to be 3 and the last 1", sizes)
 		}
 		if n.hub.Close(); budget.UsedBytes() != 0 {
 			t.Errorf("%d bytes of the budget were not released", budget.UsedBytes())
@@ -281,7 +281,7 @@ func TestTry_ReturnsMatchesWithoutAdvancing(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := fmt.Sprintf("%s; %d %t", idsOf(&trial.Batch), trial.Scanned, trial.Complete); got != want {
-				t.Errorf("got %q, want %q", got, want)
+				t.Errorf("Try() returned IDs, Scanned and Complete %q, want %q", got, want)
 			}
 		}
 		f("", nil, 10, "a c; 3 true")

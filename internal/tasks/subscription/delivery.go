@@ -25,7 +25,7 @@ type delivery struct {
 	result
 }
 
-// timeout returns the visibility timeout for the batches of w, or 0 if there is none.
+// visibilityTimeout returns the visibility timeout for the batches of w, or 0 if there is none.
 func (w *Worker) timeout() time.Duration {
 	switch w.kind {
 	case kindPolling:
@@ -38,7 +38,7 @@ func (w *Worker) timeout() time.Duration {
 }
 
 // markSent records that a batch is being sent, and starts its visibility timeout. It returns false
-// if the batch was taken back in the meantime.
+// if the batch was returned to the queue in the meantime.
 func (r *run) markSent(f *delivery) bool {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
@@ -81,7 +81,8 @@ func (r *run) extend(batchID string, by time.Duration) error {
 	return nil
 }
 
-// ack acknowledges a batch of w, or of any worker if w is nil, and waits until it is confirmed.
+// ackAndWait acknowledges a batch of w, or of any worker if w is nil, and waits until it is
+// confirmed.
 func (r *run) ack(ctx context.Context, w *Worker, batchID string, failed []Failure) error {
 	f, err := r.acknowledge(w, batchID, failed)
 	if f == nil {
@@ -105,8 +106,8 @@ func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*deliver
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
 	f := r.deliveries[batchID]
-	// Only a webhook can acknowledge its own batch: permission to acknowledge does not imply
-	// permission to affect what a webhook receives.
+	// A webhook's batch can be acknowledged only by that webhook: permission to acknowledge does
+	// not imply permission to affect what a webhook receives.
 	if f == nil || f.sentAt.IsZero() || f.worker != w && (w != nil || f.worker.kind == kindWebhook) {
 		switch {
 		case slices.Contains(r.confirmed, batchID):
@@ -124,8 +125,8 @@ func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*deliver
 	return f, nil
 }
 
-// failuresOf returns the failures by folded ID. Every ID must be in the batch, because a mistyped
-// one would otherwise count as a success.
+// indexFailures returns the failures by folded ID. Every ID must be in the batch, because a
+// document with a mistyped ID would otherwise count as a success.
 func (r *run) failuresOf(b *Batch, failed []Failure) (map[string]Failure, error) {
 	if len(failed) == 0 {
 		return nil, nil
@@ -220,7 +221,7 @@ func nextBatchSize(size, docs int, took, timeout time.Duration) int {
 	return next
 }
 
-// folded returns the case-folded form in which IDs are compared.
+// foldID returns the case-folded form in which IDs are compared.
 func folded(id string) string {
 	for i := range len(id) {
 		if c := id[i]; c >= 0x80 || 'A' <= c && c <= 'Z' {

@@ -50,8 +50,9 @@ func (r *run) dispatch(ctx context.Context) error {
 	}
 	stop(nil)
 	saving.Wait()
-	// Help a planned move: by now a cut covers the last rows, so the next owner need not wait for
-	// individually listed versions. If this fails, the previous position is just as safe.
+	// Advance the position once more, to speed up a planned move of the task. By now the position's
+	// change vector covers the last rows, so the next owner need not wait for individually listed
+	// versions. If this fails, the previous position is just as safe.
 	_ = d.saver.advance()
 	return context.Cause(ctx)
 }
@@ -157,8 +158,8 @@ func (d *dispatcher) applyResults(ctx context.Context, settled []*delivery) erro
 	return nil
 }
 
-// flush carries out the queue's effects. The writes come first, because the position may pass a
-// failed document only after it has been stored.
+// flushEffects carries out the queue's effects. The writes come first, because the position may
+// pass a failed document only after it has been stored.
 func (d *dispatcher) flush(ctx context.Context) error {
 	e := d.queue.takeEffects()
 	if err := d.writeRecords(ctx, e.writes); err != nil {
@@ -196,11 +197,11 @@ func (d *dispatcher) assign(f *delivery) {
 	notify(w.wake)
 }
 
-// closeIdle ends a worker that does not want to wait for documents, after the request of first has
-// found none.
+// closeIdleWorker ends a worker that has set CloseWhenNoDocsLeft. served is the worker whose
+// request has just found no documents.
 func (d *dispatcher) closeIdle(first *Worker) error {
 	isDrained := d.queue.count == 0 && !d.isPartial && d.cursor.CaughtUp()
-	// so that the status shows the final position once the worker has ended
+	// Advance first, so that the status shows the final position once the worker has ended.
 	if isDrained && first.o.CloseWhenNoDocsLeft && d.positionDirty {
 		if err := d.advance(); err != nil {
 			return err
@@ -211,8 +212,8 @@ func (d *dispatcher) closeIdle(first *Worker) error {
 	if d.stallReason = ""; d.queue.isPaused() {
 		d.stallReason = fmt.Sprintf("%d documents are waiting for a retry, so no new ones are read", len(d.queue.stored))
 	}
-	// Workers queued after first may have asked after the snapshot was taken, so they need their
-	// own fill before they can be ended.
+	// Workers queued after served may have made their requests after the snapshot was taken, so
+	// they need their own fill before they can be ended.
 	i := slices.IndexFunc(d.requesting, func(w *Worker) bool {
 		return w.o.CloseWhenNoDocsLeft && (w.kind == kindPolling || isDrained && len(d.deliveries) == 0)
 	})

@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// MissingError reports a subscription that does not exist or was deleted.
+// NotFoundError reports a subscription that does not exist or was deleted.
 type MissingError struct{ Name string }
 
 func (e *MissingError) Kind() fault.Kind { return fault.NotFound }
@@ -41,7 +41,7 @@ func (e *ClosedError) Error() string {
 	return fmt.Sprintf("subscription %q is closed: %s", e.Name, e.Reason)
 }
 
-// ElsewhereError reports that this node does not serve the subscription.
+// NotOwnerError reports that this node does not serve the subscription.
 type ElsewhereError struct {
 	Name   string
 	Tag    string // the node that serves it; empty if unknown

@@ -121,8 +121,8 @@ func (b *batchBuilder) takeWaiting() error {
 	return nil
 }
 
-// read continues in the feed until enough reports true. Before the selection has begun, it only
-// adds rows to the queue.
+// readFeed reads more rows from the feed until hasEnough reports true. Before the selection has
+// begun, it only adds rows to the queue.
 func (b *batchBuilder) read(enough func() bool) error {
 	q := b.queue
 	isDone := func() bool { return enough() || b.isExhausted() || !q.mayRead() }

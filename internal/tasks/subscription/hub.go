@@ -25,7 +25,8 @@ type Options struct {
 	Logger     *slog.Logger                // nil disables logging
 
 	Budget *Budget // shared by all hubs of the node; if nil, this hub gets its own 64 MiB
-	// limit for the workers of all subscriptions, including standbys; 0 means ConnectionsDefault
+	// ConnectionsMax limits the workers of all subscriptions, including standbys; 0 means
+	// ConnectionsDefault.
 	ConnectionsMax int
 
 	// Webhook acts as the only worker of a subscription that has a webhook, until ctx is canceled.
@@ -100,7 +101,7 @@ func (h *Hub) broadcastLocked() {
 // Connect admits a worker, which the caller must close. It blocks while the worker is on standby,
 // and while this node owns the subscription but has not claimed it yet. ctx limits only that wait.
 //
-// Connect returns a *MissingError, *InUseError, *ClosedError, *ElsewhereError or *InvalidError, or
+// Connect returns a *NotFoundError, *InUseError, *ClosedError, *NotOwnerError or *InvalidError, or
 // ctx.Err().
 func (h *Hub) Connect(ctx context.Context, name string, o WorkerOptions) (*Worker, error) {
 	return h.connect(ctx, name, o, kindConnected)
@@ -160,7 +161,7 @@ func (h *Hub) Ack(ctx context.Context, name, batchID string, failed []Failure) e
 	return r.ack(ctx, nil, batchID, failed)
 }
 
-// Extend sets the visibility timeout of a batch to expire after by from now; 0 means the full
+// Extend restarts the visibility timeout of a batch with the given duration; 0 means the full
 // timeout. It has no effect on a batch without a timeout. It returns the same errors as Ack.
 func (h *Hub) Extend(name, batchID string, by time.Duration) error {
 	r, err := h.runOfBatch(name, batchID)
@@ -170,8 +171,8 @@ func (h *Hub) Extend(name, batchID string, by time.Duration) error {
 	return r.extend(batchID, by)
 }
 
-// Drop ends the worker with the given ID, or all workers if the ID is empty, with an error that
-// tells them not to reconnect. It returns the number of workers ended. A webhook is never dropped.
+// Drop ends the worker with the given ID, or all workers if the ID is empty, with an error whose
+// CanReconnect is false. It returns the number of workers ended. A webhook is never dropped.
 func (h *Hub) Drop(name, workerID string) (dropped int) {
 	def, _ := h.definition(name)
 	h.mu.Lock()

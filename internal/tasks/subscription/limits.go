@@ -20,8 +20,8 @@ const (
 	// TryDocsMax limits the results of Hub.Try.
 	TryDocsMax = 1024
 
-	// readAheadMax limits the documents that are read past the oldest unhandled one. The position
-	// has to list the handled ones among them.
+	// readAheadMax limits the documents that are read past the oldest unhandled document, because
+	// the position has to list each of them that is handled.
 	readAheadMax = 16_384
 	// retriesPauseThreshold is the number of documents waiting for a retry, or blocked by one, at
 	// which no new documents are read. Each takes about 300 bytes of memory.
@@ -54,7 +54,7 @@ const (
 	// database, where users can discard them.
 	recheckInterval = time.Second
 	// arrivalWait is how long a retry waits for a document that this replica lacks, since
-	// replication may deliver the two in either order.
+	// replication may deliver the retry record before the document.
 	arrivalWait = time.Minute
 	// writesMax limits the retries and dead letters in one transaction, so that other writers are
 	// not starved.
@@ -66,8 +66,8 @@ const (
 	takeOverWait = 2 * time.Second
 	// claimWait is how long a worker waits for this node to claim a subscription that it owns.
 	claimWait = 10 * time.Second
-	// leaderWait shortens that wait while this node has no leader. It is enough for one successful
-	// election.
+	// leaderWait replaces claimWait while the cluster has no leader. It is enough for one
+	// successful election.
 	leaderWait = 50 * time.Millisecond
 
 	// tryTimeout limits how long Hub.Try searches for matches.

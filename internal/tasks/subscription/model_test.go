@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	modelSeed = flag.Uint64("seed", 0, "the one seed of TestQueue_MatchesModel; 0: many")
+	modelSeed = flag.Uint64("seed", 0, "run TestQueue_MatchesModel with only this seed; 0 means many seeds")
 	modelRuns = flag.Uint64("runs", 1500, "how many seeds TestQueue_MatchesModel tries without -short")
 )
 
@@ -220,18 +220,18 @@ func shareGroup(a, b row) bool { return a.id == b.id || a.key != "" && a.key == 
 func (m *queueModel) checkBatch(batch []*entry, size int) {
 	// stale entries in flight may have been retries
 	if len(batch) > size || m.q.count-len(m.q.stored) > m.rules.readAheadMax+4*10 {
-		m.failf("%d documents for a batch of %d, and %d in the queue", len(batch), size, m.q.count)
+		m.failf("a limit is exceeded: %d documents in a batch of at most %d, and %d in the queue", len(batch), size, m.q.count)
 	}
 	for i, e := range batch {
 		v := m.versions[e.etag-1]
 		for _, other := range slices.Concat(m.batches...) {
 			if shareGroup(e.row, other.row) {
-				m.failf("%v and %v are with two workers", e.row, other.row)
+				m.failf("%v and %v share a document or key, but are in flight in different batches", e.row, other.row)
 			}
 		}
 		record, isStored := m.recordOf(v)
 		if v.confirmed || !v.matches || !m.exists(v) || isStored && (record.Dead || record.NextTry.After(m.now)) {
-			m.failf("%+v is delivered at %v, with the record %+v", v, m.now, record)
+			m.failf("%+v must not be delivered at %v, with the record %+v", v, m.now, record)
 		}
 		for _, older := range m.versions[:e.etag-1] {
 			isBefore := func(b *entry) bool { return b.etag == older.etag }
@@ -256,7 +256,7 @@ func (m *queueModel) settle(i int, how outcome, oneIn int) {
 			r.failed[e.id] = Failure{ID: e.id, Error: "no stock"}
 		}
 	}
-	var held []row // later entries in the groups of these rows are not handled
+	var held []row // rows that are not handled; they also block later entries of their groups
 	for _, e := range batch {
 		if _, failed := r.failed[e.id]; how != acknowledged || failed || slices.ContainsFunc(held, func(h row) bool { return shareGroup(h, e.row) }) {
 			held = append(held, e.row)
@@ -265,7 +265,7 @@ func (m *queueModel) settle(i int, how outcome, oneIn int) {
 		}
 	}
 	if got := m.q.settle(batch, r, m.now); got != int64(len(batch)-len(held)) {
-		m.failf("%d of %d documents count as handled, and %d are not", got, len(batch), len(held))
+		m.failf("settle counted %d of %d documents as handled, want all but %d", got, len(batch), len(held))
 	}
 	m.q.spillBlocked(m.now)
 	m.flush()
@@ -279,7 +279,7 @@ func (m *queueModel) flush() {
 		}
 		m.records[key] = *record
 		if record.Dead != (m.rules.retries > 0 && record.Tries >= m.rules.retries) {
-			m.failf("got %+v with %d retries", record, m.rules.retries)
+			m.failf("record %+v has the wrong Dead flag for a limit of %d retries", record, m.rules.retries)
 		}
 		m.countCase("dead letter", record.Dead)
 		m.countCase("stored follower", record.Tries == 0)
@@ -303,7 +303,7 @@ func (m *queueModel) save() {
 	for _, v := range m.versions {
 		_, isStored := m.recordOf(v)
 		if m.saved[v.etag] && m.exists(v) && v.matches && !v.handled && !isStored {
-			m.failf("the position has passed %v", v.row)
+			m.failf("the saved position has passed %v, which is neither handled nor stored", v.row)
 		}
 		v.confirmed = v.handled && m.saved[v.etag] && !isStored
 	}
@@ -322,10 +322,10 @@ func (m *queueModel) drain() {
 	}
 	for _, v := range m.versions {
 		if record, ok := m.recordOf(v); m.exists(v) && v.matches && !v.handled && !(ok && record.Dead) {
-			m.failf("%v was missed", v.row)
+			m.failf("%v was never handled, and is not a dead letter", v.row)
 		}
 	}
 	if n := cmp.Or(len(m.q.docs), len(m.q.keys), len(m.q.stored), m.q.inFlight); n != 0 {
-		m.failf("an empty queue has %d leftovers", n)
+		m.failf("the empty queue still tracks %d groups, retries or entries in flight, want 0", n)
 	}
 }

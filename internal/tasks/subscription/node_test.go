@@ -170,7 +170,7 @@ func (n *node) create(name, query string, o options) *fakeTask {
 	return &fakeTask{node: n, def: def}
 }
 
-// orders creates and runs a subscription to all orders.
+// startOrders creates and runs a subscription to all orders.
 func (n *node) orders(o options) *fakeTask { return n.create("orders", "from Orders", o).start() }
 
 func (ft *fakeTask) start() *fakeTask {
@@ -254,7 +254,8 @@ func (w *worker) nextWithin(d time.Duration) string {
 	return idsOf(b)
 }
 
-// want checks the batch that is ready now. If ids is empty, there must be none.
+// wantBatch checks the space-separated IDs of the batch that is ready now. If ids is empty, there
+// must be no batch.
 func (w *worker) want(ids string) *worker {
 	w.t.Helper()
 	if got := w.nextWithin(time.Microsecond); got != ids {
@@ -263,7 +264,7 @@ func (w *worker) want(ids string) *worker {
 	return w
 }
 
-// wantAfter checks that a batch arrives after exactly d.
+// wantBatchAfter checks that a batch arrives after exactly d.
 func (w *worker) wantAfter(d time.Duration, ids string) *worker {
 	w.t.Helper()
 	began := time.Now()
@@ -273,6 +274,7 @@ func (w *worker) wantAfter(d time.Duration, ids string) *worker {
 	return w
 }
 
+// ack acknowledges the last batch, and reports the given documents as failed.
 func (w *worker) ack(failed ...string) *worker {
 	w.t.Helper()
 	var failures []failure

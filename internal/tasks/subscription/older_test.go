@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// A later version from another group need not list the holders of its predecessor.
+// A later version from another group need not repeat the HLDR entries of its predecessor's change
+// vector.
 func TestIsOlder_IgnoresHolders(t *testing.T) {
 	ids := strings.NewReplacer("x", strings.Repeat("x", 22), "y", strings.Repeat("y", 22), "a", strings.Repeat("a", 22))
 	before, after := ids.Replace("FRGN:5-x, HLDR:5-x, RCVD:1-a"), ids.Replace("FRGN:5-x, FRGN:2-y, HLDR:7-y, RCVD:2-a")

@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// database returns the record of the hub's database in s. It returns false if the database was
-// deleted.
+// databaseRecord returns the record of the hub's database in s. It returns false if the database
+// was deleted.
 func (h *Hub) database(s *state.State) (*state.Database, bool) {
 	d, ok := s.Database(h.o.DB.Name())
 	return d, ok && d.ID == h.o.DatabaseID
@@ -112,7 +112,7 @@ func (h *Hub) noLeaderError(name string) error {
 	return &ElsewhereError{Name: name, Reason: "node " + h.o.Cluster.Tag() + " has no contact with the leader"}
 }
 
-// runOfBatch returns the run that may have the batch in flight. It does not wait for a run to
+// lookupBatchRun returns the run that may have the batch in flight. It does not wait for a run to
 // start, because a new run has no batches.
 func (h *Hub) runOfBatch(name, batchID string) (*run, error) {
 	s, _ := h.o.Cluster.Changed()

@@ -34,12 +34,12 @@ type queue struct {
 	keys     map[string]*orderGroup    // by ordering key
 	stored   map[deadletter.Key]*entry // the entries that are stored as retries in the database
 	count    int                       // number of entries that are not removed
-	inFlight int                       // number of those that are in flight
+	inFlight int                       // number of entries in flight
 
-	added  int   // number of feed rows that have become entries
-	oldest int   // number of the oldest open entry as of the last compact, or added if there is none
+	added  int   // sequence number for the next feed row that becomes an entry
+	oldest int   // sequence number of the oldest open entry as of the last compact, or nextSeq if there is none
 	readTo int64 // all feed rows up to this etag have been read
-	rounds int64 // numbers each pass over the entries, so that marks on groups never need clearing
+	rounds int64 // number of the current pass over the entries, so that marks on groups never need clearing
 }
 
 // row is the queue's view of a document, a delete or a revision.
@@ -53,7 +53,7 @@ type row struct {
 type entry struct {
 	row
 	number int
-	groups [2]*orderGroup // the group of its document, and that of its ordering key if it has one
+	groups [2]*orderGroup // the group of its document, and the group of its ordering key if it has one
 
 	open     bool // the row is open in the cursor, and holds the position back
 	stored   bool // stored as a retry in the database, so it need not hold the position back
@@ -61,11 +61,12 @@ type entry struct {
 	stale    bool // in flight, but a newer version has been read
 	removed  bool
 
-	due          time.Time // earliest time of the next delivery
-	tries        int       // failures attributed to this entry
-	sends        int       // number of times it was sent to a worker
-	losses       int       // number of those sends that were never acknowledged
-	batchSizeMax int       // limit on the size of its batch while it is suspected; 0 means none
+	due    time.Time // earliest time of the next delivery
+	tries  int       // failures attributed to this entry
+	sends  int       // number of times it was sent to a worker
+	losses int       // number of those sends that were never acknowledged
+	// limit on the size of its batch while it is suspected of causing lost batches; 0 means none
+	batchSizeMax int
 }
 
 // orderGroup represents a document or an ordering key. Its entries are sent in order, and to one
@@ -99,7 +100,7 @@ func (q *queue) takeEffects() effects {
 	return e
 }
 
-// keyOf returns the key of a row's retry or dead letter.
+// recordKey returns the key of a row's retry or dead letter.
 func (q *queue) keyOf(id, vector string) deadletter.Key {
 	if q.revisions {
 		return deadletter.Key{ID: folded(id), Revision: vector}
@@ -129,12 +130,12 @@ func (q *queue) add(r row) *entry {
 	return e
 }
 
-// addUnmatched processes a feed row that will not be delivered. The row still outdates an older
+// addUnmatched processes a feed row that will not be delivered. The row still supersedes an older
 // version of its document.
 //
 // After an open entry, each done row takes space in the position, which is better spent on rows
-// that workers have handled. The row is therefore dropped in that case, which costs the next owner
-// only another look at it.
+// that workers have handled. The row is therefore dropped in that case, which only makes the next
+// owner read it again.
 func (q *queue) addUnmatched(etag int64, id string) {
 	if q.outdateDocument(id); q.oldest < q.added {
 		q.skip(etag)
@@ -157,7 +158,7 @@ func (q *queue) markCaughtUp(etag int64) bool {
 	return len(q.stored) > 0 && before < etag && slices.ContainsFunc(q.entries, func(e *entry) bool { return e.etag > before })
 }
 
-// outdateDocument outdates the queued version of a document, if there is one.
+// supersedeDocument supersedes the queued version of a document, if there is one.
 func (q *queue) outdateDocument(id string) {
 	if q.revisions || len(q.docs) == 0 {
 		return
@@ -167,7 +168,7 @@ func (q *queue) outdateDocument(id string) {
 	}
 }
 
-// outdate abandons an entry whose document was changed or deleted. An entry in flight is only
+// supersede abandons an entry whose document was changed or deleted. An entry in flight is only
 // marked stale.
 func (q *queue) outdate(e *entry) {
 	q.unstore(e)
@@ -281,7 +282,7 @@ func (e *entry) isBlocked(round int64) bool {
 	return e.groups[0].blockedRound == round || e.groups[1] != nil && e.groups[1].blockedRound == round
 }
 
-// compact drops the removed entries, sorts the rest, and updates q.oldest.
+// compact drops the removed entries, sorts the rest, and updates q.oldestOpenSeq.
 func (q *queue) compact() {
 	if len(q.entries) > q.count {
 		q.entries = slices.DeleteFunc(q.entries, func(e *entry) bool { return e.removed })

@@ -31,7 +31,7 @@ type retrySync struct {
 	listWritten, sourceWritten <-chan struct{}
 }
 
-// sync updates the retries in the queue to match a snapshot.
+// syncRetries updates the retries in the queue to match a snapshot.
 func (d *dispatcher) sync(tx storage.Tx) error {
 	store, since := d.hub.o.DB.Store(), d.syncedTo
 	isEmpty, err := d.list.IsEmpty(tx)
@@ -66,8 +66,8 @@ func (d *dispatcher) sync(tx storage.Tx) error {
 	return nil
 }
 
-// recheck drops the retries that are no longer in the database, and loads those that the queue
-// lacks.
+// recheck drops the retries that are no longer in the database, and loads the retries that the
+// queue lacks.
 func (d *dispatcher) recheck(tx storage.Tx) error {
 	defer func() { d.checkedAt = time.Now() }()
 	for key, e := range d.queue.stored {
@@ -137,7 +137,7 @@ func (d *dispatcher) loadRecord(tx storage.Tx, record *deadletter.Entry) error {
 	return nil
 }
 
-// rowOfRecord returns the current row for a failed document.
+// loadRecordRow returns the current row for a failed document.
 //
 // The position has already passed a delete that waits for a retry, so its tombstone may be purged,
 // or the document may have changed in another collection. Such a delete is delivered as it was
@@ -155,8 +155,8 @@ func (d *dispatcher) rowOfRecord(tx storage.Tx, record *deadletter.Entry) (feed.
 	return r, true, nil
 }
 
-// load returns the row of an entry that may be sent. ok is false if the row has changed or its
-// retry was discarded; the queue has then been updated.
+// loadEntryRow returns the row of an entry that may be sent. ok is false if the row has changed or
+// its retry was discarded; the queue has then been updated.
 func (d *dispatcher) load(tx storage.Tx, e *entry) (r feed.Row, ok bool, err error) {
 	if !e.stored {
 		if r, ok, err = d.cursor.Get(tx, e.id, e.etag); err == nil && (!ok || r.Etag != e.etag) {
@@ -196,8 +196,9 @@ func (d *dispatcher) clearOutdated(tx storage.Tx, r *feed.Row) (isStored bool, e
 	return false, nil
 }
 
-// clearDeleted schedules the removal of the records of deleted documents, if the subscription's
-// feed has no deletes that would do it. more reports that there are further deletes to check.
+// clearDeleted schedules the removal of the records of deleted documents. This is needed only if
+// the subscription's feed omits deletes, because clearOutdated handles them otherwise. more reports
+// that there are further deletes to check.
 func (d *dispatcher) clearDeleted(tx storage.Tx) (more bool, err error) {
 	if d.hasRecords && !d.options.Deletes && !d.queue.revisions {
 		rows := 0

@@ -37,12 +37,12 @@ func TestRetries_BackOffUntilTheDocumentIsDead(t *testing.T) {
 		k.failOver()
 		w = k.connect(workerOptions{}).wantAfter(3*time.Second, "a")
 		if try := w.batch.Items[0].Try; try != 4 {
-			t.Errorf("got try %d", try)
+			t.Errorf("Try = %d, want 4", try)
 		}
 		w.ack("a")
 		k.wantRecords("a Dead 4")
 		if got := w.nextWithin(time.Hour); got != "" || n.hub.Status("orders").Errors[0].Message != "no stock" {
-			t.Errorf("got %q and %+v", got, n.hub.Status("orders"))
+			t.Errorf("got batch %q and status %+v, want no batch and the worker's error in the status", got, n.hub.Status("orders"))
 		}
 		k.requeue()
 		w.want("a").ack().want("")
@@ -81,7 +81,7 @@ func TestRetries_AreConfirmedWhenAnotherReplicaHasThem(t *testing.T) {
 		w.ack("a")
 		saved, _ := changevector.Parse(feed.ChangeVector(k.saved))
 		if len(saved) != 1 || saved[0].Etag < 1 || time.Since(began) != 10*time.Millisecond {
-			t.Errorf("confirmed after %v, with %q saved for other replicas", time.Since(began), saved)
+			t.Errorf("confirmed after %v, with %q saved for other replicas; want 10ms and a change vector with one entry", time.Since(began), saved)
 		}
 	})
 }
@@ -135,7 +135,7 @@ func TestRetries_BlockTheirOrderingKey(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := w.nextWithin(2 * time.Second); got != "d" {
-			t.Errorf("got %q", got)
+			t.Errorf("batch = %q, want d", got)
 		}
 	})
 }
@@ -156,7 +156,7 @@ func TestRetries_OfOneKeyDoNotStopOthers(t *testing.T) {
 			continue
 		}
 		if k.count != docs-docs/100 {
-			t.Fatalf("%d documents were handled", k.count)
+			t.Fatalf("%d documents were handled, want all that are not blocked by a retry", k.count)
 		}
 		k.failOver()
 		var want []string
@@ -165,7 +165,7 @@ func TestRetries_OfOneKeyDoNotStopOthers(t *testing.T) {
 		}
 		w = k.connect(workerOptions{})
 		if got := w.nextWithin(time.Hour); got != strings.Join(want, " ") {
-			t.Fatalf("got %s", got)
+			t.Fatalf("batch = %s, want all documents of the blocked key in order", got)
 		}
 		w.ack()
 		k.wantRecords()
@@ -190,7 +190,7 @@ func TestRetries_OfManyDeadLettersAreLoadedIncrementally(t *testing.T) {
 			continue
 		}
 		if k.wantRecords(); k.count != docs {
-			t.Errorf("%d documents were handled", k.count)
+			t.Errorf("%d documents were handled, want all that are not blocked by a retry", k.count)
 		}
 	})
 }
@@ -211,7 +211,7 @@ func TestRetries_FindThePoisonDocumentOfLostBatches(t *testing.T) {
 			w, crashes = k.connect(workerOptions{}), crashes+1
 		}
 		if k.wantRecords("o/41 Dead 2"); k.count != 99 || crashes > 10 {
-			t.Errorf("%d documents were handled, after %d crashes", k.count, crashes)
+			t.Errorf("%d documents were handled, after %d crashes; want 99 after at most 10", k.count, crashes)
 		}
 
 		// One restart creates no dead letter, and without Retries no number of restarts does.
@@ -243,8 +243,7 @@ func TestVisibilityTimeout_GivesTheBatchToAnother(t *testing.T) {
 		_ = wantError[*subscription.BatchExpiredError](t, slow.Ack(t.Context(), slow.batch.ID, nil), "not in flight")
 		n.hub.Drop("orders", "")
 
-		// A hung worker makes way for its standby. A batch that is too large for any worker is
-		// split.
+		// A hung worker is replaced by its standby. A batch that times out repeatedly is split.
 		n.put("c", "d")
 		hung := k.connect(workerOptions{}).want("c d")
 		standby := k.connectAsync(t.Context(), subscription.WaitForFree)
@@ -287,7 +286,7 @@ func TestScriptErrors_AreFailuresWithRetries(t *testing.T) {
 		const query = `declare function f(o) { if (o.Customer == 'bad') throw new Error('boom'); return o; } from Orders as o select f(o)`
 		w := n.create("plain", query, options{}).start().connect(workerOptions{}).want("a b")
 		if got := w.batch.Items[0].Exception; !strings.Contains(got, "boom") {
-			t.Errorf("got the exception %q", got)
+			t.Errorf("Exception = %q, want it to contain boom", got)
 		}
 		k := n.create("retried", query, options{Retries: 2}).start()
 		k.connect(workerOptions{}).want("b").ack().nextWithin(time.Minute)

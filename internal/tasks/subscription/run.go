@@ -12,10 +12,11 @@ import (
 // run is the state of one subscription, for as long as this node holds its task and its definition
 // is unchanged.
 type run struct {
-	hub      *Hub
-	def      state.Subscription
-	task     Task
-	wake     chan struct{} // wakes the dispatcher; capacity 1
+	hub  *Hub
+	def  state.Subscription
+	task Task
+	wake chan struct{} // wakes the dispatcher; capacity 1
+	// ending is closed when the run is canceled.
 	ending   <-chan struct{}
 	afterEnd func(func()) (stop func() bool) // like context.AfterFunc, for when ending is closed
 	cancel   context.CancelFunc

@@ -22,7 +22,7 @@ type saver struct {
 	acks []ack
 }
 
-// ack is an acknowledged batch whose rows are already closed in the cursor.
+// ackedBatch is an acknowledged batch whose rows are already closed in the cursor.
 type ack struct {
 	flight  *delivery
 	handled int64
@@ -75,9 +75,9 @@ func (s *saver) loop(ctx context.Context) error {
 	}
 }
 
-// save saves the position for acks. It waits for replication first: only then does the position
-// have a cut to display, and pass a failed document on other replicas too. Replication has had the
-// worker's processing time to catch up, so the wait is usually short.
+// save saves the position for acks. It first waits for replication, because only then does the
+// position have a change vector to display, and pass a failed document on other replicas too.
+// Replication has had the worker's processing time to catch up, so the wait is usually short.
 func (s *saver) save(ctx context.Context, acks []ack) error {
 	if err := s.cursor.AwaitReplication(ctx); err != nil {
 		return err

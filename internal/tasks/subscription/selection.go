@@ -35,8 +35,8 @@ func (q *queue) newSelection(now time.Time, size, workers int) *selection {
 // waitingCount returns the number of entries that are not in flight.
 func (q *queue) waitingCount() int { return q.count - q.inFlight }
 
-// share returns the batch size for one of the given number of workers once the feed is exhausted.
-// Batches shrink toward the end of a backlog, so that all workers finish together.
+// fairBatchSize returns the batch size for one of the given number of workers once the feed is
+// exhausted. Batches shrink toward the end of a backlog, so that all workers finish together.
 func (q *queue) share(workers int) int {
 	return max(divideUp(q.waitingCount(), workers), min(divideUp(q.count, workers), pacedDocsMin), 1)
 }
@@ -46,7 +46,7 @@ func divideUp(n, by int) int { return (n + by - 1) / by }
 func (s *selection) isFull() bool { return len(s.entries) >= s.size }
 
 // waiting yields the entries that may be sent, until the batch is full. The caller must take,
-// complete, outdate or fail each one. If the caller stops early, it must add nothing else to the
+// complete, supersede or fail each one. If the caller stops early, it must add nothing else to the
 // batch.
 func (s *selection) waiting() iter.Seq[*entry] {
 	return func(yield func(*entry) bool) {

@@ -80,8 +80,8 @@ func (q *queue) acknowledge(batch []*entry, failed map[string]Failure, now time.
 	return handled
 }
 
-// suspect requeues an entry of an unacknowledged batch. It is unknown which document caused the
-// failure, so the entries are sent in batches of half the size each time, until the culprit is
+// requeueSuspect requeues an entry of an unacknowledged batch. It is unknown which document caused
+// the failure, so the entries are sent in batches of half the size each time, until the culprit is
 // alone. The first loss does not trigger this bisection, because workers restart routinely.
 func (q *queue) suspect(e *entry, batchSize int, r result, now time.Time) {
 	if r.outcome == lost && q.retries == 0 {
@@ -135,6 +135,7 @@ func (q *queue) store(e *entry, now time.Time, message string) *deadletter.Entry
 	return record
 }
 
+// unstore schedules the removal of the entry's retry record, if it has one.
 func (q *queue) unstore(e *entry) {
 	if e.stored {
 		key := q.keyOf(e.id, e.vector)
@@ -144,6 +145,7 @@ func (q *queue) unstore(e *entry) {
 	}
 }
 
+// scheduleWrite adds the write of a record to the effects. A nil record is a delete.
 func (q *queue) write(key deadletter.Key, record *deadletter.Entry) {
 	if q.writes == nil {
 		q.writes = map[deadletter.Key]*deadletter.Entry{}

@@ -16,7 +16,7 @@ type source struct {
 	matcher *query.Matcher
 }
 
-// feed returns the feed.Source to read.
+// feedSource returns the feed.Source to read.
 func (s source) feed() feed.Source {
 	return feed.Source{Collection: s.matcher.Collection(), Revisions: s.matcher.Revisions(), Deletes: s.options.Deletes}
 }
@@ -38,7 +38,7 @@ func (s source) appendItem(dst []byte, matches *query.MatchBatch, r *feed.Row) (
 	return matches.Append(dst, &r.Document)
 }
 
-// rowOf returns the queue's view of a feed row.
+// queueRow returns the queue's view of a feed row.
 func (s source) rowOf(r *feed.Row) row {
 	var key string
 	switch {

@@ -29,9 +29,9 @@ type dryRunner struct {
 }
 
 // Try returns up to limit items that a subscription would deliver. It examines the documents in ids
-// or, if there are none, the feed from a starting point as accepted by feed.Start. It works on any
-// replica, changes no position, and gives up after a few seconds. It returns the errors of
-// query.NewMatcher and feed.Start.
+// or, if there are none, the feed from the starting point from, as accepted by feed.Start. It works
+// on any replica, changes no position, and stops searching after tryTimeout. It returns the errors
+// of query.NewMatcher and feed.Start.
 func (h *Hub) Try(ctx context.Context, text string, o state.SubscriptionOptions, from string, ids []string, limit int) (*DryRun, error) {
 	db := h.queryDatabase()
 	matcher, err := query.NewMatcher(text, query.MatcherOptions{OrderBy: o.OrderBy, Scripts: db.Scripts})
@@ -76,7 +76,7 @@ func (h *Hub) Try(ctx context.Context, text string, o state.SubscriptionOptions,
 
 func (d *dryRunner) isFull() bool { return len(d.list) >= d.limit || len(d.buffer) >= batchBytesMax }
 
-// scan continues in the feed for at most fillTimeMax.
+// scan reads more rows from the feed, for at most fillTimeMax.
 func (d *dryRunner) scan(tx storage.Tx) error {
 	began := time.Now()
 	for r, err := range d.cursor.Read(tx) {

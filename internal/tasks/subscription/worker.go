@@ -162,8 +162,8 @@ func (w *Worker) Close() {
 	w.endLocked(&ClosedError{Name: r.def.Name, Reason: "the worker has left"})
 }
 
-// endLocked removes the worker from its run, unless it has already ended. Its batch in flight is
-// released without blame.
+// endLocked removes the worker from its run, unless it has already ended. Its batch in flight
+// returns to the queue, without counting as a failure.
 func (w *Worker) endLocked(err error) {
 	if w.err != nil {
 		return

@@ -14,7 +14,7 @@ import (
 // Properties holds the properties of a JSON object.
 type Properties map[string]json.RawMessage
 
-// PropertiesOf decodes a definition that the cluster has already validated.
+// DecodeProperties decodes a definition that the cluster has already validated.
 func PropertiesOf(text []byte) Properties {
 	var m Properties
 	if json.Unmarshal(text, &m) != nil || m == nil {

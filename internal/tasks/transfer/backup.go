@@ -45,8 +45,10 @@ type Header struct {
 	After       int64 `json:",omitempty"` // etag of the previous backup
 	Etag        int64
 	Known       string // change vector of all writes that the replica had
-	DecisionID  string `json:",omitempty"`
-	Decision    int64  `json:",omitempty"` // Raft index of the last cluster-wide transaction
+	// DecisionID is the ID under which the database's cluster-wide transactions appear in change
+	// vectors. It is empty if there were none.
+	DecisionID string `json:",omitempty"`
+	Decision   int64  `json:",omitempty"` // Raft index of the last cluster-wide transaction
 
 	Documents, Revisions, Versions int64 // totals of the whole database, even in an incremental backup
 }
@@ -61,8 +63,8 @@ type BackupOptions struct {
 	Begin func(tx *storage.ReadTx, h *Header) (io.Writer, error)
 }
 
-// MovedError reports that a backup had to give up its snapshot, because writes needed the memory or
-// disk space. The partial output is unusable.
+// SnapshotLostError reports that a backup had to give up its snapshot, because writes needed the
+// memory or disk space. The partial output is unusable.
 type MovedError struct{}
 
 func (*MovedError) Kind() fault.Kind { return fault.Unavailable }
@@ -81,7 +83,7 @@ type backupState struct {
 
 // Backup writes one snapshot of a database, or the changes that lead from an earlier backup to that
 // snapshot. The caller must ensure that the tombstones and other deletion markers since the earlier
-// backup have not been purged. Backup returns a *MovedError if it loses its snapshot.
+// backup have not been purged. Backup returns a *SnapshotLostError if it loses its snapshot.
 func Backup(ctx context.Context, db *database.DB, c Cluster, o BackupOptions, report func(Report)) (Position, Report, error) {
 	record, err := c.Record()
 	if err != nil {
@@ -147,7 +149,7 @@ func (b *backupState) begin(tx storage.Tx, db *database.DB, decisionID string) e
 	return err
 }
 
-// backupSources returns the sources of a backup. Unlike those of an export, they read in etag
+// backupSources returns the sources of a backup. Unlike the sources of an export, they read in etag
 // order, and tombstones come before conflicts, because a conflict may consist only of deletes.
 func (e *exporter) backupSources() []source {
 	return []source{
@@ -168,8 +170,8 @@ func (e *exporter) backupSources() []source {
 	}
 }
 
-// checkSnapshot returns a *MovedError if tx differs from the snapshot that the backup began with. A
-// newer snapshot is acceptable if nothing was written in between.
+// checkSnapshot returns a *SnapshotLostError if tx differs from the snapshot that the backup began
+// with. A newer snapshot is acceptable if nothing was written in between.
 func (e *exporter) checkSnapshot(tx *storage.ReadTx) error {
 	if e.backup == nil || e.read.Moves == 0 {
 		return nil

@@ -22,8 +22,8 @@ type batch struct {
 	file      fileState
 }
 
-// entry is one item that was read. At most one of command, exchange, clusterOp and problem is set;
-// none is if there is nothing to do.
+// entry is one item that was read. At most one of command, exchange (a compare-exchange write),
+// clusterOp and problem is set; none is set if there is nothing to do.
 type entry struct {
 	kind   dump.Kind
 	at     dump.Position

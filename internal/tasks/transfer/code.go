@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// importCode adds analyzers or sorters to those of the database. Like indexes, those that cannot
-// run here are skipped.
+// importCode adds analyzers or sorters to the database. As with indexes, any that cannot run on
+// this server are skipped.
 func (m *importer) importCode(ctx context.Context, kind state.CodeKind, object jsondoc.Value, note func(format string, args ...any)) error {
 	if object.Kind() != jsondoc.Object {
 		return &dump.ShapeError{Msg: string(kind) + " of the database record are no object"}

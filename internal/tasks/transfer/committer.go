@@ -73,9 +73,9 @@ func (c *committer) currentReport(message string) Report {
 // commit writes a batch. It first tries to write all database items in one transaction, and the
 // compare-exchange values in bulk.
 //
-// The remaining items, which are those left by a faulty item and those that need their own cluster
-// commands, are then written one by one in file order. The import thus stops exactly at the first
-// problem beyond the limit, with everything before it written.
+// Some items may remain, because a faulty item aborted the bulk write or because they need their
+// own cluster commands. They are then written one by one in file order. The import thus stops
+// exactly at the first problem beyond the limit, with everything before it written.
 func (c *committer) commit(ctx context.Context, b *batch) error {
 	c.tally.merge(b)
 	c.file = b.file
@@ -115,8 +115,8 @@ func (c *committer) restoreGuards(ctx context.Context, entries []entry) error {
 	return values.RestoreGuards(ctx, m.db.Name(), guards, m.cluster.Propose)
 }
 
-// upToLastAllowed truncates entries after the unreadable item that exceeds the problem limit, since
-// the import cannot get past it in any case.
+// truncateAtProblemLimit truncates entries after the unreadable item that exceeds the problem
+// limit, since the import cannot get past it in any case.
 func (c *committer) upToLastAllowed(entries []entry) []entry {
 	count := c.tally.count
 	for i := range entries {
@@ -130,7 +130,7 @@ func (c *committer) upToLastAllowed(entries []entry) []entry {
 	return entries
 }
 
-// allows reports whether the import continues after the given number of problems.
+// isWithinProblemLimit reports whether the import continues after the given number of problems.
 func (c *committer) allows(count int64) bool {
 	o := &c.importer.options
 	return count <= o.ProblemsMax || o.SkipCorruptedData || o.DryRun

@@ -14,12 +14,13 @@ import (
 // contentTracker tracks the attachment contents that an import has read so far. They are written to
 // the database first, and later documents refer to them by hash.
 type contentTracker struct {
-	chunks       dump.ChunkDecoder
-	open         *database.Upload // the content being read, or nil
-	hash         string           // its hash as given in the file
-	pending      []*bundle.Content
-	inline       []*bundle.Content // also pending, but each only for the document that contained it
-	pendingBytes int               // total size of the pending contents
+	chunks  dump.ChunkDecoder
+	open    *database.Upload // the content being read, or nil
+	hash    string           // hash of the content being read, as given in the file
+	pending []*bundle.Content
+	// also pending, but embedded in a document of the file, and used only by that document
+	inline       []*bundle.Content
+	pendingBytes int // total size of the pending contents
 
 	localHashes map[blob.Hash]blob.Hash // local hashes, by the hash that another database system assigned
 

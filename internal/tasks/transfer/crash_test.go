@@ -56,7 +56,7 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 			t.Fatalf("operation %d, %v %#x, from %s: %v", op, mode, seed, o.Resume, err)
 		}
 		if diff := cmp.Diff(want, again.contents()); diff != "" {
-			t.Errorf("operation %d, %v %#x, from %s (-whole +resumed)\n%s", op, mode, seed, o.Resume, diff)
+			t.Errorf("operation %d, %v %#x, from %s (-uninterrupted +resumed)\n%s", op, mode, seed, o.Resume, diff)
 		}
 		must(t, again.Close())
 	}
@@ -68,7 +68,7 @@ func TestImport_DuplicatesNoRowAfterPowerCut(t *testing.T) {
 	file, o := "a,b\n"+strings.Repeat("1,x\n2,y\n1,x\n", 4), optionsOf(t, "source=p.csv&collection=P")
 	disk := memfs.New(memfs.Record())
 	whole := newTarget(t, disk, nil)
-	marks := map[int]string{} // by the disk operation after which each was reported
+	marks := map[int]string{} // markers, by the number of the disk operation after which each was reported
 	_, err := transfer.Import(t.Context(), whole.DB, nil, strings.NewReader(file), o, func(r transfer.Report) { marks[disk.OpCount()] = r.Mark })
 	must(t, err)
 	want := textsOf(t, whole.DB)
@@ -84,7 +84,7 @@ func TestImport_DuplicatesNoRowAfterPowerCut(t *testing.T) {
 		for _, resume := range []string{mark, ""} {
 			again.importWithParams("source=p.csv&collection=P&resume="+resume, file)
 			if diff := cmp.Diff(want, textsOf(t, again.DB)); diff != "" || len(want) != 12 {
-				t.Errorf("operation %d, from %q (-whole +resumed)\n%s", op, resume, diff)
+				t.Errorf("operation %d, from %q (-uninterrupted +resumed)\n%s", op, resume, diff)
 			}
 		}
 		must(t, again.Close())

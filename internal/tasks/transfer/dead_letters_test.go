@@ -19,7 +19,7 @@ func TestTransfer_SkipsDeadLetters(t *testing.T) {
 	put(t, db, "orders/1", `{"@metadata":{"@collection":"Orders"}}`)
 	var file bytes.Buffer
 	if _, err := transfer.Export(t.Context(), db, nil, &file, exportOf(dump.DefaultOptions()), ignore); err != nil || strings.Contains(file.String(), "@failed") {
-		t.Fatalf("exported %s, %v", &file, err)
+		t.Fatalf("Export() wrote %s with error %v, want no dead letter and no error", &file, err)
 	}
 	copied := open(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
 	made := strings.NewReader(strings.Replace(file.String(), `"Orders"`, `"@Failed-Deliveries"`, 1))
@@ -27,6 +27,6 @@ func TestTransfer_SkipsDeadLetters(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := textsOf(t, copied); len(got) != 0 {
-		t.Errorf("imported %v", got)
+		t.Errorf("imported %v, want no documents", got)
 	}
 }

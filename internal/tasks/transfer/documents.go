@@ -10,14 +10,14 @@ import (
 
 // This file has the sources of documents, revisions, tombstones and conflicts.
 
-// walker iterates over documents, like eachDocument. It may visit only a subset.
+// documentWalker iterates over documents, like eachDocument. It may visit only a subset.
 type walker func(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Document) (done bool, err error)) error
 
-// eachDocument calls each for every document that passes the filter. A document in conflict is
+// eachDocument calls visit for every document that passes the filter. A document in conflict is
 // represented by its main version. The documents come in ID order, so each is visited once even if
 // it is written concurrently.
 //
-// If each returns done == false, the current batch ends, and the next one starts with the same
+// If visit returns done == false, the current batch ends, and the next batch starts with the same
 // document.
 func (e *exporter) eachDocument(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Document) (done bool, err error)) error {
 	after := ""
@@ -45,8 +45,8 @@ func (e *exporter) eachDocument(kind dump.Kind, each func(tx *storage.ReadTx, d 
 	})
 }
 
-// hasAny returns false if no document has extensions of the given kind, so that the scan can be
-// skipped.
+// mayHaveKind returns false if no document has extensions of the given kind, so that the scan can
+// be skipped.
 func (e *exporter) hasAny(tx storage.Tx, kind dump.Kind) (bool, error) {
 	switch store := e.db.Store(); kind {
 	case dump.Attachments:
@@ -148,7 +148,7 @@ func (e *exporter) tombstones() error {
 	})
 }
 
-// conflicts writes the versions of documents in conflict, except those already written as
+// exportConflicts writes the versions of documents in conflict, except those already written as
 // documents.
 func (e *exporter) conflicts() error {
 	after := ""

@@ -17,7 +17,7 @@ import (
 // ExportOptions configures Export.
 type ExportOptions struct {
 	dump.Options
-	// Form is Dump, or Lines or CSV to export only documents.
+	// Form is the file format: dump.Dump, or dump.Lines or dump.CSV to export only documents.
 	Form      dump.Format
 	Columns   []string // CSV columns as they appear in the header; empty means all fields of the documents
 	Delimiter byte     // CSV delimiter; 0 means a comma
@@ -115,13 +115,14 @@ func (e *exporter) sources() []source {
 
 // exporter holds the state of a running export.
 type exporter struct {
-	ctx              context.Context //nolint:containedctx // the struct lives for one call
-	db               *database.DB
-	emptyColumns     *dump.EmptyColumns // set if the columns were chosen explicitly
-	cluster          Cluster
-	options          ExportOptions
-	filter           *dump.Filter
-	anyKind          *dump.Filter // filter without its restriction of kinds, for finding the owners of exported extensions
+	ctx          context.Context //nolint:containedctx // the struct lives for one call
+	db           *database.DB
+	emptyColumns *dump.EmptyColumns // set if the columns were chosen explicitly
+	cluster      Cluster
+	options      ExportOptions
+	filter       *dump.Filter
+	// filter without its restriction of kinds, for finding the owners of exported extensions
+	anyKind          *dump.Filter
 	transform        *transform
 	read             *database.LongRead
 	out              output
@@ -150,7 +151,7 @@ func (b *exportBatch) add(appendJSON func(dst []byte) []byte) {
 	b.ends = append(b.ends, len(b.text))
 }
 
-// full reports whether the batch should end.
+// isFull reports whether the batch should end.
 func (b *exportBatch) full() bool {
 	return len(b.text) >= exportBatchBytes || b.scanned >= exportBatchItemsMax
 }
@@ -188,7 +189,7 @@ func (e *exporter) walk(kind dump.Kind, next func(tx *storage.ReadTx) (more bool
 	return nil
 }
 
-// write writes the items of the current batch.
+// writeBatch writes the items of the current batch.
 func (e *exporter) write(kind dump.Kind) error {
 	if kind == dump.Attachments {
 		return e.writeContents()
@@ -216,8 +217,8 @@ func (e *exporter) write(kind dump.Kind) error {
 	return nil
 }
 
-// transformed applies the transform script to a document or a conflicting version. It returns nil
-// if the script skips it.
+// applyTransform applies the transform script to a document or a conflicting version. It returns
+// nil if the script skips it.
 func (e *exporter) transformed(kind dump.Kind, text []byte) ([]byte, error) {
 	item, err := jsondoc.Parse(text)
 	if err != nil {

@@ -16,8 +16,8 @@ import (
 
 // This file has the sources of document extensions: attachments, counters and time series.
 
-// attachments writes each attachment content of the documents once, and those of revisions if they
-// are exported.
+// exportAttachments writes each distinct attachment content of the documents once. It includes the
+// contents of revisions if revisions are exported.
 func (e *exporter) attachments(each walker) error {
 	e.exportedContents = map[blob.Hash]struct{}{}
 	if err := each(dump.Attachments, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
@@ -94,7 +94,7 @@ func (e *exporter) writeContents() error {
 	return nil
 }
 
-// counters writes the values of counters, several per item.
+// exportCounters writes the values of counters, several per item.
 func (e *exporter) counters(each walker) error {
 	return each(dump.CounterGroups, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
 		if d.Extensions.Counters == nil {
@@ -104,7 +104,8 @@ func (e *exporter) counters(each walker) error {
 	})
 }
 
-// countersOf adds the counters of a document whose groups were written after the given etag.
+// addDocumentCounters adds the counters of a document whose groups were written after the given
+// etag.
 func (e *exporter) countersOf(tx *storage.ReadTx, d *docstore.Document, after int64) error {
 	piece := item.Counters{Owner: ownerOf(d)}
 	for c, err := range e.db.Store().Counters(tx, d.ID) {
@@ -137,7 +138,7 @@ type seriesPosition struct {
 	from, to timeseries.Instant
 }
 
-// series writes the entries of time series, many per item. A series may span several batches.
+// exportSeries writes the entries of time series, many per item. A series may span several batches.
 func (e *exporter) series(each walker) error {
 	var pos seriesPosition
 	return each(dump.TimeSeries, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
@@ -166,7 +167,8 @@ func (e *exporter) series(each walker) error {
 	})
 }
 
-// entries writes a series from pos on, until it ends or the batch is full.
+// addSeriesRange adds the entries of a series to the batch, starting at pos, until the range ends
+// or the batch is full.
 func (e *exporter) entries(tx *storage.ReadTx, d *docstore.Document, pos *seriesPosition) (done bool, err error) {
 	view, _, ok, err := e.db.Store().Series(tx, d.ID, pos.name)
 	if err != nil || !ok {
@@ -198,7 +200,7 @@ func (e *exporter) addEntries(piece *item.Series) {
 	e.batch.add(piece.Append)
 }
 
-// deletedRanges writes the deleted ranges of time series. They precede the entries in a dump,
+// exportDeletedRanges writes the deleted ranges of time series. They precede the entries in a dump,
 // because entries in a range may have been written again.
 func (e *exporter) deletedRanges() error {
 	after := int64(0)
@@ -227,7 +229,7 @@ func (e *exporter) deletedRanges() error {
 	})
 }
 
-// ownerOf returns the ID and collection of the document with the lower-case id, which may be
+// lookupOwner returns the ID and collection of the document with the lower-case id, which may be
 // deleted or in conflict.
 func (e *exporter) ownerOf(tx *storage.ReadTx, id string) (item.Owner, error) {
 	store := e.db.Store()

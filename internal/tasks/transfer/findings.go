@@ -23,11 +23,12 @@ type FileReport struct {
 	Columns []dump.Column   `json:",omitempty"`
 	// Preview holds the first documents of a dry run as they would be stored, including their IDs.
 	Preview []json.RawMessage `json:",omitempty"`
-	// SuggestedCollection is a collection for the documents that have none. SuggestedID is a field
-	// that looks like a key.
+	// SuggestedCollection is a collection name for the documents that have no collection.
+	// SuggestedID is a field that looks like a key.
 	SuggestedCollection string `json:",omitempty"`
 	SuggestedID         string `json:",omitempty"`
-	SuggestedIDPrefix   string `json:",omitempty"` // separates those keys from the keys of other collections
+	// ID prefix that separates the keys in SuggestedID from the keys of other collections
+	SuggestedIDPrefix string `json:",omitempty"`
 }
 
 // findings holds what the reading goroutine has observed about the documents of the file.
@@ -53,7 +54,8 @@ type keyCandidate struct {
 
 var (
 	keyName = regexp.MustCompile(`^(?i:_?id|key|uuid|guid|sku|isbn|code)$`)
-	// only for the first column; in later ones, such names refer to other tables
+	// This pattern applies only to the first column. In later columns, such names usually refer to
+	// other tables.
 	firstKeyName = regexp.MustCompile(`(?i:[ _-](id|key|code|no|number))$|[a-z](Id|ID|Key|Code|No|Number)$`)
 )
 
@@ -139,8 +141,8 @@ func (m *importer) fileState() fileState {
 	return s
 }
 
-// collectionOf derives a collection name from a file name: order_lines-2024.csv gives OrderLines. A
-// source without an extension is not a file name, and gives "".
+// collectionFromFileName derives a collection name from a file name: order_lines-2024.csv gives
+// OrderLines. A source without an extension is not a file name, and gives "".
 func collectionOf(source string) string {
 	name, _, isFile := strings.Cut(path.Base(source), ".")
 	if !isFile {

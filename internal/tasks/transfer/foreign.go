@@ -12,10 +12,10 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// This file has the support for files of other database systems that goes beyond the conversions of
-// package dump. See docs/adr/0090-other-databases.md.
+// This file supports imports from other database systems, beyond the conversions that package dump
+// makes. See docs/adr/0090-other-databases.md.
 
-// foreignKeys records how the original keys of a file's documents were treated.
+// sourceKeys records how the original keys of a file's documents were treated.
 type foreignKeys struct {
 	prefix, example string // prefix and value of the first key that is unique only within its table
 	field           string // "id" or "_id", if the first document without an ID has that field

@@ -59,7 +59,7 @@ func TestImport_KeepsForeignKeysApart(t *testing.T) {
 		got[id] = strings.Contains(text, `"_id"`)
 	}
 	if diff := cmp.Diff(got, map[string]bool{"users/1": true, "orders/1": true, "1": true, oid: false, "users/aB": true, "x": true}); diff != "" {
-		t.Errorf("IDs, and whether _id stays (-got +want)\n%s", diff)
+		t.Errorf("document IDs, and whether each keeps its _id field (-got +want)\n%s", diff)
 	}
 	f(`{"id":1}`, transfer.ImportOptions{}, `with "id" as the ID field`)
 }
@@ -84,7 +84,7 @@ func TestImport_StoresForeignAttachments(t *testing.T) {
 	stopped, err := importForeign(t, db, raven[:len(raven)/3*2+2000], transfer.ImportOptions{})
 	mark, _ := dump.ParseMark(stopped.Mark)
 	if err == nil || mark.Items != 1 {
-		t.Fatalf("truncated file: got %s and %v", mark, err)
+		t.Fatalf("truncated file: got marker %s and error %v, want a marker after 1 item and an error", mark, err)
 	}
 	if _, err := importForeign(t, db, raven, transfer.ImportOptions{Resume: mark}); err != nil {
 		t.Fatal(err)
@@ -96,7 +96,7 @@ func TestImport_StoresForeignAttachments(t *testing.T) {
 
 	before := lastEtag(t, db, "b")
 	if _, err = importForeign(t, db, couch, transfer.ImportOptions{}); err != nil || lastEtag(t, db, "b") != before {
-		t.Errorf("the same file wrote again, or failed: %v", err)
+		t.Errorf("a repeated import rewrote the document or failed: %v", err)
 	}
 	// first with different attachments, then the same ones in another collection
 	for _, collection := range []string{"", "Posts"} {
@@ -137,6 +137,6 @@ func TestRetypedColumns_IgnoresTextColumnWithLeadingNulls(t *testing.T) {
 func TestImport_TakesIDsFromAColumnWithADot(t *testing.T) {
 	r, err := importForeign(t, nil, "Order No.,b\nA1,2\n", transfer.ImportOptions{DryRun: true, IDProperty: "Order No."})
 	if err != nil || r.Items["Documents"].WrittenCount != 1 {
-		t.Errorf("got %+v and %v", r.Items, err)
+		t.Errorf("Import() = %+v, %v; want 1 document written", r.Items, err)
 	}
 }

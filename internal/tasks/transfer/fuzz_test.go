@@ -33,10 +33,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// noon is the fixed time of the test clock.
+// testTime is the fixed time of the test clock.
 var noon = time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
 
-// target is a database to import into, with a fake cluster that records the proposed commands.
+// importTarget is a database to import into, with a fake cluster that records the proposed
+// commands.
 type target struct {
 	*database.DB
 	t                testing.TB
@@ -103,7 +104,8 @@ func (c *fakeCluster) Propose(_ context.Context, cmd state.Command) error {
 	return nil
 }
 
-// emptyCluster returns a cluster with one database that has no values.
+// newEmptyCluster returns a cluster with one database that has no compare-exchange values or
+// identities.
 func emptyCluster(t testing.TB) *cluster.Cluster {
 	t.Helper()
 	c, err := cluster.Open(cluster.Options{
@@ -198,7 +200,7 @@ func sampleDump(t testing.TB, values *cluster.Cluster) []byte {
 
 var errReset = errors.New("connection reset")
 
-// importWithResumes imports a file whose first transfer breaks off partway, and then resumes
+// importWithResumes imports a file whose first transfer breaks off at breakOffset, and then resumes
 // repeatedly, each time getting past one more invalid item. It returns the error of the last
 // import.
 func (g *target) importWithResumes(file []byte, o transfer.ImportOptions, first int) error {
@@ -268,7 +270,7 @@ func FuzzImport(f *testing.F) {
 			return
 		}
 		if diff := cmp.Diff(whole.contents(), parts.contents()); diff != "" {
-			t.Errorf("(-whole +in parts)\n%s\nreport: %+v", diff, report)
+			t.Errorf("contents differ (-uninterrupted +resumed)\n%s\nreport: %+v", diff, report)
 		}
 	})
 }
@@ -289,7 +291,7 @@ func wantAllAccountedFor(t testing.TB, g *target, file []byte, o transfer.Import
 			continue // missing attachments count as skipped, independently of the number of contents
 		}
 		if c.WrittenCount+c.SkippedCount > c.ReadCount || c.ReadCount > c.WrittenCount+c.SkippedCount+c.ErroredCount {
-			t.Errorf("%s do not add up: %+v", kind, c)
+			t.Errorf("the counts of %s do not add up: %+v", kind, c)
 		}
 	}
 	mark, err := dump.ParseMark(report.Mark)
@@ -323,7 +325,7 @@ func wantAllAccountedFor(t testing.TB, g *target, file []byte, o transfer.Import
 		if found := last[strings.ToLower(id)]; found != nil {
 			delete(last, strings.ToLower(id))
 			if a, b := propertiesOf(found), propertiesOf(parse(t, text)); !slices.Equal(a, b) {
-				t.Errorf("document %q has %q, the file %q", id, b, a)
+				t.Errorf("document %q has the fields %q, want %q as in the file", id, b, a)
 			}
 		}
 	}
@@ -339,7 +341,7 @@ func parse(t testing.TB, text string) jsondoc.Doc {
 	return doc
 }
 
-// propertiesOf returns the members of a document that are its own.
+// userFields returns the fields of a document other than @metadata, each as "name:value".
 func propertiesOf(doc jsondoc.Doc) (properties []string) {
 	for name, value := range doc.Root().Fields() {
 		if name != "@metadata" {

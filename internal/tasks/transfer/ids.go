@@ -28,8 +28,8 @@ type idAssigner struct {
 	seed       uint64
 	prefix     string
 	buf        []byte
-	// for the file's first idsSeenMax IDs, the hash of the exact ID by the hash of the lower-case
-	// ID
+	// seen holds the file's first idsSeenMax IDs. It maps the hash of the lower-case ID to the hash
+	// of the exact ID.
 	seen map[uint64]uint32
 }
 
@@ -78,7 +78,7 @@ func (m *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err err
 	return doc, nil
 }
 
-// keyOf returns the string or number in a field, as a string.
+// extractKey returns the string or number in a field, as a string.
 func keyOf(doc jsondoc.Doc, path string) (string, error) {
 	v, ok := doc.Root().Path(path)
 	if !ok {
@@ -133,8 +133,8 @@ func uncompressedName(name string) string {
 	return strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".zst")
 }
 
-// isDuplicate reports whether the file has had this ID before, and whether it was in a different
-// case.
+// isDuplicate records id, and reports whether the file has had this ID before, and whether it was
+// in a different case.
 func (a *idAssigner) isDuplicate(id string) (seen, otherCase bool) {
 	hash, exact := xxh3.HashString(strings.ToLower(id)), uint32(xxh3.HashString(id)&math.MaxUint32)
 	first, seen := a.seen[hash]

@@ -35,8 +35,8 @@ type ImportOptions struct {
 
 	Collection string // for documents that have none
 	IDProperty string // field that provides the ID of documents that have none
-	// prefix for that field, foreign keys and generated IDs; for generated IDs it defaults to the
-	// collection's name and a slash
+	// IDPrefix is prepended to the values of IDProperty, to keys from other database systems, and
+	// to generated IDs. For generated IDs it defaults to the collection's name and a slash.
 	IDPrefix string
 	Source   string // file name from which repeatable IDs are derived; if empty, the server generates new IDs
 
@@ -82,11 +82,11 @@ func importFile(
 	if err == nil {
 		err = m.finishRecord(ctx)
 	}
-	// do not advise resuming from that marker again
+	// The marker is invalid, so do not return a StoppedError, which would advise resuming from it.
 	if _, wrongMark := errors.AsType[*dump.MarkError](err); wrongMark {
 		return Report{}, fmt.Errorf("%w; import the file without a marker", err)
 	}
-	// a retry would not help either
+	// The file is in the wrong format, so resuming would not help either.
 	if _, badFormat := errors.AsType[*dump.FormatError](err); badFormat && m.file.Report().Read[dump.Documents] == 0 {
 		return Report{}, err
 	}

@@ -21,13 +21,13 @@ import (
 
 // This file has the sources of backups.
 //
-// Many things are deleted without leaving a marker, such as a revision that its policy no longer
+// Some data is deleted without leaving a marker, such as a revision that its policy no longer
 // keeps. An incremental backup therefore does not record what was deleted, but what remains
 // wherever something has changed: a document lists its extensions, a changed range of a time series
 // is cleared and written again, and the surviving revisions are listed.
 
-// eachSince calls each for the rows written since the previous backup, oldest first. If each
-// returns done == false, the current batch ends, and the next one starts with the same row.
+// eachSince calls visit for the rows written since the previous backup, oldest first. If visit
+// returns done == false, the current batch ends, and the next batch starts with the same row.
 func eachSince[T any](
 	e *exporter, kind dump.Kind, rows func(storage.Tx, int64) iter.Seq2[T, error], etagOf func(*T) int64,
 	each func(*storage.ReadTx, *T) (done bool, err error),
@@ -54,8 +54,8 @@ func eachSince[T any](
 	})
 }
 
-// eachChanged is the walker of backups. It visits the changed documents in etag order, which
-// preserves their order for subscriptions after a restore. It then visits all documents in
+// eachChanged is the documentWalker of backups. It visits the changed documents in etag order,
+// which preserves their order for subscriptions after a restore. It then visits all documents in
 // conflict, because a restore can change their extensions only by rewriting them.
 func (e *exporter) eachChanged(kind dump.Kind, each func(*storage.ReadTx, *docstore.Document) (bool, error)) error {
 	documents := func(tx storage.Tx, after int64) iter.Seq2[docstore.Document, error] {
@@ -148,8 +148,8 @@ func (b *backupState) hide(id string) {
 	}
 }
 
-// eachRecreated is a walker over the documents that were hidden in the previous backup and exist
-// again.
+// eachRecreated is a documentWalker over the documents that were hidden in the previous backup (see
+// Position.Hidden) and exist again.
 func (e *exporter) eachRecreated(kind dump.Kind, each func(*storage.ReadTx, *docstore.Document) (bool, error)) error {
 	ids := e.backup.after.Hidden
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
@@ -236,8 +236,8 @@ func (e *exporter) changedCounters() error {
 	return e.counters(e.eachRecreated)
 }
 
-// eachSpan calls each for the time series ranges that may have changed. The series names have their
-// original casing.
+// eachSpan calls visit for the time series ranges that may have changed. The series names have
+// their original casing.
 func (e *exporter) eachSpan(
 	kind dump.Kind, each func(*storage.ReadTx, *docstore.Document, *seriesstore.ChangedSpan) (done bool, err error),
 ) error {
@@ -273,7 +273,7 @@ func (e *exporter) changedRanges() error {
 	})
 }
 
-// changedSeries writes the entries in the changed ranges. A full backup writes each series
+// exportChangedSeries writes the entries in the changed ranges. A full backup writes each series
 // completely at its first segment, because entries are restored faster in time order.
 func (e *exporter) changedSeries() error {
 	var pos seriesPosition
@@ -294,7 +294,7 @@ func (e *exporter) changedSeries() error {
 	return e.series(e.eachRecreated)
 }
 
-// keptRevisions writes, for each document that has changed or lost a revision, which of its
+// exportKeptRevisions writes, for each document that has changed or lost a revision, which of its
 // revisions from earlier backups still exist.
 func (e *exporter) keptRevisions() error {
 	if !e.backup.after.Revisions {
@@ -335,7 +335,7 @@ func fingerprintOf(changeVector []byte) revisionFingerprint {
 	return revisionFingerprint(sum[:])
 }
 
-// parseFingerprints decodes the list that keptRevisions writes.
+// parseFingerprints decodes the list that exportKeptRevisions writes.
 func parseFingerprints(text string) (map[revisionFingerprint]bool, bool) {
 	all, err := base64.StdEncoding.DecodeString(text)
 	if err != nil || len(all)%len(revisionFingerprint{}) != 0 {

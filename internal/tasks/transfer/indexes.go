@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// indexes writes the definitions of static indexes. Auto-indexes are omitted, because queries
+// exportIndexes writes the definitions of static indexes. Auto-indexes are omitted, because queries
 // recreate them.
 func (e *exporter) indexes() error {
 	record, err := e.cluster.Record()

@@ -27,8 +27,8 @@ const (
 	// hiddenMax limits Position.Hidden, the deleted documents with remaining extensions. If there
 	// are more, the next backup is a full one.
 	hiddenMax = 1000
-	// recentIDsMax limits the IDs that a backup remembers to avoid writing an item twice, which
-	// would be harmless.
+	// recentIDsMax limits the IDs that a backup remembers in order to avoid writing an item twice.
+	// A duplicate item is harmless.
 	recentIDsMax = 1 << 16
 	// idsSeenMax limits the IDs of a plain file that an import remembers to detect duplicates. They
 	// take about 40 MiB. Duplicates of later IDs count as replaced.

@@ -19,7 +19,7 @@ import (
 // is among the selected parts.
 func selectedKind(property string, parts []string) (state.OngoingKind, bool) {
 	for _, kind := range state.OngoingKinds {
-		// clients call this part QueueEtl, and older ones do not know about sinks
+		// Clients call this part QueueEtl, and older clients have no name for queue sinks.
 		isQueue := kind.Connection == "Queue"
 		if kind.Member == property && (slices.Contains(parts, property) || isQueue && slices.Contains(parts, "QueueEtl")) {
 			return kind, true

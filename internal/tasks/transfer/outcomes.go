@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// Outcomes counts those of the written documents that were not new.
+// Outcomes counts the written documents that were not new.
 type Outcomes struct {
 	ReplacedCount  int64 `json:",omitempty"` // replaced a different document with the same ID
 	UnchangedCount int64 `json:",omitempty"` // already existed, and were left unchanged
@@ -18,6 +18,8 @@ type Outcomes struct {
 // outcomeCounter counts the outcomes of imported documents. It is owned by the committer.
 type outcomeCounter struct {
 	Outcomes
+	// moved counts the documents that replaced a document in another collection, and noCollection
+	// the documents without a collection.
 	moved, noCollection int64
 	firstDuplicate      string
 	firstMoved          string
@@ -64,7 +66,7 @@ func (o *outcomeCounter) warnings(suggestedCollection string) (list []string) {
 	return list
 }
 
-// reasonOf returns a user-facing explanation of why a document was rejected.
+// rejectionReason returns a user-facing explanation of why a document was rejected.
 func reasonOf(err error) string {
 	if taken, ok := errors.AsType[*docstore.CollectionMismatchError](err); ok {
 		return fmt.Sprintf("a document in the collection %s already has this ID: set an ID prefix to keep both", taken.Existing)

@@ -92,7 +92,7 @@ func (e *exporter) prescan(out output) error {
 	return err
 }
 
-// valuesOutput writes nothing. It records which values the chosen columns have.
+// valueScanOutput writes nothing. It records which values the chosen columns have.
 type valuesOutput struct{ columns *dump.Columns }
 
 func (o valuesOutput) add(_ dump.Kind, text []byte) error {
@@ -105,10 +105,10 @@ func (o valuesOutput) add(_ dump.Kind, text []byte) error {
 
 func (o valuesOutput) Close() error { return nil }
 
-// columnsOutput writes nothing. It records which fields the documents have.
+// fieldScanOutput writes nothing. It records which fields the documents have.
 type columnsOutput struct{ columns *dump.Columns }
 
-// implicitlyOmitted lists the metadata that becomes a CSV column only if it is requested by name.
+// optionalMetadata lists the metadata that becomes a CSV column only if it is requested by name.
 var implicitlyOmitted = []string{"@change-vector", "@last-modified", "@flags", "@attachments", "@counters", "@timeseries"}
 
 func (o columnsOutput) add(_ dump.Kind, text []byte) error {

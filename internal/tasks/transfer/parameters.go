@@ -120,6 +120,7 @@ func cutLast(value string) (before, after string) {
 	return value[:max(i, 0)], value[i+1:]
 }
 
+// wantIfInvalid returns the result of parameter.set: "" if the value is valid, and otherwise want.
 func unless(ok bool, want string) string {
 	if ok {
 		return ""

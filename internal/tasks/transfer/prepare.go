@@ -80,7 +80,7 @@ func (m *importer) prepare(ctx context.Context, item *dump.Item, e *entry) error
 	}
 }
 
-// isClusterWide reports whether a cluster-wide transaction had written a document of a dump.
+// isClusterWide reports whether a document of a dump was written by a cluster-wide transaction.
 func isClusterWide(doc jsondoc.Doc) bool {
 	return strings.Contains(stringAt(doc.Root(), "@metadata.@change-vector"), docstore.ClusterTxTag+":")
 }
@@ -148,7 +148,8 @@ func (m *importer) prepareDocument(ctx context.Context, item *dump.Item, e *entr
 	return nil
 }
 
-// revisionOf returns the command for a revision in the form in which clients load it.
+// newRevisionCommand returns the command that restores a revision, which is given in the form in
+// which clients load it.
 func (m *importer) revisionOf(doc jsondoc.Doc, e *entry) *database.RestoreRevision {
 	meta, _ := doc.Root().Field("@metadata")
 	e.id = stringAt(meta, "@id")
@@ -189,7 +190,8 @@ func (m *importer) prepareVersion(ctx context.Context, item jsondoc.Value, e *en
 	return nil
 }
 
-// docOf returns a copy of the document in a conflicting version, or nil if the version is a delete.
+// parseVersionDoc returns a copy of the document in a conflicting version, or nil if the version is
+// a delete.
 func docOf(version jsondoc.Value) (jsondoc.Doc, error) {
 	doc, ok := version.Field("Doc")
 	if !ok || doc.Kind() != jsondoc.Object && !doc.IsNull() {
@@ -253,7 +255,7 @@ func prepareDeletedRange(item jsondoc.Value, e *entry) error {
 	return nil
 }
 
-// entryOf decodes a time series entry as written by item.Series.Add.
+// decodeSeriesEntry decodes a time series entry as written by item.Series.Add.
 func entryOf(v jsondoc.Value) (entry timeseries.Entry, ok bool) {
 	if v.Kind() != jsondoc.Array || v.Len() < 3 || v.At(1).Kind() != jsondoc.String {
 		return entry, false
@@ -318,13 +320,14 @@ func (c *committer) noteMissingAttachments(e *entry, missing []bundle.Attachment
 	}
 }
 
-// stringAt returns the string at a path, or "" if there is none.
+// stringField returns the string at a path, or "" if there is none.
 func stringAt(v jsondoc.Value, path string) string {
 	field, _ := v.Path(path)
 	return field.Str()
 }
 
-// rawOf returns a copy of a property's JSON, or nil if the property is empty or has another type.
+// cloneRawField returns a copy of a property's JSON, or nil if the property is empty or has another
+// type.
 func rawOf(v jsondoc.Value, name string, kind jsondoc.Kind) []byte {
 	if field, ok := v.Field(name); ok && field.Kind() == kind && field.Len() > 0 {
 		return bytes.Clone(field.Raw())
@@ -332,8 +335,8 @@ func rawOf(v jsondoc.Value, name string, kind jsondoc.Kind) []byte {
 	return nil
 }
 
-// timeOf returns the modification time in the named property. If that is missing or invalid, it
-// returns the zero time, which the store replaces with the current time.
+// parseTimeField returns the modification time in the named property. If that is missing or
+// invalid, it returns the zero time, which the store replaces with the current time.
 func timeOf(item jsondoc.Value, name string) time.Time {
 	at, err := time.Parse(time.RFC3339Nano, stringAt(item, name))
 	if err != nil || at.Year() < 1 || at.Year() > 9999 {

@@ -59,7 +59,7 @@ func (g *target) stats() (stats docstore.Stats) {
 func wantWarning(t *testing.T, r transfer.Report, part string) {
 	t.Helper()
 	if !strings.Contains(strings.Join(r.Warnings, "\n"), part) {
-		t.Errorf("no warning says %q: %q", part, r.Warnings)
+		t.Errorf("no warning contains %q: %q", part, r.Warnings)
 	}
 }
 
@@ -74,6 +74,8 @@ func TestImport_DerivesTheSameIDsInEveryRelease(t *testing.T) {
 	}
 }
 
+// Each case imports two files, each with its parameters, and gives the expected number of documents
+// and the outcomes of the second import.
 func TestImport_RepeatCreatesNoDuplicates(t *testing.T) {
 	const params = "source=p.csv&collection=P"
 	f := func(first, firstParams, second, secondParams string, documents int64, want transfer.Outcomes) {
@@ -111,7 +113,7 @@ func TestImport_WarnsAboutOverwrites(t *testing.T) {
 	r := g.importWithParams("id=k&collection=A", "k,v\nx,1\ny,2\nX,3\n")
 	wantWarning(t, r, `the first is "X" in line 4`)
 	if r.Outcomes != (transfer.Outcomes{DuplicateCount: 1}) {
-		t.Errorf("got %+v", r.Outcomes)
+		t.Errorf("unexpected report: %+v", r.Outcomes)
 	}
 	wantWarning(t, g.importWithParams("id=k&collection=B", "k,v\ny,2\n"), "another collection")
 	wantWarning(t, g.importWithParams("source=order_lines-2024.csv", "k,v\ny,2\n"), `@empty (1): set a collection, such as "OrderLines"`)
@@ -131,7 +133,7 @@ func TestImport_OfDumpIsIdempotent(t *testing.T) {
 			return g.contents()
 		}
 		if diff := cmp.Diff(g.contents(), take("dryRun=true")); diff != "" || g.stats().LastEtag != 0 {
-			t.Errorf("a dry run has written:\n%s", diff)
+			t.Errorf("a dry run changed the database:\n%s", diff)
 		}
 		if diff := cmp.Diff(take(""), take("")); diff != "" {
 			t.Errorf("%v (-once +twice)\n%s", kinds, diff)
@@ -150,9 +152,9 @@ func TestImport_DryRunNeedsNoDatabase(t *testing.T) {
 	r := run("", strings.NewReader(file))
 	if !r.DryRun || r.Format != "lines" || r.ProblemCount != 2 || r.Total() != 2 || r.SuggestedID != "Code" ||
 		r.SuggestedIDPrefix != "parts/" || !bytes.Contains(r.Preview[0], []byte("-0000001-")) {
-		t.Errorf("got %+v", r)
+		t.Errorf("unexpected report: %+v", r)
 	}
 	if r = run("&limit=30", strings.NewReader(strings.Repeat("{}\n", 40))); r.Total() != 30 || len(r.Preview) != 20 {
-		t.Errorf("%d documents, %d in the preview", r.Total(), len(r.Preview))
+		t.Errorf("%d documents, %d in the preview; want 30 and 20", r.Total(), len(r.Preview))
 	}
 }

@@ -84,8 +84,8 @@ func (e *StoppedError) Unwrap() error { return e.Err }
 // Kind returns the kind of Err.
 func (e *StoppedError) Kind() fault.Kind { return fault.Of(e.Err) }
 
-// EndedError reports an export or import that was canceled, because its operation was canceled or
-// its client disconnected.
+// CanceledError reports an export or import that was canceled, because its operation was canceled
+// or its client disconnected.
 type EndedError struct{}
 
 func (*EndedError) Error() string { return "it was canceled" }
@@ -96,7 +96,7 @@ func (*EndedError) Unwrap() error { return context.Canceled }
 
 func (*EndedError) Kind() fault.Kind { return fault.Invalid }
 
-// orCanceled returns err, or an *EndedError instead if ctx is done.
+// orCanceled returns err, or a *CanceledError instead if ctx is done.
 func orCanceled(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return &EndedError{}

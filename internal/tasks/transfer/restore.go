@@ -121,8 +121,8 @@ func (r *restoreState) finish(tx *storage.WriteTx, store *bundle.Store) error {
 	return store.SetLastClusterTx(tx, docstore.ClusterTx{ID: h.DecisionID, Index: h.Decision})
 }
 
-// prepareBackupItem is prepare for those items of a backup that a restore treats differently from
-// an import. handled is false for all other items.
+// prepareBackupItem is like prepare, for the items of a backup that a restore treats differently
+// from an import. handled is false for all other items.
 func (m *importer) prepareBackupItem(item *dump.Item, e *entry) (handled bool, err error) {
 	r, root := m.restore, item.Doc.Root()
 	switch {

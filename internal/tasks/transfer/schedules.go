@@ -11,9 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 )
 
-// schedulesOf returns the database's own backup tasks in the clients' format, with their secrets
-// masked, or nil if it has none. It omits any opaque record field of the same name, which never
-// runs and may contain plaintext credentials.
+// encodeBackupTasks returns the database's own backup tasks in the clients' format, with their
+// secrets masked, or nil if it has none. It omits any opaque record field of the same name, which
+// never runs and may contain plaintext credentials.
 func schedulesOf(d *state.Database) ([]byte, error) {
 	var list []backupdef.Task
 	for _, b := range d.Backups {

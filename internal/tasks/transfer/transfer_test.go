@@ -26,7 +26,7 @@ import (
 )
 
 // The tests of package api, which have a cluster, cover the copying of whole databases. The tests
-// here are those that need direct control over one side.
+// here need direct control over the exporting or the importing side.
 
 func open(t testing.TB, fsys vfs.FS, dir string, o database.StorageOptions) *database.DB {
 	t.Helper()
@@ -63,7 +63,7 @@ func exportOf(o dump.Options) transfer.ExportOptions {
 
 func ignore(transfer.Report) {}
 
-// textsOf returns the documents of a database by ID.
+// documentsByID returns the JSON of the documents of a database, by ID.
 func textsOf(t testing.TB, db *database.DB) map[string]string {
 	t.Helper()
 	texts := map[string]string{}
@@ -116,7 +116,7 @@ func TestExport_GivesWayToWrites(t *testing.T) {
 			t.Fatal(err)
 		}
 		if len(report.Notes) != 1 || !strings.Contains(report.Notes[0], "newer snapshot") {
-			t.Errorf("after %d writes the report does not say once that the export has seen several states: %+v", turn, report)
+			t.Errorf("after %d writes the report is %+v, want exactly one note about a newer snapshot", turn, report)
 		}
 		copied := open(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
 		if _, err := transfer.Import(t.Context(), copied, nil, &file,
@@ -138,23 +138,23 @@ func TestTransfer_StopsOnCancelOrIOError(t *testing.T) {
 	full := errors.New("no room")
 	if _, err := transfer.Export(t.Context(), db, nil, writerFunc(func([]byte) (int, error) { return 0, full }),
 		exportOf(dump.DefaultOptions()), ignore); !errors.Is(err, full) {
-		t.Errorf("got %v", err)
+		t.Errorf("got error %v, want the writer's error or the cancellation that stopped the transfer", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	var file bytes.Buffer
 	_, err := transfer.Export(ctx, db, nil, writerFunc(func(p []byte) (int, error) { cancel(); return file.Write(p) }), exportOf(dump.DefaultOptions()), ignore)
 	if !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v", err)
+		t.Errorf("got error %v, want the writer's error or the cancellation that stopped the transfer", err)
 	}
 	broken := errors.New("connection reset")
 	from := io.MultiReader(&file, readerFunc(func([]byte) (int, error) { return 0, broken }))
 	copied := open(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
 	report, err := transfer.Import(t.Context(), copied, nil, from, transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, ignore)
 	if !errors.Is(err, broken) || report.Items["Documents"].WrittenCount == 0 {
-		t.Errorf("got %v, %+v", err, report)
+		t.Errorf("Import() returned %v with report %+v, want the reader's error after some documents were written", err, report)
 	}
 	if got := int64(len(textsOf(t, copied))); got != report.Items["Documents"].WrittenCount {
-		t.Errorf("%d documents are there, the report says %+v", got, report)
+		t.Errorf("the database has %d documents, want as many as the report counts: %+v", got, report)
 	}
 }
 
@@ -167,7 +167,7 @@ func TestTransfer_ReportsCancellation(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		err := run(ctx, func([]byte) (int, error) { cancel(); return 0, os.ErrDeadlineExceeded })
 		if !errors.Is(err, context.Canceled) || !strings.HasPrefix(err.Error(), "it was canceled") {
-			t.Errorf("got %v", err)
+			t.Errorf("got error %v, want the writer's error or the cancellation that stopped the transfer", err)
 		}
 	}
 	f(func(ctx context.Context, interrupted func([]byte) (int, error)) error {

@@ -35,8 +35,8 @@ func (e *exporter) identities() error {
 	})
 }
 
-// exchanges writes the compare-exchange values. It omits the guards that transactions wrote, which
-// an import derives from the change vectors of their documents.
+// exportCompareExchange writes the compare-exchange values. It omits the atomic guards that
+// transactions wrote, which an import derives from the change vectors of their documents.
 func (e *exporter) exchanges() error {
 	return e.exportClusterItems(dump.CompareExchange, func(v *values.View, add func(text []byte) error) error {
 		list, after := v.List(""), uint64(0)
@@ -86,7 +86,7 @@ var recordParts = []string{
 	string(state.Sorters), state.RecordBackups,
 }
 
-// record writes the selected parts of the database record.
+// exportRecord writes the selected parts of the database record.
 func (e *exporter) record() error {
 	record, err := e.cluster.Record()
 	if err != nil {
@@ -119,7 +119,7 @@ func (e *exporter) record() error {
 	return e.out.add(dump.DatabaseRecord, append(text, '}'))
 }
 
-// putExchanges stores compare-exchange values, overwriting existing ones.
+// putCompareExchange stores compare-exchange values, overwriting existing ones.
 func (m *importer) putExchanges(ctx context.Context, writes []values.ExchangeWrite) error {
 	for attempt := 0; ; attempt++ {
 		if err := m.cluster.ViewValues(func(v *values.View) error {

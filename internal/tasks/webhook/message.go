@@ -20,8 +20,8 @@ type message struct {
 
 // newMessage builds a message from some items of a batch, and all of the batch's includes.
 func (s *sender) newMessage(batch *subscription.Batch, items []subscription.Item) *message {
-	// The ID depends on nothing that a failover changes. It contains no dot, because dots separate
-	// the parts of the signed content.
+	// The message ID is derived only from values that a failover does not change. It contains no
+	// dot, because dots separate the parts of the signed content.
 	sum, size := sha256.New(), 256+len(batch.Includes)
 	fmt.Fprintf(sum, "%q%d", s.DatabaseID, s.def.ID)
 	for i := range items {
@@ -42,7 +42,7 @@ func (s *sender) newMessage(batch *subscription.Batch, items []subscription.Item
 	return &message{id: "msg_" + hex.EncodeToString(sum.Sum(nil)[:16]), body: body, items: items}
 }
 
-// subject describes the documents of m for error messages.
+// describeDocuments describes the documents of m for error messages.
 func (m *message) subject() string {
 	if len(m.items) == 1 {
 		return fmt.Sprintf("document %q", m.items[0].ID)

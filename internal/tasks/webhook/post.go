@@ -29,6 +29,7 @@ const (
 	resultNotSent                       // a secret or a setting of this node prevented the request
 )
 
+// postResult is the result of one request.
 type outcome struct {
 	kind       resultKind
 	status     int                    // 0 if there was no response
@@ -37,7 +38,7 @@ type outcome struct {
 	err        error                  // set unless the request was accepted; safe to show in the status
 }
 
-// post sends m once.
+// post sends msg once.
 func (s *sender) post(ctx context.Context, m *message) outcome {
 	keys, err := keysOf(s.Secrets, s.def.Webhook.SecretName, s.def.Webhook.PreviousSecretName)
 	if err != nil {

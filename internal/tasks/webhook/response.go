@@ -15,9 +15,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// failuresIn parses the Failed property of a 2xx response. Receivers that do not know this property
-// may respond with anything. A list that cannot be understood is an error, though, because ignoring
-// it would acknowledge documents that have failed.
+// parseFailures parses the Failed property of a 2xx response. Receivers that do not know this
+// property may respond with anything. A list that cannot be understood is an error, though, because
+// ignoring it would acknowledge documents that have failed.
 func failuresIn(body []byte, sent []subscription.Item) ([]subscription.Failure, error) {
 	body = bytes.TrimSpace(body)
 	if !bytes.HasPrefix(body, []byte("{")) || !bytes.Contains(body, []byte(`"Failed"`)) {
@@ -50,7 +50,7 @@ func failuresIn(body []byte, sent []subscription.Item) ([]subscription.Failure, 
 	return failed, nil
 }
 
-// reasonIn returns the Error property of a response, or "" if the body has none.
+// parseErrorMessage returns the Error property of a response, or "" if the body has none.
 func reasonIn(body []byte) string {
 	if !bytes.Contains(body, []byte(`"Error"`)) {
 		return ""
@@ -69,8 +69,8 @@ func textIn(object jsondoc.Value, name string) string {
 	return ""
 }
 
-// retryAfter parses a Retry-After header, which holds seconds or a date (RFC 9110, section 10.2.3).
-// It returns 0 for anything else.
+// parseRetryAfter parses a Retry-After header, which holds seconds or a date (RFC 9110, section
+// 10.2.3). It returns 0 for anything else.
 func retryAfter(header string, now time.Time) time.Duration {
 	if seconds, err := strconv.ParseUint(header, 10, 64); err == nil {
 		return time.Duration(min(seconds, uint64(retryAfterMax/time.Second))) * time.Second

@@ -59,8 +59,8 @@ func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items [
 	}
 }
 
-// deliverEach posts the items one by one to find the faulty ones, so that the others do not lose a
-// retry.
+// deliverEach posts the items one by one to find the faulty items, so that the others do not use up
+// a retry.
 func (s *sender) deliverEach(
 	ctx context.Context, batch *subscription.Batch, items []subscription.Item,
 ) (failed []subscription.Failure, err error) {
@@ -76,10 +76,10 @@ func (s *sender) deliverEach(
 
 // blamesDocuments reports whether status 500 should count as a failure of the documents.
 //
-// A bad document cannot be told from a broken receiver without sending another document, so the
-// backoff limits the damage: it is reset only by an accepted request, and a receiver that fails
-// everything therefore sees fewer and fewer documents. A document that has failed before is blamed
-// at once, so that it does not hold up the others again.
+// The only way to distinguish a bad document from a broken receiver is to send another document.
+// The backoff limits the damage of a wrong guess: only an accepted request resets it, so a receiver
+// that fails every request sees fewer and fewer documents. A document that has failed before is
+// blamed at once, so that it does not hold up the others again.
 func (s *sender) blamesDocuments(items []subscription.Item, serverErrors int) bool {
 	return s.def.Retries > 0 &&
 		(serverErrors >= serverErrorsMax || slices.ContainsFunc(items, func(item subscription.Item) bool { return item.Try > 1 }))

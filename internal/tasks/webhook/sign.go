@@ -14,8 +14,8 @@ import (
 // signature would let the receiver guess a password offline.
 const secretPrefix = "whsec_"
 
-// keysOf returns the keys of the named secrets, ignoring empty names. Secrets are read for each
-// request, so a new value takes effect without a restart.
+// loadSigningKeys returns the keys of the named secrets, ignoring empty names. Secrets are read for
+// each request, so a new value takes effect without a restart.
 func keysOf(secrets redact.Source, names ...string) (keys [][]byte, err error) {
 	for _, name := range names {
 		if name == "" {

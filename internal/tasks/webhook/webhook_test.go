@@ -81,7 +81,8 @@ func newFixture(batches ...[]string) *fixture {
 	return b
 }
 
-// run runs the webhook for at most an hour, and returns the recorded events.
+// run runs the webhook for at most an hour, and returns the recorded events. "ab@3" is a request
+// with the documents a and b after 3 seconds, and "ack -b" is an acknowledgement in which b failed.
 func (fi *fixture) run(t *testing.T) string {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -102,6 +103,7 @@ func (fi *fixture) run(t *testing.T) string {
 	return strings.Join(fi.events, ", ")
 }
 
+// wantEvents runs the webhook, and checks its events and that the reported errors contain reported.
 func (fi *fixture) want(t *testing.T, events, reported string) {
 	t.Helper()
 	if got := fi.run(t); got != events {
@@ -186,7 +188,8 @@ func (fi *fixture) Report(err error) {
 }
 
 // respondWith makes the receiver send the given responses, each as "status body", and status 200
-// afterwards.
+// afterwards. "status/n" sets Retry-After to n, "hang" never responds, and "raw" sends the body
+// without HTTP framing.
 func (fi *fixture) respondWith(list ...string) *fixture {
 	var mu sync.Mutex
 	fi.respond = func(w http.ResponseWriter, r *http.Request, _ string) {
@@ -231,7 +234,7 @@ func TestRun_SignsEachTryUnderOneID(t *testing.T) {
 	b.want(t, "a@0, a@1, ack, a@1, ack, b@1, ack", "503 Service Unavailable")
 	id := func(i int) string { return b.requests[i].Header.Get("Webhook-Id") }
 	if id(0) != id(1) || id(0) != id(2) || id(0) == id(3) || strings.Contains(id(0), ".") {
-		t.Errorf("IDs %s, %s, %s and %s", id(0), id(1), id(2), id(3))
+		t.Errorf("message IDs = %s, %s, %s and %s; want no dots, and only the last to differ", id(0), id(1), id(2), id(3))
 	}
 	for i, r := range b.requests {
 		timestamp := strconv.FormatInt(b.start.Unix()+int64(min(i, 1)), 10)
@@ -242,7 +245,7 @@ func TestRun_SignsEachTryUnderOneID(t *testing.T) {
 	}
 	const want = `{"type":"rookery.documents","timestamp":"2000-01-01T00:00:00.0000000Z","data":{"Subscription":"\"orders\"","Database":"Shop","Items":[{"Item":{"Name":"a"},"Try":1}],"Includes":{"c/1":{}}}}`
 	if b.bodies[0] != want || b.bodies[1] != want {
-		t.Errorf("bodies %q", b.bodies)
+		t.Errorf("unexpected request bodies %q", b.bodies)
 	}
 }
 
@@ -290,14 +293,14 @@ func TestRun_GetsPastADocumentThatAlwaysGets500(t *testing.T) {
 	poisoned(3, ids("x"), ids("a"), ids("x!"), ids("b")).want(t, "x@0, x@1, x@3, ack -x, a@3, ack, x@3, ack -x, b@3, ack", "500")
 	poisoned(3, ids("a", "x", "b")).want(t, "axb@0, axb@1, axb@3, a@3, x@3, x@4, x@6, b@6, ack -x", "500")
 	if got := poisoned(0, ids("x")).run(t); strings.Contains(got, "ack") {
-		t.Errorf("without Retries: %s", got)
+		t.Errorf("events without Retries = %s, want no acknowledgement", got)
 	}
 	var many [][]string
 	for range 100 {
 		many = append(many, ids("x"))
 	}
 	if got := poisoned(3, many...).run(t); strings.Count(got, "ack") != 6 {
-		t.Errorf("an hour in which all fails: %s", got)
+		t.Errorf("events of an hour in which every request fails = %s, want 6 acknowledgements", got)
 	}
 }
 
@@ -335,7 +338,7 @@ func TestCheck_RefusesWithoutQuoting(t *testing.T) {
 		{URL: "http://a.test", SecretName: "a", PreviousSecretName: "whsec_private"},
 	} {
 		if err := webhook.Check(&w); err == nil || strings.Contains(err.Error(), "private") {
-			t.Errorf("%+v: %v", w, err)
+			t.Errorf("Check(%+v) = %v, want an error that does not quote the value", w, err)
 		}
 	}
 }
@@ -347,7 +350,7 @@ func TestRetryAfter_IsSecondsOrADate(t *testing.T) {
 		"Wed, 02 Jan 2030 12:01:00 GMT": time.Minute, "Wed, 02 Jan 2030 11:00:00 GMT": 0,
 	} {
 		if got := webhook.RetryAfter(header, now); got != want {
-			t.Errorf("%q is %v, want %v", header, got, want)
+			t.Errorf("ParseRetryAfter(%q) = %v, want %v", header, got, want)
 		}
 	}
 }
@@ -364,7 +367,7 @@ func FuzzResponse(f *testing.F) {
 		failed, _ := webhook.FailuresIn(body, []subscription.Item{{ID: "a"}})
 		for _, one := range failed {
 			if one.ID != "a" || one.RetryAfter < 0 || one.RetryAfter > 30*24*time.Hour {
-				t.Errorf("%+v", one)
+				t.Errorf("invalid failure %+v, want document a and a delay of 0 to 30 days", one)
 			}
 		}
 	})

@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Bulk creates a database in dir with a data file of at least the given size, filled with orders of
-// about 1 KB. It returns the number of documents.
+// BuildBulk creates a database in dir with a data file of at least the given size, filled with
+// orders of about 1 KB. It returns the number of documents.
 func Bulk(t testing.TB, fs vfs.FS, dir string, megabytes int) (documents int) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(1, 2))
@@ -44,7 +44,7 @@ func Bulk(t testing.TB, fs vfs.FS, dir string, megabytes int) (documents int) {
 	return documents
 }
 
-// order returns a document of about 1 KB.
+// randomOrder returns a document of about 1 KB.
 func order(random *rand.Rand, n int) []byte {
 	b := fmt.Appendf(nil, `{"Company":"companies/%d-A","Employee":"employees/%d-A","OrderedAt":"2031-02-03T04:05:06.0000000","Lines":[`,
 		random.IntN(1000), random.IntN(100))

@@ -20,7 +20,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// Dir is the directory in which Build creates the environment, and Data is its data file.
+// Dir is the directory in which Build creates the environment, and DataFile is its data file.
 const (
 	Dir  = "db"
 	Data = Dir + "/data"
@@ -35,9 +35,9 @@ type Database struct {
 	Live     map[string]Live
 	// Deleted maps each deleted ID to the page of its tombstone.
 	Deleted map[string]page.No
-	// Changed maps each live document to the transaction that last wrote it.
+	// LastWriteTx maps each live document to the transaction that last wrote it.
 	Changed map[string]uint64
-	// Settled holds the live documents that have not changed since the data file was last synced.
+	// Synced holds the live documents that have not changed since the data file was last synced.
 	Settled map[string]bool
 
 	env        *storage.Env
@@ -60,11 +60,12 @@ type Shape struct {
 	Seed uint64
 	Ops  int // number of puts and deletes
 	IDs  int // number of distinct IDs that they choose from
-	// Huge is the number of documents per thousand that have 100 KB to 3 MB.
+	// HugePerThousand is the number of documents per thousand that have 100 KB to 3 MB.
 	Huge int
 	// Crash leaves the files as a power cut would, with some commits only in the journals.
 	Crash bool
-	// LogOnly never syncs the data file, so that the journals hold all data. It requires Crash.
+	// JournalsOnly never syncs the data file, so that the journals hold all data. It requires
+	// Crash.
 	LogOnly bool
 
 	// Key encrypts the environment with Algorithm. If it is nil, the environment is not encrypted.

@@ -13,8 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// Read returns the JSON text of each document in a dump, by lowercase ID. A duplicate ID fails the
-// test.
+// ReadDump returns the JSON text of each document in a dump, by lowercase ID. A duplicate ID fails
+// the test.
 func Read(t testing.TB, fs vfs.FS, name string) map[string]string {
 	t.Helper()
 	compressed, err := vfs.ReadFile(fs, name)
@@ -45,14 +45,14 @@ func Read(t testing.TB, fs vfs.FS, name string) map[string]string {
 		must(t, json.Unmarshal(doc, &head))
 		id := strings.ToLower(head.Metadata.ID)
 		if _, twice := found[id]; twice || id == "" {
-			t.Errorf("%s: %q is there twice, or has no id", name, id)
+			t.Errorf("%s: the ID %q is a duplicate or is empty", name, id)
 		}
 		found[id] = string(doc)
 	}
 	return found
 }
 
-// idOf returns the lowercase ID of a row.
+// rowID returns the lowercase document ID of a row.
 func idOf(t testing.TB, b []byte) string {
 	t.Helper()
 	r, _, err := row.Decode(b)

@@ -25,12 +25,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// Facts describes the content of a database as a set of sentences, one for each stored thing. Each
-// maps to a key that identifies the rows in which that thing is stored. Etags and change vectors
-// are omitted, because they differ in an imported copy.
+// Facts describes the content of a database as a set of facts: one line of text for each document,
+// revision, conflicting version, attachment, counter and time series entry. Each fact maps to a key
+// that identifies the rows in which its item is stored. Etags and change vectors are omitted,
+// because they differ in an imported copy.
 type Facts map[string]string
 
-// FactsOf returns the facts of everything in a database.
+// CollectFacts returns the facts of everything in a database.
 func FactsOf(t testing.TB, db *database.DB) Facts {
 	t.Helper()
 	f := Facts{}
@@ -60,7 +61,7 @@ func FactsOf(t testing.TB, db *database.DB) Facts {
 	return f
 }
 
-// add adds the current facts of one document.
+// addCurrent adds the current facts of one document.
 func (f Facts) add(t testing.TB, db *database.DB, id string) {
 	t.Helper()
 	must(t, db.View(func(tx *storage.ReadTx) error {
@@ -120,7 +121,7 @@ func (f Facts) addDocument(t testing.TB, db *database.DB, tx *storage.ReadTx, d 
 		_, err = io.Copy(hash, r)
 		must(t, err)
 		if blob.Hash(hash.Sum(nil)) != a.Hash {
-			t.Errorf("attachment %s of %s has another content than its hash says", a.Name, d.ID)
+			t.Errorf("the content of attachment %s of %s does not match its hash", a.Name, d.ID)
 		}
 		f[fmt.Sprintf("attachment of %s: %s (%s), %d bytes, %s", d.ID, a.Name, a.ContentType, a.Length, a.Hash)] = "content\x00" + a.Hash.String()
 	}
@@ -170,7 +171,7 @@ func (f *Fixture) locate(t testing.TB) {
 	for fact, k := range FactsOf(t, f.db) {
 		needs := pagesByKey[k]
 		if needs == nil && !strings.Contains(fact, ", 0 bytes, ") {
-			t.Fatalf("no row was found of: %.200s", fact)
+			t.Fatalf("found no row for the fact: %.200s", fact)
 		}
 		if of, ok := ownerOf(fact); ok {
 			needs = append(slices.Clip(needs), pagesByKey["document\x00"+key(of)]...)
@@ -179,7 +180,7 @@ func (f *Fixture) locate(t testing.TB) {
 	}
 }
 
-// ownerOf returns the ID of the document without which a fact about an extension cannot be
+// extensionOwner returns the ID of the document without which a fact about an extension cannot be
 // recovered. ok is false for documents and revisions.
 func ownerOf(fact string) (id string, ok bool) {
 	what, rest, _ := strings.Cut(fact, " of ")
@@ -187,8 +188,8 @@ func ownerOf(fact string) (id string, ok bool) {
 	return id, what == "attachment" || what == "counter" || what == "entry"
 }
 
-// DocumentOf returns the ID of the document that a fact describes, or whose extension it describes.
-// ok is false for revisions, which are independent of their document.
+// FactDocumentID returns the ID of the document that a fact describes, or whose extension it
+// describes. ok is false for revisions, which are independent of their document.
 func DocumentOf(fact string) (id string, ok bool) {
 	if id, ok := ownerOf(fact); ok {
 		return id, ok
@@ -198,7 +199,7 @@ func DocumentOf(fact string) (id string, ok bool) {
 	return id, ok
 }
 
-// keysOf returns the keys of all facts that depend on a row.
+// factKeys returns the keys of all facts that depend on a row.
 func keysOf(t testing.TB, r *row.Row, numbers map[string]string) (keys []string) {
 	t.Helper()
 	switch r.Kind() {
@@ -236,7 +237,7 @@ func keysOf(t testing.TB, r *row.Row, numbers map[string]string) (keys []string)
 	return keys
 }
 
-// pagesOf returns the pages that hold a row's bytes.
+// rowPages returns the pages that hold a row's bytes.
 func pagesOf(t testing.TB, tx *storage.ReadTx, id section.RowID) (pages []page.No) {
 	t.Helper()
 	p, err := tx.Page(id.Page())

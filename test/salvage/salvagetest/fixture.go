@@ -29,7 +29,7 @@ import (
 // Fixture is a database whose documents have revisions, counters, time series and attachments.
 type Fixture struct {
 	Disk *memfs.FS
-	// Known holds all facts that were ever true; see FactsOf.
+	// Known holds all facts that were ever true; see CollectFacts.
 	Known Facts
 	// Current holds the facts that are true in the final state, each with the pages that are needed
 	// to recover it.
@@ -222,8 +222,8 @@ func Import(t testing.TB, fsys vfs.FS, name string) *database.DB {
 	return db
 }
 
-// BulkFixture creates a database with the given number of documents. Each has an attachment of 900
-// KB, 200 counters and a time series of 5,000 entries.
+// BuildBulkFixture creates a database with the given number of documents. Each has an attachment of
+// 900 KB, 200 counters and a time series of 5,000 entries.
 func BulkFixture(t testing.TB, fsys vfs.FS, dir string, documents int) {
 	t.Helper()
 	var err error

@@ -14,14 +14,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// Raw creates an environment with the given cells in one set of sections. Tests use it for rows
-// that no store would write.
+// BuildRaw creates an environment with the given cells in one set of sections. Tests use it for
+// rows that no store would write.
 func Raw(t testing.TB, cells ...[]byte) *memfs.FS {
 	t.Helper()
 	return RawDeleted(t, 0, cells...)
 }
 
-// RawDeleted is like Raw, but then deletes the first n cells, without tombstones.
+// BuildRawDeleted is like BuildRaw, but then deletes the first n cells, without tombstones.
 func RawDeleted(t testing.TB, n int, cells ...[]byte) *memfs.FS {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())

@@ -130,7 +130,7 @@ func fail(reason any) {
 	os.Exit(1)
 }
 
-// write writes the edited files and overlay.json to dir.
+// writeOverlay writes the edited files and overlay.json to dir.
 func write(dir string, edits []edit) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err

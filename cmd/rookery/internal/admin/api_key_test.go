@@ -30,7 +30,7 @@ func TestAPIKey_FromCreationToRevocation(t *testing.T) {
 			out.WriteString("error: " + err.Error())
 		}
 		if got := out.String(); !strings.Contains(got, want) || want == "" && got != "" {
-			t.Fatalf("%v: got %q, want %q", args, got, want)
+			t.Fatalf("api-key %v printed %q, want it to contain %q", args, got, want)
 		}
 		return strings.TrimSpace(out.String())
 	}
@@ -61,7 +61,7 @@ func TestAPIKey_FromCreationToRevocation(t *testing.T) {
 	f("needs an API key", "token", secure)
 	f(errcode.KeyFormat.Code, "list", secure, "--key-file="+os.Getenv("ROOKERY_CA"))
 	if got := f("not the key", "list", secure, "--key-file="+key) + f("32 hexadecimal", "revoke", secure, key, asAdmin); strings.Contains(got, id) {
-		t.Errorf("an error repeats the key: %s", got)
+		t.Errorf("an error message leaks the key: %s", got)
 	}
 
 	f(errcode.NoBearer.Code, "list", plain)

@@ -106,8 +106,8 @@ func (c certificate) send(cmd *cobra.Command, method, address string) ([]byte, e
 	return cli.Call(cmd.Context(), method, address, string(body))
 }
 
-// createCertificate has the server generate a certificate, and writes it with its private key to
-// the named file. It creates the file first, because the server returns the key only once.
+// createCertificate asks the server to generate a certificate, and writes it with its private key
+// to fileName. It creates the file first, because the server returns the key only once.
 func createCertificate(cmd *cobra.Command, address, name string, c certificate) error {
 	ext := strings.ToLower(filepath.Ext(name))
 	if ext != ".pfx" && ext != ".pem" {

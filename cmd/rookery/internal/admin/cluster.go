@@ -82,7 +82,7 @@ func newClusterCommand() *cobra.Command {
 	return cmd
 }
 
-// newNodeCommand returns a membership command that takes a URL and the tag of a node.
+// newMembershipCommand returns a membership command that takes a URL and the tag of a node.
 func newNodeCommand(use, short, method, path, done string) *cobra.Command {
 	return withForce(&cobra.Command{
 		Use: use + " URL TAG", Short: short, Args: cobra.ExactArgs(2),
@@ -92,13 +92,14 @@ func newNodeCommand(use, short, method, path, done string) *cobra.Command {
 	})
 }
 
-// withForce adds the flag that overrides the server's majority check to a membership command.
+// withForceFlag adds --force to a membership command. The flag overrides the server's majority
+// check.
 func withForce(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().Bool("force", false, "make the change even if the nodes that respond are no majority afterwards")
 	return cmd
 }
 
-// forceParam returns the query string suffix for the flag that withForce adds.
+// forceParam returns the query string suffix for the flag that withForceFlag adds.
 func forceParam(cmd *cobra.Command) string {
 	if force, _ := cmd.Flags().GetBool("force"); force {
 		return "&force=true"
@@ -107,7 +108,7 @@ func forceParam(cmd *cobra.Command) string {
 }
 
 // changeMembership sends a request that changes a node of the cluster, and prints the result. The
-// argument done describes the change in the output, such as "added".
+// argument pastVerb describes the change in the output, such as "added".
 func changeMembership(cmd *cobra.Command, method, address, done string) error {
 	text, err := cli.Call(cmd.Context(), method, address, "")
 	if err != nil {

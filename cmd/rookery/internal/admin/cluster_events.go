@@ -148,7 +148,7 @@ func (r *eventReader) follow(ctx context.Context) error {
 	}
 }
 
-// next returns the events that have not been printed yet.
+// fetchNew returns the events that have not been printed yet.
 func (r *eventReader) next(ctx context.Context) (eventsPage, error) {
 	page, err := r.fetch(ctx, eventlog.EventsMax, strconv.FormatUint(r.lastPage.Last, 10))
 	if err != nil || page.Started.Equal(r.lastPage.Started) {

@@ -50,7 +50,7 @@ func TestClusterEvents_FollowsAcrossCrash(t *testing.T) {
 		got = append(got, strings.Join(strings.Fields(line)[2:], " "))
 	}
 	if want := []string{"first [2J", "unsaved (repeated 3 times)", "restarted"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("printed events = %q, want %q", got, want)
 	}
 }
 
@@ -65,7 +65,7 @@ func TestClusterEvents_Filters(t *testing.T) {
 			out = err.Error()
 		}
 		if !strings.Contains(out, want) || want == "" && out != "" {
-			t.Errorf("%q: got %q, want %q", args, out, want)
+			t.Errorf("cluster events %q printed %q, want it to contain %q", args, out, want)
 		}
 	}
 	f(`"Kind":"Node","Severity":"Info","Node":"A","Text":"Node A started`, "--json", "--since", "1h", "--node", "a")

@@ -74,8 +74,8 @@ func newDatabaseCommand() *cobra.Command {
 	return cmd
 }
 
-// newDatabaseActionCommand returns a command that calls do for a database, and prints a
-// confirmation that ends with done.
+// newDatabaseActionCommand returns a command that calls action for a database, and prints a
+// confirmation that ends with outcome.
 func newDatabaseActionCommand(verb, short, done string, do func(context.Context, cli.Remote) error) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE", short, cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
 		return cli.PrintIfOK(cmd, do(cmd.Context(), db), "Database %q %s.", db.Name, done)
@@ -115,9 +115,9 @@ func (d *databaseInfo) row() any {
 	}
 }
 
-// getDatabaseInfo returns the entry of d in the list of databases, or an error if d does not exist.
-// Commands also use it as an existence check, because server-level routes report success for a
-// misspelled name.
+// getDatabaseInfo returns the entry of db in the list of databases, or an error if db does not
+// exist. Commands also use it as an existence check, because server-level routes report success for
+// a misspelled name.
 func getDatabaseInfo(ctx context.Context, d cli.Remote) (*databaseInfo, error) {
 	var all struct{ Databases []*databaseInfo }
 	if err := d.Server().Get(ctx, "/databases", nil, &all); err != nil {
@@ -166,7 +166,7 @@ func newDatabaseCreateCommand() *cobra.Command {
 		var created struct{ Topology struct{ Members []string } }
 		err := db.Server().Exchange(cmd.Context(), http.MethodPut, "/admin/databases",
 			cli.Params("name", db.Name, "replicationFactor", fmt.Sprint(factor)), record, &created)
-		// Another caller created the database first.
+		// A conflict can mean that another caller created the database first.
 		if remoteErr, ok := errors.AsType[*cli.RemoteError](err); ok && remoteErr.StatusCode == http.StatusConflict && ifMissing {
 			if _, lookupErr := getDatabaseInfo(cmd.Context(), db); lookupErr == nil {
 				return cli.PrintIfOK(cmd, nil, "Database %q already exists.", db.Name)
@@ -271,6 +271,8 @@ func toggleDatabase(ctx context.Context, d cli.Remote, verb string) error {
 	return err
 }
 
+// setLockModeAction returns an action for newDatabaseActionCommand that sets the lock mode of the
+// database.
 func setDatabaseLock(mode string) func(context.Context, cli.Remote) error {
 	return func(ctx context.Context, db cli.Remote) error {
 		if _, err := getDatabaseInfo(ctx, db); err != nil {

@@ -60,7 +60,7 @@ func newReplicaCommand() *cobra.Command {
 	return cmd
 }
 
-// changeDatabaseGroup sends a request that changes the database group of d. The params are
+// changeDatabaseGroup sends a request that changes the database group of db. The params are
 // alternating names and values of query parameters.
 func changeDatabaseGroup(cmd *cobra.Command, d cli.Remote, method, route string, body any, params ...string) error {
 	return d.Server().Exchange(cmd.Context(), method, "/admin/databases/"+route, cli.Params(append(params, "name", d.Name)...), body, nil)

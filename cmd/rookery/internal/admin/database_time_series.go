@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// rawPolicy is the name of the policy for entries that are not rolled up.
+// rawPolicyName is the name of the policy for entries that are not rolled up.
 const rawPolicy = "rawpolicy"
 
 func newPolicyCommand() *cobra.Command {
@@ -55,6 +55,7 @@ type period struct {
 	Unit  string
 }
 
+// forever is the retention period that never deletes entries.
 var forever = period{math.MaxInt32, "None"}
 
 func (p *period) Type() string { return "period" }

@@ -98,8 +98,8 @@ func (e exitCodeError) ExitCode() int { return e.code }
 
 func (e exitCodeError) Unwrap() error { return e.error }
 
-// compareDefinitions reads the files in folder, has the server compare them with the database in a
-// dry run, and prints the differences.
+// compareDefinitions reads the files in folder, asks the server to compare them with the database
+// in a dry run, and prints the differences.
 func compareDefinitions(cmd *cobra.Command, db cli.Remote, folder string, prune bool) (files []definitionFile, plan definitionPlan, err error) {
 	if files, err = readDefinitionFiles(folder); err != nil {
 		return nil, plan, err

@@ -31,11 +31,11 @@ func TestReadDefinitionFiles_HandlesEditorEncodingsAndBackupFiles(t *testing.T) 
 		got = append(got, f.File+" "+string(f.Definition))
 	}
 	if want := "etl/a.JSON {}, etl/b.json {}"; err != nil || strings.Join(got, ", ") != want {
-		t.Errorf("got %q, %v; want %s", got, err, want)
+		t.Errorf("readDefinitionFiles() = %q, %v; want %s", got, err, want)
 	}
 
 	write("etl/c.json", "{\r\n  \"Name\": \"c\",\r\n}")
 	if _, err := readDefinitionFiles(dir); err == nil || !strings.Contains(err.Error(), "c.json: line ") {
-		t.Errorf("got %v, want the file and the line", err)
+		t.Errorf("readDefinitionFiles() with invalid JSON = %v, want an error that names the file and the line", err)
 	}
 }

@@ -41,7 +41,7 @@ func (r *replicaPlacement) isHealthy(tag, database string) bool {
 }
 
 // describeRemoval returns lines that describe the node with the given tag and the databases that it
-// hosts. It also returns those of the databases that have no member on another node.
+// hosts. It also returns the hosted databases that have no member on another node.
 func (r *replicaPlacement) describeRemoval(tag string, proven map[string]time.Time) (lines, lastReplicaOf []string) {
 	for _, n := range r.Nodes {
 		if strings.EqualFold(n.Tag, tag) {
@@ -87,7 +87,8 @@ func guardLastReplicas(cmd *cobra.Command) *cobra.Command {
 		lastReplicaOf = slices.DeleteFunc(lastReplicaOf, func(name string) bool {
 			return slices.ContainsFunc(*allowedLosses, func(named string) bool { return strings.EqualFold(named, name) })
 		})
-		if len(lastReplicaOf) == 0 || len(placement.Nodes) == 1 { // The server itself refuses to remove the only node.
+		// The server itself refuses to remove the only node.
+		if len(lastReplicaOf) == 0 || len(placement.Nodes) == 1 {
 			return nil
 		}
 		return fmt.Errorf("nothing was changed: node %s has the last complete replica of %s. Move it with 'rookery node drain --move-replicas', or give it up with --lose %s",

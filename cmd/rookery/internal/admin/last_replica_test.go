@@ -24,6 +24,6 @@ func TestDescribeRemoval_ListsOtherHealthyReplicas(t *testing.T) {
 		"  solo: other healthy replicas: none; last proven backup: none",
 	}
 	if !slices.Equal(lines, want) || !slices.Equal(last, []string{"solo"}) {
-		t.Errorf("got %q, and the last replica of %q", lines, last)
+		t.Errorf("describeRemoval() = %q, %q, want the listed lines, and solo as the only last replica", lines, last)
 	}
 }

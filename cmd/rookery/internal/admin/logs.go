@@ -236,7 +236,7 @@ func followFeed(cmd *cobra.Command, server cli.Remote, path string, params url.V
 			return nil
 		case err != nil:
 			return fmt.Errorf("the connection to the server ended: %w", err)
-		case json.Unmarshal(text, &msg) != nil: // a heartbeat
+		case json.Unmarshal(text, &msg) != nil: // The message is a heartbeat.
 			continue
 		}
 		if msg.Lost > 0 {

@@ -20,7 +20,7 @@ import (
 // drainPollInterval is the interval at which "node drain" polls the progress of the drain.
 const drainPollInterval = 300 * time.Millisecond
 
-// newManageNodeCommand returns the command group "node".
+// newNodeGroupCommand returns the command group "node".
 func newManageNodeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "node",

@@ -63,7 +63,7 @@ server: leave DATABASE out of the URL. An operation is known only to the node th
 }
 
 // newOperationIDCommand returns a command that takes the ID of an operation. The command checks
-// that the operation exists, and then calls do.
+// that the operation exists, and then calls run.
 func newOperationIDCommand(verb, short string, do func(cmd *cobra.Command, o cli.Operation, id string) error) *cobra.Command {
 	return cli.ServerCommand(verb+" URL[/DATABASE] ID", short, cobra.ExactArgs(2), func(cmd *cobra.Command, target cli.Remote, args []string) error {
 		if _, err := strconv.ParseUint(args[0], 10, 63); err != nil {

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// startScriptedServer starts a server that responds to each "METHOD /path" with a fixed body.
+// startScriptedServer starts a server that responds to each "METHOD /path" with a fixed body. In a
+// body, $force is replaced by the request's force parameter.
 func startScriptedServer(t *testing.T, responses map[string]string) string {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -47,7 +48,7 @@ func TestClusterStatus_ShowsDatabasesWithOneReplica(t *testing.T) {
 	for format, want := range map[string]string{"table": "would not survive the loss of node B", "ndjson": `"OnlyReplicaOf":["Shop"]`} {
 		out, _, err := program.Run(t, "", "cluster", "status", url, "--output", format)
 		if err != nil || !strings.Contains(out, want) || strings.Contains(out, "Safe") {
-			t.Errorf("%s: got %q and %v, want %q", format, out, err, want)
+			t.Errorf("cluster status as %s = %q, %v, want it to contain %q and not the database Safe", format, out, err, want)
 		}
 	}
 }
@@ -56,6 +57,6 @@ func TestClusterDemote_PassesForce(t *testing.T) {
 	t.Parallel()
 	url := startScriptedServer(t, map[string]string{"POST /admin/cluster/demote": `{"NodeTag":"force=$force"}`})
 	if out, _, err := program.Run(t, "", "cluster", "demote", url, "B", "--force"); err != nil || !strings.Contains(out, "force=true") {
-		t.Errorf("got %q and %v", out, err)
+		t.Errorf("cluster demote --force = %q, %v, want the server to receive force=true", out, err)
 	}
 }

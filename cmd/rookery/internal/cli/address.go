@@ -156,14 +156,14 @@ func DefaultScheme(cmd *cobra.Command) string {
 	return "http"
 }
 
-// IsServedAt reports whether the API responds under base, as it does behind a proxy that adds a
-// path prefix.
+// ServesAPI reports whether the API responds under base, as it does behind a proxy that adds a path
+// prefix.
 func IsServedAt(cmd *cobra.Command, base string) bool {
 	var build struct{ FullVersion string }
 	return GetJSON(cmd.Context(), base+"/build/version", &build) == nil && build.FullVersion != ""
 }
 
-// DatabaseCommand returns a command whose first argument is URL/DATABASE. The function do receives
+// DatabaseCommand returns a command whose first argument is URL/DATABASE. The function run receives
 // the remaining arguments.
 func DatabaseCommand(
 	use, short string, args cobra.PositionalArgs, do func(cmd *cobra.Command, db Remote, args []string) error,
@@ -178,7 +178,7 @@ func DatabaseCommand(
 }
 
 // ServerCommand is like [DatabaseCommand] for a first argument of URL or URL[/DATABASE]. If the
-// user names no database, objstore.Name is empty.
+// user names no database, the Name of target is empty.
 func ServerCommand(
 	use, short string, args cobra.PositionalArgs, do func(cmd *cobra.Command, target Remote, args []string) error,
 ) *cobra.Command {

@@ -12,7 +12,7 @@ func TestParseAddress(t *testing.T) {
 			remote.BaseURL = ""
 		}
 		if remote.BaseURL != want || err != nil && !IsUsageError(err) {
-			t.Errorf("%s: got %q, %v; want %q", text, remote.BaseURL, err, want)
+			t.Errorf("ParseServerOrDatabase(%s) = %q, %v; want %q", text, remote.BaseURL, err, want)
 		}
 	}
 	f("http://h:1/", "http://h:1")
@@ -38,7 +38,7 @@ func FuzzParseAddress(f *testing.F) {
 		}
 		// Commands parse the URL that normalizeURLArgument wrote, so parsing must be idempotent.
 		if again, err := ParseServerOrDatabase(remote.BaseURL); err != nil || again != remote {
-			t.Errorf("%q is %v, and then %v, %v", text, remote, again, err)
+			t.Errorf("%q parses as %v, but its base URL parses as %v, %v; want the same result", text, remote, again, err)
 		}
 	})
 }

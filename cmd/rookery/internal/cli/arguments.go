@@ -77,7 +77,7 @@ func Params(pairs ...string) url.Values {
 	return params
 }
 
-// Choose returns the API value for a word that the user typed. Each choice is a pair of the
+// ParseChoice returns the API value for a word that the user typed. Each choice is a pair of the
 // command-line word and the API value. The word may be either of them, ignoring case.
 func Choose(word string, choices ...[2]string) (string, error) {
 	var words []string
@@ -116,7 +116,7 @@ func ReadKeyFile(cmd *cobra.Command, name string) (string, error) {
 	return key, nil
 }
 
-// ReadFileOrStdin reads the named file, or in if name is "-".
+// ReadFileOrStdin reads the named file. If name is "-", it reads from the reader in.
 func ReadFileOrStdin(in io.Reader, name string) ([]byte, error) {
 	if name == "-" {
 		return io.ReadAll(in)

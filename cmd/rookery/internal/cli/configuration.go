@@ -64,8 +64,8 @@ type Configuration struct {
 	Write func(cmd *cobra.Command, db Remote, c Object) error
 }
 
-// Command returns the command for c, with more appended to its long help. The caller adds the flags
-// that c.Change reads.
+// Command returns the command for c, with extraHelp appended to its long help. The caller adds the
+// flags that c.Change reads.
 func (c Configuration) Command(more string) *cobra.Command {
 	if c.Path != "" {
 		c.Read = func(cmd *cobra.Command, db Remote) (got Object, err error) {

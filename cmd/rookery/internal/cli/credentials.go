@@ -72,8 +72,8 @@ func (c Credentials) Attach(ctx context.Context) (context.Context, error) {
 	return context.WithValue(ctx, httpClientKey{}, &http.Client{Transport: transport}), nil
 }
 
-// withKey wraps base in a transport that logs in with the API key. It returns base if c has no API
-// key.
+// wrapWithAPIKey wraps base in a transport that logs in with the API key. It returns base if c has
+// no API key.
 func (c Credentials) withKey(base http.RoundTripper) (http.RoundTripper, error) {
 	source := "ROOKERY_API_KEY"
 	switch {

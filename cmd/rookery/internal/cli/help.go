@@ -16,7 +16,7 @@ func AddGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 	}
 }
 
-// WithLongHelp sets the long help of cmd to its short help followed by more.
+// WithLongHelp sets the long help of cmd to its short help followed by details.
 func WithLongHelp(cmd *cobra.Command, more string) *cobra.Command {
 	cmd.Long = cmd.Short + ".\n\n" + more
 	return cmd

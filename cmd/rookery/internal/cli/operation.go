@@ -117,8 +117,8 @@ func (o Operation) poll(ctx context.Context, id url.Values, progress *Progress, 
 	return true, fmt.Errorf("the %s failed: %s", o.Name, OneLine(failure.Message))
 }
 
-// Cancel asks the server to cancel an operation. The query parameters id contain the operation's
-// ID.
+// Cancel asks the server to cancel an operation. The query parameters in idParams contain the
+// operation's ID.
 func (o Operation) Cancel(ctx context.Context, id url.Values) error {
 	return o.Remote.Exchange(ctx, http.MethodPost, o.Remote.ScopedPath("/operations/kill"), id, nil, nil)
 }

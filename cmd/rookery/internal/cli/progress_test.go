@@ -13,7 +13,7 @@ func TestProgress_ShowsABarOrALine(t *testing.T) {
 		p := Progress{w: &out, Name: "copy", now: time.Now, bar: bar}
 		p.Update(done, total)
 		if got := out.String(); got != want {
-			t.Errorf("got %q, want %q", got, want)
+			t.Errorf("Update() wrote %q, want %q", got, want)
 		}
 	}
 	f(true, 5, 10, "\r\x1b[Kcopy [###############---------------]  50 %")

@@ -122,7 +122,7 @@ func CallJSON(ctx context.Context, method, address, body string, result any) err
 	return json.Unmarshal(text, result)
 }
 
-// Server returns the server that hosts d, for routes outside of databases.
+// Server returns the server that hosts r, for routes outside of databases.
 func (d Remote) Server() Remote {
 	if d.Name == "" {
 		return d

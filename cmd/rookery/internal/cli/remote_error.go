@@ -90,7 +90,7 @@ func Do(req *http.Request) (*http.Response, error) {
 	return nil, remoteErr
 }
 
-// hintFor returns command-line advice to append to the server's error message, or "" if there is
+// errorHint returns command-line advice to append to the server's error message, or "" if there is
 // none.
 func hintFor(ctx context.Context, server string, remoteErr *RemoteError, missingDatabase string) string {
 	switch {

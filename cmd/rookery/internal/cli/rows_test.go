@@ -15,7 +15,7 @@ func TestPrintRows_DoesNotEscapeHTML(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(out.String(), "[\n  {\n    \"Range\": \"Price < 10\"\n  },\n  {\n    \"Range\": \"a & b\"\n  }\n]\n"); diff != "" {
-		t.Errorf("-got +want:\n%s", diff)
+		t.Errorf("PrintRows() output (-got +want):\n%s", diff)
 	}
 }
 
@@ -27,13 +27,13 @@ func TestPrintRows_TruncatesCellsButNotIDs(t *testing.T) {
 		t.Fatal(err)
 	}
 	if want := "\n" + long + "  " + long[:cellRunesMax-1] + "…\n"; !strings.HasSuffix(out.String(), want) {
-		t.Errorf("got %q, want it to end with %q", out.String(), want)
+		t.Errorf("PrintRows() wrote %q, want it to end with %q", out.String(), want)
 	}
 }
 
 func TestEscapeControls_KeepsTheValue(t *testing.T) {
 	text := []byte("{\"a\":\"ä\u009b2J\u007f\u202e\\n\"}\n")
 	if got, want := EscapeControls(text), `{"a":"ä\u009b2J\u007f\u202e\n"}`+"\n"; !bytes.Equal(got, []byte(want)) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("EscapeControls() = %q, want %q", got, want)
 	}
 }

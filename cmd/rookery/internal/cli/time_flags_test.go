@@ -13,7 +13,7 @@ func TestParseTime(t *testing.T) {
 	} {
 		got, err := ParseTime(text, now)
 		if (err != nil) != (want == "") || err == nil && got.UTC().Format(time.RFC3339Nano) != want {
-			t.Errorf("%q: got %v, %v, want %q", text, got, err, want)
+			t.Errorf("ParseTime(%q) = %v, %v, want %q", text, got, err, want)
 		}
 	}
 }

@@ -161,7 +161,7 @@ func DidYouMean(word string, names []string) string {
 const editDistanceMax = 2
 
 // addressFlags are the flags with which other programs take the address of a server or database.
-// Users who try one of them get a hint.
+// Using one of them here produces a hint.
 var addressFlags = []string{"url", "server", "host", "port", "database", "db"}
 
 // explainFlagError turns an error from flag parsing into a usage error with a hint.

@@ -34,7 +34,8 @@ func TempFile(t *testing.T, text string) string {
 }
 
 // StartSecured starts a secured server in dir. It returns an https URL, an http URL that accepts
-// API keys, and a function that kills the server before the test ends.
+// API keys, and a function that kills the server early. Otherwise the server is killed when the
+// test ends.
 func StartSecured(t *testing.T, dir string) (secure, plain string, stop func()) {
 	t.Helper()
 	cfg, _, err := config.Parse([]string{

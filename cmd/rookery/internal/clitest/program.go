@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 )
 
-// Program returns a new command tree for each run, because flags keep their values.
+// A Program builds a command tree. Each run needs a new tree, because flags keep their values.
 type Program func() *cobra.Command
 
 // NewProgram returns a program that has only the commands that the given functions return.
@@ -26,8 +26,8 @@ func NewProgram(groups ...func() []*cobra.Command) Program {
 	}
 }
 
-// Run runs the program with args and the standard input in. It returns the standard output,
-// the standard error and the error of the command.
+// Run runs the program with args and the given standard input. It returns the standard output, the
+// standard error and the error of the command.
 func (p Program) Run(t *testing.T, in string, args ...string) (out, notes string, err error) {
 	t.Helper()
 	var o, n bytes.Buffer
@@ -40,7 +40,8 @@ func (p Program) Run(t *testing.T, in string, args ...string) (out, notes string
 	return o.String(), n.String(), err
 }
 
-// Outcome runs the program, and returns its exit code and all of its output, including the error.
+// RunCombined runs the program, and returns its exit code and all of its output, including the
+// error.
 func (p Program) Outcome(t *testing.T, in string, args ...string) (int, string) {
 	t.Helper()
 	out, notes, err := p.Run(t, in, args...)
@@ -54,11 +55,13 @@ func (p Program) Outcome(t *testing.T, in string, args ...string) (int, string) 
 func (p Program) Expect(t *testing.T, code int, text string, args ...string) {
 	t.Helper()
 	if gotCode, got := p.Outcome(t, "", args...); gotCode != code || !strings.Contains(got, text) {
-		t.Errorf("%q: got %d and %q, want %d and %q", args, gotCode, got, code, text)
+		t.Errorf("rookery %q: exit code %d, output %q; want code %d and output that contains %q", args, gotCode, got, code, text)
 	}
 }
 
 // ExpectAt returns a function like Expect that passes url as the first argument of each command.
+// The function takes the wanted exit code, text that the output must contain, the words of the
+// command, and the arguments after url.
 func (p Program) ExpectAt(t *testing.T, url string) func(code int, text, command string, args ...string) {
 	t.Helper()
 	return func(code int, text, command string, args ...string) {
@@ -78,7 +81,7 @@ func (p Program) Matcher(t *testing.T) func(want string, args ...string) string 
 			notes += "error: " + err.Error()
 		}
 		if !regexp.MustCompile("(?s)" + want).MatchString(out + notes) {
-			t.Errorf("%q: got %q and %q, want %q", args, out, notes, want)
+			t.Errorf("rookery %q: stdout %q, stderr %q; want them to match %q", args, out, notes, want)
 		}
 		return out
 	}

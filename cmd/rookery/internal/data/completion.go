@@ -95,8 +95,9 @@ func (c *completer) complete(ctx context.Context, text string) (word string, can
 	return word, slices.DeleteFunc(candidates, func(s string) bool { return !strings.HasPrefix(strings.ToLower(s), strings.ToLower(word)) })
 }
 
-// fieldsOf returns the fields of the collection or index that the query in text reads from. It
-// returns nil if they cannot be fetched: an error would only disturb a user who is typing a query.
+// sourceFields returns the fields of the collection or index that the query in text reads from. It
+// returns nil if they cannot be fetched, because an error message would only interrupt the user's
+// typing.
 func (c *completer) fieldsOf(ctx context.Context, text string) []string {
 	from, fetchFields := "from index ", c.indexFields
 	m := fromIndexPattern.FindStringSubmatch(text)

@@ -172,8 +172,8 @@ func newDocumentPutCommand() *cobra.Command {
 ID that ends with / or |. For many documents, use "rookery import".`))
 }
 
-// storeDocument saves a document, and returns its ID as completed by the server. If expected is not
-// nil, the document must have that change vector.
+// storeDocument saves a document, and returns its ID as completed by the server. If
+// expectedChangeVector is not nil, the document must have that change vector.
 func storeDocument(cmd *cobra.Command, d cli.Remote, id string, doc json.RawMessage, expected *string) (string, error) {
 	var got struct{ Results []metadata }
 	put := cli.Object{"Type": "PUT", "Id": id, "ChangeVector": expected, "Document": doc}

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// withParameters adds the flag --param (-p) to cmd. Use parseParameters to read its values.
+// withParamFlag adds the flag --param (-p) to cmd. Use parseParameters to read its values.
 func withParameters(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().StringArrayP("param", "p", nil, "parameter as `name=value`; the value is JSON or a plain string; can be repeated")
 	return cmd

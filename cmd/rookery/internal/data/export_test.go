@@ -14,7 +14,7 @@ func TestExport_WarnsOfUnknownColumn(t *testing.T) {
 	for _, flag := range []string{"--format=csv", "--spreadsheet"} {
 		_, notes, err := program.Run(t, "", "export", url, flag, "--only", "Herons", "--columns", "@id,Name,Wieght", "-")
 		if want := "column \"Wieght\" is empty: no exported document has this field\n"; err != nil || notes != want {
-			t.Errorf("%s: got %q and %v, want %q", flag, notes, err, want)
+			t.Errorf("export %s: stderr %q, error %v; want stderr %q", flag, notes, err, want)
 		}
 	}
 }
@@ -26,7 +26,7 @@ func TestExport_SpreadsheetRoundTrips(t *testing.T) {
 		t.Helper()
 		out, notes, err := program.Run(t, in, args...)
 		if err != nil {
-			t.Fatalf("%q: %v", args, err)
+			t.Fatalf("rookery %q failed: %v", args, err)
 		}
 		return out + notes
 	}
@@ -38,6 +38,6 @@ func TestExport_SpreadsheetRoundTrips(t *testing.T) {
 		t.Errorf("the import does not mention the apostrophe: %s", got)
 	}
 	if got := f("", "query", url, "from Cells", "-o", "ndjson"); !strings.Contains(got, fields) {
-		t.Errorf("got %s, want %s in it", got, fields)
+		t.Errorf("query after the import printed %s, want it to contain %s", got, fields)
 	}
 }

@@ -133,8 +133,8 @@ type importFile struct {
 	retyped []dump.Column
 }
 
-// files checks all named files and chooses their sources. It runs before the first import, so that
-// a misspelled name stops the command before anything is written.
+// resolveFiles checks all named files and chooses their sources. It runs before the first import,
+// so that a misspelled name stops the command before anything is written.
 func (f *importFlags) files(names []string) ([]importFile, error) {
 	if f.source != "" && (f.newIDs || len(names) > 1) {
 		return nil, cli.Usagef("--source takes a single file, and cannot be combined with --new-ids")

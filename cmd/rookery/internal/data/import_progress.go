@@ -72,7 +72,8 @@ func (w *importWatcher) poll(ctx context.Context) (ended bool, err error) {
 func (w *importWatcher) cancelAndWait(ctx context.Context) (last *importReport, final bool) {
 	ctx, cancel := context.WithTimeout(ctx, importOutcomeTimeout)
 	defer cancel()
-	_ = cli.Operation{Remote: w.db}.Cancel(ctx, w.id) // Ignore the error: if the server is gone, so is the import.
+	// Ignore the error: if the server is down, the import has ended too.
+	_ = cli.Operation{Remote: w.db}.Cancel(ctx, w.id)
 	for {
 		if ended, err := w.poll(ctx); ended || err != nil || !sleep(ctx, cli.OperationPollMin) {
 			return &w.last, ended

@@ -152,8 +152,8 @@ func printDryRun(w io.Writer, file importFile, r *importReport) {
 		}
 		fmt.Fprintln(table, "Change a column with --column HEADER=TYPE (text, number, boolean, date, json, array, mixed, skip) or --rename HEADER=NAME.")
 	}
-	// Ignore write errors, as for the other lines: if the output is closed, its reader closed it
-	// and already knows.
+	// Ignore write errors, as for the other lines: a write fails only if the reader has closed the
+	// output.
 	_ = table.Flush()
 	printPreview(w, r)
 	fmt.Fprintln(w)

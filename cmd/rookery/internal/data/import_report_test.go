@@ -11,7 +11,7 @@ func TestAppendFlagHints_NamesEachFlagOnce(t *testing.T) {
 		`set the origin to "mongodb"`: "--from",
 	} {
 		if got, want := appendFlagHints(message), message+" ["+flags+"]"; got != want {
-			t.Errorf("got %q, want %q", got, want)
+			t.Errorf("appendFlagHints() = %q, want %q", got, want)
 		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // printResumeHint prints how far an interrupted import got, and the command that resumes it. If
-// final is false, the server may have written more than last shows.
+// final is false, the server may have written more than lastReport shows.
 func (r *importRun) printResumeHint(w io.Writer, file importFile, remaining []importFile, last *importReport, final bool) {
 	mark, _ := dump.ParseMark(cmp.Or(last.Mark, file.resume)) // Without a marker, the import starts over.
 	if file.resume = ""; mark.Items > 0 {

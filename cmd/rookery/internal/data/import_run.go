@@ -100,7 +100,7 @@ func (r *importRun) withFile(file importFile, verb string, fn func(*progressRead
 	return fn(reader)
 }
 
-// orInterrupted replaces a non-nil err with "interrupted" if ctx is canceled.
+// replaceIfInterrupted replaces a non-nil err with "interrupted" if ctx is canceled.
 func orInterrupted(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return errors.New("interrupted")
@@ -108,8 +108,8 @@ func orInterrupted(ctx context.Context, err error) error {
 	return err
 }
 
-// write uploads a file and prints what was written, whether the import succeeds, fails or is
-// interrupted.
+// uploadAndReport uploads a file and prints what was written, whether the import succeeds, fails or
+// is interrupted.
 func (r *importRun) write(ctx context.Context, file importFile, remaining []importFile, content *progressReader, params url.Values) error {
 	id, err := r.db.ReserveOperationID(ctx)
 	if err != nil {
@@ -163,8 +163,8 @@ func simplifyConnectionError(err error) error {
 	return err
 }
 
-// withoutResumeAdvice removes the server's advice on resuming from message. That advice is meant
-// for callers of the HTTP API.
+// stripResumeAdvice removes the server's advice on resuming from message. That advice is meant for
+// callers of the HTTP API.
 func withoutResumeAdvice(message string) string {
 	message, _, _ = strings.Cut(message, transfer.ResumeAdvice)
 	return cli.OneLine(message)

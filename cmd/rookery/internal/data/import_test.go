@@ -33,6 +33,6 @@ func TestImport_ResumeCommandKeepsEachSource(t *testing.T) {
 	const common = `rookery import URL --column 'a,b=text' --column '#2=skip' --null '' --single-pass `
 	want := common + `--resume=3:4 'a/it'\''s.csv' &&` + "\n  " + common + `--source 'b/it'\''s.csv' 'b/it'\''s.csv'`
 	if got := strings.ReplaceAll(run.resumeCommand(files[0], files[1:]), shellJoin(os.Args[0]), "rookery"); got != want {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
+		t.Errorf("resumeCommand() =\n%s\nwant\n%s", got, want)
 	}
 }

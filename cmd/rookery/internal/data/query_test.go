@@ -16,7 +16,7 @@ func TestQuery_PrintsResultsInEachFormat(t *testing.T) {
 		t.Helper()
 		out, _, err := program.Run(t, "", append([]string{"query", url}, args...)...)
 		if err != nil {
-			t.Errorf("%q: %v", args, err)
+			t.Errorf("query %q failed: %v", args, err)
 		}
 		if diff := cmp.Diff(out, want); diff != "" {
 			t.Errorf("%q (-got +want):\n%s", args, diff)
@@ -36,7 +36,7 @@ func TestQuery_PrintsResultsInEachFormat(t *testing.T) {
 	f("Auto/Herons/ByNameAndWeight: it does not index Seen\n", "from Herons where Seen = 'Bern'", "--explain")
 	out, notes, err := program.Run(t, heavy, "query", url, "-", "-p", "least=1")
 	if err != nil || strings.Count(out, "\n") != 2 || !strings.HasPrefix(out, `{"Name":"Ash","Weight":1.5,`) || notes != "" {
-		t.Errorf("from standard input: got %q, notes %q, %v; want two lines of JSON", out, notes, err)
+		t.Errorf("from standard input: stdout %q, stderr %q, error %v; want two lines of JSON", out, notes, err)
 	}
 }
 
@@ -74,10 +74,10 @@ from Herons
 from Nobody reads this;
 `, "shell", url)
 	if want := "id(),Weight\nherons/1,1.5\nHerons\n"; err != nil || out != want {
-		t.Errorf("got %q and %v, want %q", out, err, want)
+		t.Errorf("shell output = %q, %v, want %q", out, err, want)
 	}
 	if _, _, err := program.Run(t, "from Herons;\n.dance\nfrom Herons;", "shell", url); err == nil || !strings.Contains(err.Error(), "unknown command .dance") {
-		t.Errorf("got %v, want an error that names the command", err)
+		t.Errorf("shell with an unknown dot command = %v, want an error that names the command", err)
 	}
 }
 
@@ -85,7 +85,7 @@ func TestIsComplete(t *testing.T) {
 	f := func(text string, want bool) {
 		t.Helper()
 		if got := isComplete(text); got != want {
-			t.Errorf("%q: got %t, want %t", text, got, want)
+			t.Errorf("isComplete(%q) = %t, want %t", text, got, want)
 		}
 	}
 	f("", true)
@@ -109,7 +109,7 @@ func TestComplete(t *testing.T) {
 		t.Helper()
 		word, got := v.complete(t.Context(), text)
 		if diff := cmp.Diff(got, want); diff != "" || !strings.HasSuffix(text, word) {
-			t.Errorf("%q, in place of %q (-got +want):\n%s", text, word, diff)
+			t.Errorf("complete(%q) replaces %q; candidates (-got +want):\n%s", text, word, diff)
 		}
 	}
 	f("fr", "from", "from index")

@@ -15,10 +15,10 @@ func TestSchema_ShowsFieldsAndQueriesShowHints(t *testing.T) {
 		out, notes, err := program.Run(t, in, args...)
 		if !strings.Contains(out, wantOut) || !strings.Contains(notes, wantNotes) || (err == nil) != (wantErr == "") ||
 			err != nil && !strings.Contains(err.Error(), wantErr) {
-			t.Errorf("%q: %v\n%s\n%s", args, err, out, notes)
+			t.Errorf("rookery %q: unexpected result: error %v\nstdout: %s\nstderr: %s", args, err, out, notes)
 		}
 		if strings.Contains(out, "hint") {
-			t.Errorf("%q: a hint among the results: %s", args, out)
+			t.Errorf("rookery %q printed a hint to stdout, want hints only on stderr: %s", args, out)
 		}
 	}
 	f(`Weight  number 67%, null 33%  100%     1.5, 2`, "", "", "", "schema", db)

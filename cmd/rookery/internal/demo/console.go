@@ -19,13 +19,13 @@ const (
 	// reportDelay is how long after a command the demo prints the state of the cluster. Electing a
 	// new leader takes less time than that.
 	reportDelay = 2 * time.Second
-	// ballastBatchBytesMax and ballastBatchBytesMin bound the size of the batches of filler
-	// documents ("ballast") that use up a database's preallocated space on a full disk.
+	// fillerBatchBytesMax and fillerBatchBytesMin bound the size of the batches of filler documents
+	// (the collection Ballast) that use up a database's preallocated space on a full disk.
 	ballastBatchBytesMax, ballastBatchBytesMin = 1 << 20, 64
-	// ballastDocumentBytes is small enough to fit into one page, so that single free pages are used
+	// fillerDocumentBytes is small enough to fit into one page, so that single free pages are used
 	// up too.
 	ballastDocumentBytes = 7 << 10
-	// ballastDocumentsMax bounds the number of ballast documents. Files preallocate only some
+	// fillerDocumentsMax bounds the number of filler documents. Files preallocate only some
 	// megabytes.
 	ballastDocumentsMax = 20_000
 )
@@ -152,7 +152,7 @@ func (d *clusterDemo) runCommand(ctx context.Context, command string, names []st
 	return nil
 }
 
-// findNode returns the node with the given tag or role. The caller must hold d.mu.
+// findNodeLocked returns the node with the given tag or role. The caller must hold d.mu.
 func (d *clusterDemo) findNode(name string) (*demoNode, error) {
 	tag := name
 	switch name {
@@ -173,8 +173,8 @@ func (d *clusterDemo) findNode(name string) (*demoNode, error) {
 	return d.nodes[i], nil
 }
 
-// cut partitions the network. The words name one or two nodes. A ">" before, between or after them
-// limits the partition to one direction.
+// partition implements the console command "cut", which partitions the network. The words name one
+// or two nodes. A ">" before, between or after them limits the partition to one direction.
 func (d *clusterDemo) cut(words []string) error {
 	usage := errors.New("cut needs one node or two different ones, such as: cut A B, or cut A > B for one direction")
 	arrow := slices.Index(words, ">")
@@ -237,8 +237,8 @@ func (d *clusterDemo) resume(nodes ...*demoNode) error {
 	return err
 }
 
-// fillDisk denies the files of a node any more space. It also uses up the preallocated space of the
-// client's database, which would otherwise take the client minutes.
+// fillDisk makes all further space allocations of a node fail. It also uses up the preallocated
+// space of the client's database, which would otherwise take the client minutes.
 func (d *clusterDemo) fillDisk(ctx context.Context, node *demoNode) error {
 	if paused, diskStalled, _ := node.faults.active(); paused || diskStalled {
 		return fmt.Errorf("node %s takes no writes that could fill its disk: heal it first", node.tag)
@@ -257,8 +257,8 @@ func (d *clusterDemo) fillDisk(ctx context.Context, node *demoNode) error {
 	return nil
 }
 
-// changeBallast applies a command to the node's ballast documents with numbers in [from, to), in
-// one batch.
+// changeFillerDocuments applies a command to the node's filler documents with numbers in [from,
+// to), in one batch.
 func changeBallast(ctx context.Context, node *demoNode, command string, from, to int) error {
 	var commands []string
 	for i := from; i < to; i++ {

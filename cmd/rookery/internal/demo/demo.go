@@ -194,7 +194,7 @@ func printQueryResult(out io.Writer, query string, response []byte) error {
 	return nil
 }
 
-// shorten truncates a document to fit on one line.
+// truncateToLine truncates a document to fit on one line.
 func shorten(doc []byte) string {
 	const lineRunes = 140
 	runes := []rune(string(doc))

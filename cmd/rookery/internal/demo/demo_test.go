@@ -19,6 +19,6 @@ func TestRunExamples_LeavesNoAutoIndexes(t *testing.T) {
 	}
 	got, err := cli.Call(t.Context(), http.MethodGet, base+"/databases/"+demoDatabase+"/indexes?namesOnly=true", "")
 	if err != nil || string(got) != `{"Results":["Orders/ByCompanyName","Orders/SumByCompany","Products/Search"]}` {
-		t.Errorf("got %s, %v", got, err)
+		t.Errorf("index names = %s, %v, want only the three indexes of the sample data", got, err)
 	}
 }

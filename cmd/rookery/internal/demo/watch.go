@@ -147,7 +147,7 @@ func (d *clusterDemo) printStatus(ctx context.Context) (recovered bool) {
 		for db := range v.state.Databases() {
 			t := &db.Topology
 			recovered = recovered && len(t.Members) == len(t.Nodes()) && len(t.Members) == t.ReplicationFactor
-			// The client is back at the preferred node.
+			// Recovery also requires that the client is back at the preferred node.
 			recovered = recovered && (db.Name != demoDatabase || stats.lastNode == t.Members[0])
 			text += fmt.Sprintf("  %s: %s\n", db.Name, describeGroup(t))
 		}

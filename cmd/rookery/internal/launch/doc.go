@@ -2,6 +2,6 @@
 // addresses, applies the memory limit, and connects the Studio and the drivers.
 //
 // Start at [Start]. A [Stopper] waits for a reason to stop the node. Its goroutine reads standard
-// input, and ends only when that input does or says "shutdown", because a read cannot be
-// interrupted. The package has no locks.
+// input. Because a read cannot be interrupted, the goroutine ends only at the end of the input or
+// at the word "shutdown". The package has no locks.
 package launch

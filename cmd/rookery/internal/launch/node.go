@@ -131,8 +131,8 @@ func ServerURLSetting(address string) string {
 
 // listenForPeers binds the address for connections from other nodes, and returns the listener and
 // the address to advertise. It uses the configured TCP URL, or else the host of the first server
-// URL. If no port is configured, it prefers the port of last, the address of the previous run, and
-// falls back to any free port.
+// URL. If no port is configured, it prefers the port of previousAddress, the address of the
+// previous run, and falls back to any free port.
 func listenForPeers(cfg config.Config, last string) (net.Listener, string, error) {
 	e := cfg.ServerURLs[0]
 	e.Port = 0

@@ -13,7 +13,7 @@ import (
 func TestListen_LocalhostAndDefaultAddressAcceptIPv6(t *testing.T) {
 	probe, err := net.Listen("tcp", "[::1]:0")
 	if err != nil {
-		t.Skipf("no IPv6 here: %v", err)
+		t.Skipf("IPv6 is not available: %v", err)
 	}
 	probe.Close()
 	connect := func(l net.Listener, hosts ...string) {
@@ -32,7 +32,7 @@ func TestListen_LocalhostAndDefaultAddressAcceptIPv6(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := cfg.ServerURLs[0].String(); got != address {
-			t.Fatalf("got %s, want %s", got, address)
+			t.Fatalf("parsed server URL = %s, want %s", got, address)
 		}
 		cfg.ServerURLs[0].Port = 0
 		listeners, err := listenAll(cfg, slog.New(slog.DiscardHandler))

@@ -122,7 +122,7 @@ func reportAll(problems iter.Seq[error], report func(error)) {
 	}
 }
 
-// withIndexes returns the directories of environments, each followed by the directories of its
+// addIndexDirs returns the directories of environments, each followed by the directories of its
 // indexes.
 func withIndexes(fsys vfs.FS, dirs []string) ([]string, error) {
 	var all []string
@@ -137,7 +137,7 @@ func withIndexes(fsys vfs.FS, dirs []string) ([]string, error) {
 	return all, nil
 }
 
-// keyDirOf returns the directory that holds the key of the environment in dir. An index is
+// encryptionKeyDir returns the directory that holds the key of the environment in dir. An index is
 // encrypted with the key of its database.
 func keyDirOf(fsys vfs.FS, dir string) string {
 	parent := path.Dir(path.Clean(dir))

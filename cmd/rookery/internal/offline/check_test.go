@@ -51,7 +51,7 @@ func createIndexedDataDir(t *testing.T, encrypted bool) (dataDir, indexDir strin
 	send(http.MethodPost, "/databases/shop/queries", `{"Query":"from index ByCity","WaitForNonStaleResults":true}`)
 	found, err := filepath.Glob(filepath.Join(dataDir, "Databases", "shop", "Indexes", "*"))
 	if clitest.Must(t, err); len(found) != 1 {
-		t.Fatalf("got the indexes %v, want one", found)
+		t.Fatalf("index directories = %v, want exactly one", found)
 	}
 	return dataDir, filepath.ToSlash(found[0])
 }
@@ -136,6 +136,6 @@ func TestCheck_ReportsAPanicAsAProblem(t *testing.T) {
 	var got []error
 	reportAll(func(func(error) bool) { panic("index out of range") }, func(err error) { got = append(got, err) })
 	if len(got) != 1 {
-		t.Errorf("got %v, want one problem", got)
+		t.Errorf("reportAll() of a panicking check reported %v, want one problem", got)
 	}
 }

@@ -47,10 +47,10 @@ func TestCompact_PrintsSizes(t *testing.T) {
 	}
 	var before, after int64
 	if _, err := fmt.Sscanf(out.String(), "data/Databases/shop: compacted from %d to %d bytes", &before, &after); err != nil || after >= before {
-		t.Errorf("printed %q, %v", out.String(), err)
+		t.Errorf("compact printed %q (parse error %v), want two sizes of which the second is smaller", out.String(), err)
 	}
 	if errOut.Len() > 0 {
-		t.Errorf("printed %q without a terminal", errOut.String())
+		t.Errorf("compact printed %q to stderr, want no progress without a terminal", errOut.String())
 	}
 	if err := check(&out, disk, "data"); err != nil {
 		t.Error(err)
@@ -64,12 +64,12 @@ func TestCompact_ReportsCancellationAndMissingDatabase(t *testing.T) {
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := compact(canceled, &out, &out, disk, "shop"); err == nil || !strings.Contains(err.Error(), "unchanged") {
-		t.Errorf("stopped: %v", err)
+		t.Errorf("compact() with a canceled context = %v, want an error that says the database is unchanged", err)
 	}
 	if err := check(&out, disk, "shop"); err != nil {
 		t.Error(err)
 	}
 	if err := compact(t.Context(), &out, &out, disk, "nowhere"); !errors.As(err, new(*notDatabaseError)) || !cli.IsUsageError(err) {
-		t.Errorf("no database: %v", err)
+		t.Errorf("compact() of a missing directory = %v, want a notDatabaseError that is a usage error", err)
 	}
 }

@@ -59,7 +59,7 @@ func isInUse(err error) bool {
 	return errors.As(err, new(*vfs.LockedError)) || errors.As(err, new(*server.DataDirInUseError))
 }
 
-// withoutInUseErrors returns the errors joined in err, except for those that report files in use.
+// withoutInUseErrors returns the errors joined in err, without the errors that report files in use.
 // It returns nil if err is not a joined error.
 func withoutInUseErrors(err error) error {
 	// Do not search the chain: only the outermost list has one error per environment.

@@ -39,13 +39,13 @@ func TestInspectStorage_AddsUp(t *testing.T) {
 			}
 		}
 		if sum != file || file == 0 {
-			t.Errorf("the parts have %d bytes, the file %d:\n%s", sum, file, out.String())
+			t.Errorf("the parts add up to %d bytes, want the nonzero size of the data file, %d:\n%s", sum, file, out.String())
 		}
 		if got := strings.Contains(out.String(), "%"); got != details {
-			t.Errorf("details %v:\n%s", details, out.String())
+			t.Errorf("details = %v: want percentages if and only if details is set:\n%s", details, out.String())
 		}
 		if !strings.Contains(out.String(), `section set "documents"`) {
-			t.Errorf("no documents in\n%s", out.String())
+			t.Errorf("the report has no line for the documents:\n%s", out.String())
 		}
 	}
 }

@@ -251,7 +251,7 @@ func printKey(out io.Writer, key *[cli.KeyBytes]byte) error {
 	return err
 }
 
-// readKeyFrom reads a key from r, which must contain nothing else. The source names r in error
+// readKey reads a key from r, which must contain nothing else. The source names r in error
 // messages.
 func readKeyFrom(r io.Reader, key *[cli.KeyBytes]byte, source string) error {
 	text, err := io.ReadAll(io.LimitReader(r, keyTextBytesMax))

@@ -108,8 +108,8 @@ func (e *salvageError) Unwrap() error { return e.err }
 
 func (e *salvageError) ExitCode() int { return e.code }
 
-// salvageFailed wraps err with the exit code 2, which means that salvage could not do its work. It
-// returns nil if err is nil.
+// wrapSalvageFailure wraps err with the exit code 2, which means that salvage could not do its
+// work. It returns nil if err is nil.
 func salvageFailed(err error) error {
 	if err == nil {
 		return nil
@@ -184,8 +184,8 @@ func (s *salvager) salvageOne(dir, out string) (*salvage.Report, error) {
 	return report, nil
 }
 
-// findDatabaseDirs returns the paths, relative to dir, that contain files of a database; "" stands
-// for dir itself. It skips the cluster's own environment, which has no documents.
+// findDatabaseDirs returns the paths, relative to dir, that contain files of a database; "" means
+// dir itself. It skips the cluster's own environment, which has no documents.
 func findDatabaseDirs(fsys vfs.FS, dir string) ([]string, error) {
 	info, err := fsys.Stat(dir)
 	if err != nil {

@@ -65,7 +65,7 @@ func newBackupCommand() *cobra.Command {
 }
 
 // newScheduleActionCommand returns a command that looks up a backup schedule of a database by name,
-// and calls do with its task ID.
+// and calls action with its task ID.
 func newScheduleActionCommand(verb, short string, do func(cmd *cobra.Command, db cli.Remote, id string) error) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cobra.ExactArgs(2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 		all, err := getBackups(cmd.Context(), db)

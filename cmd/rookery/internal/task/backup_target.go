@@ -76,7 +76,7 @@ func (f *targetFlags) addSFTP(s *objstore.SFTPSettings) error {
 	return err
 }
 
-// settingsOf returns the settings of d for its kind of target.
+// targetSettings returns the settings of dest for its kind of target.
 func settingsOf(d objstore.Destination) any {
 	return map[objstore.Kind]any{objstore.Local: d.Local, objstore.S3: d.S3, objstore.Azure: d.Azure, objstore.SFTP: d.SFTP}[d.Kind()]
 }

@@ -21,7 +21,7 @@ func TestConnectionString_PutsAndTests(t *testing.T) {
 			notes += err.Error()
 		}
 		if !strings.Contains(out+notes, want) || strings.Contains(out+notes, "hunter") {
-			t.Errorf("%s %q: got %q and %q, want %q", verb, args, out, notes, want)
+			t.Errorf("%s %q: stdout %q, stderr %q; want them to contain %q and no password", verb, args, out, notes, want)
 		}
 		return out
 	}

@@ -139,7 +139,8 @@ func getETLConfiguration(ctx context.Context, d cli.Remote, t etlStatus) (json.R
 	return got.Configuration, err
 }
 
-// newETLActionCommand returns a command that looks up an ETL task by name, and calls do with it.
+// newETLActionCommand returns a command that looks up an ETL task by name, and calls action with
+// it.
 func newETLActionCommand(verb, short string, do func(cmd *cobra.Command, db cli.Remote, t etlStatus) error) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 		var t etlStatus

@@ -39,7 +39,7 @@ func (f *etlFlags) register(cmd *cobra.Command) *cobra.Command {
 // etlObject is a JSON object of which the command changes only some properties.
 type etlObject = map[string]any
 
-// configuration returns the definition from --file or from the existing task, with the other flags
+// definition returns the definition from --file or from the existing task, with the other flags
 // applied. It also returns the ID of the named task, or 0 if there is none.
 func (f *etlFlags) configuration(cmd *cobra.Command, db cli.Remote, name string) (def etlObject, id uint64, err error) {
 	var all struct{ Results []etlStatus }

@@ -91,7 +91,7 @@ func newETLTestCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/etl/test", cmd)
 }
 
-// writeTo prints t, and returns the number of documents that failed.
+// writeTo prints r, and returns the number of documents that failed.
 func (r *etlDryRunResult) writeTo(w io.Writer) (failed int) {
 	fmt.Fprintf(w, "Transform %s\n", r.Transform)
 	if len(r.Documents) == 0 {

@@ -192,7 +192,8 @@ func listAccesses(cmd *cobra.Command, db cli.Remote, hub string) ([]json.RawMess
 
 type registeredAccess struct{ Name, Thumbprint, Certificate string }
 
-// findAccesses returns the registered certificates of a hub whose name or thumbprint is name.
+// findHubCertificates returns the registered certificates of a hub whose name or thumbprint is
+// name.
 func findAccesses(cmd *cobra.Command, db cli.Remote, hub, name string) (found []registeredAccess, err error) {
 	raw, err := listAccesses(cmd, db, hub)
 	for _, text := range raw {

@@ -148,8 +148,8 @@ func (f *linkFlags) put(cmd *cobra.Command, db cli.Remote, l linkTask) error {
 	return err
 }
 
-// idToReplace returns the ID of the named task, or 0 if there is none. It fails if the task exists
-// and is of another kind, or if replace is false.
+// findTaskIDToReplace returns the ID of the named task, or 0 if there is none. If the task exists,
+// it fails unless the task is of the given kind and replace is true.
 func idToReplace(cmd *cobra.Command, db cli.Remote, kind, name string, replace bool) (uint64, error) {
 	switch old, err := findReplicationTask(cmd, db, name); {
 	case errors.Is(err, errNoReplicationTask):

@@ -74,7 +74,7 @@ func NewSubscribeCommand() *cobra.Command {
 	return cli.Requires(access.WriteDatabase, "PUT /databases/{db}/subscriptions", cmd)
 }
 
-// startPoint converts the value of --from to a start position of the API.
+// parseStartPosition converts the value of --from to a start position of the API.
 func startPoint(text string) string {
 	switch strings.ToLower(text) {
 	case "beginning":
@@ -177,7 +177,7 @@ func (s *subscriber) remove(ctx context.Context, store *client.Store) {
 }
 
 // formatBatch returns the output for a batch, one line per document. It prints script errors to
-// s.notes.
+// s.stderr.
 func (s *subscriber) formatBatch(b *client.Batch[json.RawMessage], terminal bool) []byte {
 	var lines []byte
 	for _, item := range b.Items {

@@ -126,7 +126,8 @@ func newSubscriptionShowCommand() *cobra.Command {
 func newSubscriptionDeleteCommand() *cobra.Command {
 	return cli.Requires(access.WriteDatabase, "DELETE /databases/{db}/subscriptions",
 		newSubscriptionActionCommand("delete", "Delete a subscription with its dead letters", func(cmd *cobra.Command, db cli.Remote, name string) error {
-			// Check that it exists, because deleting a misspelled name would report success.
+			// Check that the subscription exists, because deleting a misspelled name would report
+			// success.
 			if err := db.Get(cmd.Context(), "/subscriptions/state", url.Values{"name": {name}}, &struct{}{}); err != nil {
 				return err
 			}

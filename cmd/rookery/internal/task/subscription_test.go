@@ -29,9 +29,10 @@ func TestSubscribe_PrintsDocuments(t *testing.T) {
 	root.SetArgs([]string{"subscribe", db, herons, "--name", "birds", "--deletes"})
 	root.SetOut(fullDisk{})
 	if err := root.ExecuteContext(t.Context()); !errors.Is(err, errDiskFull) {
-		t.Errorf("got %v, want the error of the output", err)
+		t.Errorf("subscribe with a failing stdout = %v, want errDiskFull", err)
 	}
-	const wait = "--strategy=WaitForFree" // Wait until the server has noticed that the previous worker is gone.
+	// Wait until the server has noticed that the previous worker has disconnected.
+	const wait = "--strategy=WaitForFree"
 	f(`Ash.*Birch.*Cedar`, "subscribe", db, herons, "--name", "birds", end, wait)
 	_, err := cli.Call(t.Context(), http.MethodDelete, strings.TrimSuffix(db, "/shop")+"/databases/shop/docs?id=herons/1", "")
 	clitest.Must(t, err)

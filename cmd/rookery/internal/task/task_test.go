@@ -23,7 +23,7 @@ func TestTask_ListsAndChanges(t *testing.T) {
 			notes += err.Error()
 		}
 		if !strings.Contains(out+notes, want) {
-			t.Errorf("%q: got %q and %q, want %q", args, out, notes, want)
+			t.Errorf("task %q: stdout %q, stderr %q; want them to contain %q", args, out, notes, want)
 		}
 	}
 	f("No tasks", "list", address)

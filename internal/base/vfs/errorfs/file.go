@@ -23,8 +23,8 @@ func (h *file) WriteAt(p []byte, off int64) (int, error) {
 	return transfer(h.inner.WriteAt, p, off, err)
 }
 
-// transfer performs a read or write with do, subject to the injected error err. It transfers all of
-// p if err is nil, a prefix if err is a *PartialError, and nothing otherwise.
+// transfer calls readOrWrite, subject to the injected error err. It transfers all of p if err is
+// nil, a prefix if err is a *PartialError, and nothing otherwise.
 func transfer(do func([]byte, int64) (int, error), p []byte, off int64, err error) (int, error) {
 	if err == nil {
 		return do(p, off)

@@ -90,7 +90,7 @@ func TestFail_EachOperationInTurn(t *testing.T) {
 			t.Errorf("operation %d (%v) did not fail", n, failed.Kind)
 		}
 		if failed.Seq != n {
-			t.Errorf("operation %d has Seq %d", n, failed.Seq)
+			t.Errorf("operation %d has Seq %d, want them equal", n, failed.Seq)
 		}
 	}
 }
@@ -129,11 +129,11 @@ func TestFail_PartialWrite(t *testing.T) {
 		disk.Fail(errorfs.Nth(0, rule, errorfs.WriteAt))
 		n, err := f.WriteAt([]byte("bytes"), 0)
 		if n != wantN || !errors.Is(err, wantErr) {
-			t.Errorf("got %d, %v, want %d, %v", n, err, wantN, wantErr)
+			t.Errorf("WriteAt = %d, %v; want %d, %v", n, err, wantN, wantErr)
 		}
 		got, err := vfs.ReadFile(disk, "f")
 		if err != nil || string(got) != want {
-			t.Errorf("got %q, %v, want %q", got, err, want)
+			t.Errorf("ReadFile = %q, %v; want %q", got, err, want)
 		}
 	}
 	step(vfs.ErrNoSpace, 0, vfs.ErrNoSpace, "")

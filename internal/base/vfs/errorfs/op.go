@@ -58,7 +58,7 @@ type Op struct {
 	Bytes   int64  // length for the same kinds and for Map; the new size for Truncate
 }
 
-// In reports whether o has one of the given kinds. With no kinds, it returns true.
+// HasKind reports whether o has one of the given kinds. With no kinds, it returns true.
 func (o Op) In(kinds ...Kind) bool {
 	return len(kinds) == 0 || slices.Contains(kinds, o.Kind)
 }

@@ -36,8 +36,8 @@ type Gate struct {
 	Open    chan<- error    // send the result here, as for WaitError.Until
 }
 
-// Hold returns a gate that blocks the next operation for which wanted returns true. It replaces the
-// current rule.
+// BlockNext returns a gate that blocks the next operation for which match returns true. It replaces
+// the current rule.
 func (f *FS) Hold(wanted func(Op) bool) Gate {
 	reached, open, held := make(chan struct{}), make(chan error), false
 	f.Fail(func(op Op) error {
@@ -62,6 +62,8 @@ func From(n int, err error, kinds ...Kind) Rule {
 	return counted(err, kinds, func(i int) bool { return i >= n })
 }
 
+// countingRule returns a rule that numbers the operations of the given kinds from 0, and fails an
+// operation with err if fails returns true for its number.
 func counted(err error, kinds []Kind, fails func(i int) bool) Rule {
 	next := 0
 	return func(op Op) error {

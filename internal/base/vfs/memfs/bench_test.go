@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 )
 
-// environment returns a disk that resembles a small storage environment: a 2 MiB data file with 64
+// newBenchDisk returns a disk that resembles a small storage environment: a 2 MiB data file with 64
 // unsynced pages, and a 1 MiB journal with 100 records.
 func environment(b *testing.B) *memfs.FS {
 	b.Helper()

@@ -36,7 +36,7 @@ func (f *FS) Corrupt(name string, damage func([]byte) []byte) {
 	defer f.mu.Unlock()
 	invariant.Assert(!f.recording, "corrupt %q while recording", name)
 	n, err := f.find(name)
-	invariant.Assert(err == nil && !n.isDir, "corrupt %q, which is no file", name)
+	invariant.Assert(err == nil && !n.isDir, "corrupt %q, which is not a file", name)
 	bytes := damage(slices.Clone(n.current.bytes))
 	f.disk.used += int64(len(bytes)) - n.size
 	n.size = int64(len(bytes))

@@ -63,7 +63,8 @@ type crash struct {
 	seed     seededRand
 }
 
-// image builds the disk that survives the crash.
+// image builds the disk that survives the crash. readable and crashable set the fields of the same
+// names in the result.
 func (c crash) image(readable, crashable bool) *disk {
 	result := &disk{nodes: map[int]*node{}, readable: readable, crashable: crashable}
 	result.root = c.imageDir(result, c.disk.root, c.survivingEntries())

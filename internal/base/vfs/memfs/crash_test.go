@@ -202,7 +202,7 @@ func TestAfterCrash_WriteThroughInFlightMayBeTorn(t *testing.T) {
 	wantOutcomes(t, disk, memfs.AllWritten, "f: 4096×\"t\"\n")
 	wantOutcomes(t, disk, memfs.RandomSubset, "f: 4096×\"o\"\n", "f: 4096×\"t\"\n")
 	if n := len(outcomes(t, disk, memfs.Torn)); n < 10 {
-		t.Errorf("%d different tears of 8 sectors, want many", n)
+		t.Errorf("got %d different outcomes for a torn write of 8 sectors, want at least 10", n)
 	}
 }
 
@@ -330,7 +330,7 @@ func wantPastState(t *rapid.T, mode memfs.CrashMode, left []byte, past [][]byte)
 		sizes[len(p)] = true
 	}
 	if !sizes[len(left)] {
-		t.Fatalf("%v: %d bytes are left, which the file never had", mode, len(left))
+		t.Fatalf("%v: length after the crash = %d, want a length that the file has had since its last sync", mode, len(left))
 	}
 	for at := 0; at < len(left); at += 512 {
 		sector := left[at:min(at+512, len(left))]
@@ -340,9 +340,9 @@ func wantPastState(t *rapid.T, mode memfs.CrashMode, left []byte, past [][]byte)
 	}
 }
 
-// anySector reports whether any state in past had sector at offset off, treating each state as
-// padded with zeros. A later truncation removes the end of a state, even if the writes before that
-// truncation never reached the disk.
+// sectorInPastState reports whether any state in past had sector at offset off, treating each state
+// as padded with zeros. A later truncation removes the end of a state, even if the writes before
+// that truncation never reached the disk.
 func anySector(past [][]byte, sector []byte, off int) bool {
 	for i, p := range past {
 		for _, later := range past[i:] {

@@ -22,8 +22,9 @@ type disk struct {
 	crashable bool // the durable state is maintained
 }
 
-// A dirChange is one change to directory entries. A creation sets only to, a removal only from, and
-// a rename both.
+// A dirChange is one change to directory entries: it removes oldName from the directory from, and
+// links node as newName in the directory to. For a creation, from is nil; for a removal, to is nil;
+// a rename has both.
 type dirChange struct {
 	from, to        *node
 	oldName, toName string
@@ -61,7 +62,7 @@ func (d *disk) apply(op *Op) {
 		}
 	case Lock: // does not change the disk
 	default:
-		invariant.Assert(false, "operation of kind %s", op.Kind)
+		invariant.Assert(false, "unexpected operation kind %s", op.Kind)
 	}
 }
 
@@ -79,7 +80,7 @@ func (d *disk) change(n *node, op *Op) {
 	n.size = w.size
 }
 
-// dirChangeFor returns the directory change that op makes. If op creates a node, each call
+// newDirChange returns the directory change that op makes. If op creates a node, each call
 // allocates a new one.
 func (d *disk) dirChangeFor(op *Op) dirChange {
 	switch op.Kind {
@@ -149,7 +150,7 @@ func (c dirChange) apply(names func(dir *node) map[string]*node) {
 	}
 }
 
-// dirs returns the one or two directories that o changes.
+// dirs returns the one or two directories that c changes.
 func (c dirChange) dirs() []*node {
 	dirs := make([]*node, 0, 2)
 	if c.from != nil {

@@ -39,6 +39,7 @@ func New(opts ...Option) *FS {
 	return f
 }
 
+// newFS returns an FS with the given options. The caller must set its disk.
 func configured(opts []Option) *FS {
 	f := &FS{dieAt: -1}
 	for _, opt := range opts {
@@ -78,7 +79,8 @@ func (f *FS) UsedBytes() int64 {
 	return f.disk.used
 }
 
-// do assigns op its sequence number, applies it and logs it. It fails if the power has been cut.
+// execute assigns op its sequence number, applies it and logs it. It fails if the power has been
+// cut.
 func (f *FS) do(op Op) error {
 	op.Seq = f.opCount
 	if f.inFlight == nil && op.Seq == f.dieAt {
@@ -383,8 +385,8 @@ func pathError(verb, name string, err error) error {
 	return &fs.PathError{Op: verb, Path: name, Err: err}
 }
 
-// free returns the free space on the disk. It is negative if the capacity was lowered below the
-// space in use.
+// freeBytes returns the free space on the disk. It is negative if the capacity was lowered below
+// the space in use.
 func (f *FS) free() int64 {
 	if f.sizeBytesMax == 0 {
 		return math.MaxInt64

@@ -61,7 +61,7 @@ func TestCorrupt_ChangesBytesDurably(t *testing.T) {
 		wantOutcomes(t, disk, mode, "f: 7×\"o\" 1×\"n\" 42×\"o\"\n")
 	}
 	if got := []any{disk.OpCount(), disk.UsedBytes(), disk.Files()}; !cmp.Equal(got, []any{before, int64(50), []string{"f"}}) {
-		t.Errorf("got %v", got)
+		t.Errorf("operation count, used bytes and files = %v, want an unchanged count, 50 and [f]", got)
 	}
 }
 

@@ -40,7 +40,7 @@ func (n *node) path() string {
 	return n.parent.path() + "/" + n.name
 }
 
-// change returns the effect of op on n.
+// newPendingWrite returns the effect of op on n.
 func (n *node) change(op *Op) pendingWrite {
 	switch op.Kind {
 	case Write:
@@ -50,7 +50,7 @@ func (n *node) change(op *Op) pendingWrite {
 	case Allocate:
 		return pendingWrite{size: max(n.size, op.Off+op.Bytes)}
 	default:
-		panic("BUG: no file is changed by " + op.Kind.String())
+		panic("BUG: operation does not modify a file: " + op.Kind.String())
 	}
 }
 

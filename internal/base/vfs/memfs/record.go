@@ -5,8 +5,9 @@ import "github.com/rookerydb/rookery/internal/base/invariant"
 // A recording is the state for replaying a run up to any of its operations.
 type recording struct {
 	start *disk // the disk before the first operation
-	disk  *disk // the disk after the first done operations
-	done  int
+	disk  *disk // the disk after the operations replayed so far
+	// number of operations that have been applied to disk
+	done int
 }
 
 // CrashAt is like AfterCrash but cuts the power during operation op of the recorded run. All

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 )
 
-// workload runs a mix of operations, and stops at the first error.
+// runWorkload runs a mix of operations, and stops at the first error.
 func workload(disk vfs.FS) error {
 	steps := []func() error{
 		func() error { return disk.MkdirAll("db/journals") },
@@ -71,10 +71,10 @@ func TestCrashAt_MatchesDieAtOp(t *testing.T) {
 	for i := range disk.OpCount() + 1 {
 		dying := memfs.New(memfs.DieAtOp(i))
 		if err := workload(dying); (err != nil) != (i < disk.OpCount()) || err != nil && !errors.Is(err, memfs.ErrPowerCut) {
-			t.Fatalf("power cut at operation %d: got error %v", i, err)
+			t.Fatalf("power cut at operation %d: got error %v, want ErrPowerCut unless the workload ends first", i, err)
 		}
 		if got := dying.OpCount(); got != i {
-			t.Fatalf("%d operations were done without power, want %d", got, i)
+			t.Fatalf("OpCount() after the power cut = %d, want %d", got, i)
 		}
 		for _, mode := range memfs.CrashModes() {
 			for seed := range uint64(8) {
@@ -155,11 +155,14 @@ func TestWriteFileDurable_SurvivesPowerCut(t *testing.T) {
 		"in place":                      unsafeWriter(true, true, false),
 	} {
 		if findCrashViolation(t, write) == "" {
-			t.Errorf("writing %s was not caught", name)
+			t.Errorf("found no violation for writing %s, want one", name)
 		}
 	}
 }
 
+// findCrashViolation replaces a file with write, and simulates a power cut at each of its
+// operations. It describes the first crash image with invalid contents, or returns "" if there is
+// none.
 func findCrashViolation(t *testing.T, write func(vfs.FS, string, []byte) error) string {
 	t.Helper()
 	before, after := string(fill('a', 3000)), string(fill('b', 5000))
@@ -189,6 +192,8 @@ func opName(disk *memfs.FS, i int) string {
 	return "end"
 }
 
+// unsafeWriter returns a version of vfs.WriteFileDurable that omits each step whose argument is
+// false.
 func unsafeWriter(syncFile, syncDir, rename bool) func(vfs.FS, string, []byte) error {
 	return func(disk vfs.FS, name string, data []byte) error {
 		temp := name
@@ -219,7 +224,7 @@ func TestOps_AreInOrder(t *testing.T) {
 	var got []string
 	for i, op := range disk.Ops() {
 		if op.Seq != i {
-			t.Fatalf("operation %d has Seq %d", i, op.Seq)
+			t.Fatalf("operation %d has Seq %d, want them equal", i, op.Seq)
 		}
 		got = append(got, op.String())
 	}

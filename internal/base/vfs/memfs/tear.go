@@ -17,6 +17,9 @@ type crashPlan struct {
 	node       int
 }
 
+// plan draws the crashPlan for the file n with the given pending writes. The probability that a
+// unit survives varies from file to file, so that some images keep nearly all units and others
+// nearly none.
 func (c crash) plan(n *node, writes []pendingWrite) crashPlan {
 	p := crashPlan{seed: c.seed, node: n.id, all: c.mode == AllWritten, none: c.mode == SyncedOnly}
 	p.unitBytes = blockBytes
@@ -86,8 +89,7 @@ func sizeAfter(size int64, writes []pendingWrite, upTo, writesEnd int) int64 {
 	return max(size, forcedEnd)
 }
 
-// writeSurvivingUnits copies to left those units of w, the write with index i, that reached the
-// disk.
+// writeSurvivingUnits copies to dst the units of w, the write with index i, that reached the disk.
 func (p *crashPlan) writeSurvivingUnits(left *content, w pendingWrite, i int) {
 	if p.none {
 		return

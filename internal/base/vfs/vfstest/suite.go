@@ -35,7 +35,7 @@ func Run(t *testing.T, open func(t testing.TB) (fsys vfs.FS, dir string)) {
 		{"Rename replaces, and moves between directories", rename},
 		{"Removed files can still be used while open", removedWhileOpen},
 		{"Lock is exclusive until closed", lock},
-		{"WriteFileDurable replaces", writeFileDurable},
+		{"WriteFileDurable replaces the contents", writeFileDurable},
 		{"Concurrent access to disjoint ranges is safe", concurrent},
 	}
 	for _, c := range cases {
@@ -70,7 +70,7 @@ func (d *disk) open(name string, mode vfs.Mode) vfs.File {
 	return f
 }
 
-// put creates the named file with the given content.
+// createFile creates the named file with the given content.
 func (d *disk) put(name, content string) {
 	d.Helper()
 	f := d.open(name, vfs.Write|vfs.Create)
@@ -81,7 +81,7 @@ func (d *disk) put(name, content string) {
 func (d *disk) write(f vfs.File, content string, off int64) {
 	d.Helper()
 	if n, err := f.WriteAt([]byte(content), off); n != len(content) || err != nil {
-		d.Fatalf("WriteAt(%d bytes, %d) = %d, %v", len(content), off, n, err)
+		d.Fatalf("WriteAt(%d bytes, %d) = %d, %v; want a complete write", len(content), off, n, err)
 	}
 }
 

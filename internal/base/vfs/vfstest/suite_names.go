@@ -96,8 +96,8 @@ func writeFileDurable(d *disk) {
 	d.wantError(vfs.WriteFileDurable(d, d.path("nodir/file"), nil), fs.ErrNotExist)
 }
 
-// concurrent writes some pages from several goroutines, while others read the remaining pages
-// through ReadAt and through a mapping. It is meant to run under the race detector.
+// testConcurrentAccess writes some pages from several goroutines, while others read the remaining
+// pages through ReadAt and through a mapping. It is meant to run under the race detector.
 func concurrent(d *disk) {
 	const pages = 8
 	f := d.open("file", vfs.Write|vfs.Create)

@@ -28,7 +28,7 @@ func TestFS_DetectsStallsOfCommitOperations(t *testing.T) {
 				t.Errorf("%s is reported as stalled before the limit", name)
 			}
 			if <-time.After(time.Second); disk.Stalled() != want {
-				t.Errorf("%s after 2 s: Stalled is %v, want %v", name, !want, want)
+				t.Errorf("%s after 2 s: Stalled() = %v, want %v", name, !want, want)
 			}
 			gate.Open <- nil
 			if err := <-done; err != nil {

@@ -15,11 +15,13 @@ import (
 // with the larger Last is the newer one. Sum starts at First, the first addition after the part was
 // last deleted completely.
 type Part struct {
-	Copy        string // the replica, as node tag and database ID: A-2ZYfAzcv8Ee+U/12oFmTJQ
+	Copy        string // the ID of the replica, as node tag and database ID: A-2ZYfAzcv8Ee+U/12oFmTJQ
 	First, Last int64  // the etags of the first and the last addition in Sum
 	Sum         int64
-	Removed     int64 // Last as the newest delete saw it, never below First; 0 if no delete has seen any of Sum
-	RemovedSum  int64 // Sum as that delete saw it
+	// the value of Last that the newest delete saw, never below First; 0 if no delete has seen any
+	// addition in Sum
+	Removed    int64
+	RemovedSum int64 // the value of Sum that the same delete saw
 }
 
 // isLive reports whether the part has an addition that no delete has seen.
@@ -104,14 +106,14 @@ func (c Parts) Add(replicaID string, delta, etag int64) Parts {
 	return c
 }
 
-// Remove deletes all additions that c contains. Concurrent additions on other replicas survive.
+// Remove deletes all additions that ps contains. Concurrent additions on other replicas survive.
 func (c Parts) Remove() {
 	for i := range c {
 		c[i].Removed, c[i].RemovedSum = c[i].Last, c[i].Sum
 	}
 }
 
-// Merge returns the counter that includes all additions and deletes of c and other. It is
+// Merge returns the counter that includes all additions and deletes of ps and other. It is
 // commutative, associative and idempotent.
 func (c Parts) Merge(other Parts) Parts {
 	merged := slices.Clone(c)
@@ -142,7 +144,7 @@ func mergePart(a, b Part) Part {
 	return newer
 }
 
-// Problem describes why c is invalid, or returns "" if it is valid.
+// Problem describes why ps is invalid, or returns "" if it is valid.
 func (c Parts) Problem() string {
 	for i := range c {
 		if i > 0 && c[i-1].Copy >= c[i].Copy {

@@ -39,8 +39,8 @@ func AppendOrigin(dst []byte, o Origin) []byte {
 	return append(dst, o.Vector...)
 }
 
-// DecodeOrigin reads an origin that takes all of src, and reports whether src is one. It does not
-// parse the change vector.
+// DecodeOrigin decodes an origin that occupies all of src, and reports whether src is valid. An
+// empty src is the zero Origin. DecodeOrigin does not parse the change vector.
 func DecodeOrigin(src []byte) (Origin, bool) {
 	if !isOrigin(src) {
 		return Origin{}, len(src) == 0
@@ -63,7 +63,7 @@ func WithOrigin(field []byte, o Origin) []byte {
 	return AppendOrigin(field, o)
 }
 
-// OriginOf returns the origin in a field that DecodeFlags accepts.
+// ReadOrigin returns the origin in a flags field, which must be one that DecodeFlags accepts.
 func OriginOf(field []byte) Origin {
 	if !HasAnyFlag(field, HasOrigin) {
 		return Origin{}

@@ -13,7 +13,7 @@ func FuzzDecodeFlags(f *testing.F) {
 		field := docrow.WithOrigin(docrow.AppendFlags(nil, docrow.Resolved, lists), origin)
 		flags, got, ok := docrow.DecodeFlags(field)
 		if !ok || flags != docrow.Resolved|lists.Flags() || !bytes.Equal(got.Counters, lists.Counters) {
-			f.Errorf("got flags %v and counters %s, valid: %v", flags, got.Counters, ok)
+			f.Errorf("DecodeFlags = flags %v, counters %s, ok %v; want the encoded values and true", flags, got.Counters, ok)
 		}
 		if got := docrow.OriginOf(field); got != origin {
 			f.Errorf("got origin %v, want %v", got, origin)

@@ -48,6 +48,8 @@ func AppendArray(dst, cell []byte, elements Kinds) (_ []byte, ok bool) {
 	return a.out, true
 }
 
+// accept consumes the next byte if it is c, and then writes the byte written if the parser
+// converts. It reports whether it consumed c.
 func (a *arrayParser) accept(c, written byte) bool {
 	if len(a.rest) == 0 || a.rest[0] != c {
 		return false

@@ -25,19 +25,19 @@ func FuzzCell(f *testing.F) {
 		var c cell.Classifier
 		kind := c.Classify(text)
 		if isJSON := kind.Has(cell.JSONNumbers | cell.Boolean | cell.Null | cell.Structure | cell.EmptyBraces | cell.JSONString); isJSON != c.IsJSON(text) {
-			t.Fatalf("the kind is %b, and the parser disagrees", kind)
+			t.Fatalf("Classify() = %b, which disagrees with IsJSON", kind)
 		}
 		converted := func(out []byte, ok bool) jsondoc.Doc {
 			doc, err := jsondoc.Parse(out)
 			if ok && err != nil || !ok && len(out) > 0 {
-				t.Fatalf("got %q, %t and %v", out, ok, err)
+				t.Fatalf("conversion = %q, %t, and parsing it gave %v; want valid JSON on success and no output on failure", out, ok, err)
 			}
 			return doc
 		}
 		converted(cell.AppendAmount(nil, text, '.'))
 		converted(cell.AppendAmount(nil, text, ','))
 		if kind.Has(cell.Arrays) && converted(cell.AppendArray(nil, text, cell.Elements(kind))) == nil {
-			t.Fatal("an array is not converted")
+			t.Fatal("AppendArray() failed for a cell that is classified as an array")
 		}
 		if date := converted(cell.AppendDate(nil, text, cell.MonthFirst)); date != nil && kind != cell.ISODate {
 			if _, err := timestamp.ParseDate(date.Root().Str()); err != nil {

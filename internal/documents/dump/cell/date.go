@@ -18,7 +18,7 @@ type date struct {
 	offset               int    // seconds east of UTC
 }
 
-// AppendDate appends a date as a JSON string in ISO 8601. first is DayFirst or MonthFirst, or 0 to
+// AppendDate appends a date as a JSON string in ISO 8601. order is DayFirst or MonthFirst, or 0 to
 // accept only unambiguous dates. A date that is already in ISO 8601 is unchanged. Any other date
 // with a time zone is converted to UTC, so that dates sort as strings.
 func AppendDate(dst, cell []byte, first Kinds) (_ []byte, ok bool) {
@@ -53,7 +53,7 @@ func AppendDate(dst, cell []byte, first Kinds) (_ []byte, ok bool) {
 	return append(dst, '"'), true
 }
 
-// scanner parses a date. failed is set once an expected part is missing, and stays set.
+// dateScanner parses a date. failed is set once an expected part is missing, and stays set.
 type scanner struct {
 	rest   []byte
 	failed bool
@@ -94,8 +94,8 @@ func (s *scanner) word() []byte {
 	return word
 }
 
-// monthOf returns the number of the month with the given English name or three-letter abbreviation,
-// or 0.
+// parseMonth returns the number of the month with the given English name or three-letter
+// abbreviation, or 0.
 func monthOf(name []byte) int {
 	for m := time.January; m <= time.December && len(name) >= 3; m++ {
 		if full := m.String(); name[0]|0x20 == full[0]|0x20 &&
@@ -190,8 +190,8 @@ func (s *scanner) time(d *date) {
 	}
 }
 
-// zone parses the time zone or AM/PM after the time of day. It reports whether that is an offset
-// without minutes.
+// scanZone parses the time zone or AM/PM after the time of day. It reports whether it found an
+// offset without minutes.
 func (s *scanner) zone(d *date) (hoursOnly bool) {
 	if sign := s.accept("+-"); sign != 0 {
 		d.zoned, d.offset = true, 3600*s.number(2, 2)

@@ -12,7 +12,7 @@ import (
 // minusSign is U+2212, which typesetters and some spreadsheets put before negative numbers.
 var minusSign = []byte("\u2212")
 
-// groupMarks are the thousands separators other than the comma and the point.
+// groupSeparators are the thousands separators other than the comma and the point.
 var groupMarks = [][]byte{[]byte(" "), []byte("'"), []byte("\u00a0"), []byte("\u202f"), []byte("\u2019")}
 
 // AppendNumber converts a formatted number to a JSON number and appends it. The cell uses the given
@@ -54,7 +54,7 @@ func AppendNumber(dst, cell []byte, decimal byte) (number []byte, ok bool) {
 	return dst, true
 }
 
-// groupMark returns the thousands separator that text starts with, or nil.
+// leadingGroupSeparator returns the thousands separator that text starts with, or nil.
 func groupMark(text []byte, decimal byte) []byte {
 	if c := text[0]; c != decimal && (c == ',' || c == '.') {
 		return text[:1]

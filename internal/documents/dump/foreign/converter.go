@@ -54,8 +54,9 @@ type Converter struct {
 
 const metadata = "@metadata"
 
-// Convert converts an object. name is the key that the file gives it from outside, or empty.
-// Errors: fault.Invalid, *FileError, and *jsondoc.SyntaxError for a result that is too large.
+// Convert converts an object. name is the key under which the enclosing object of the file holds v,
+// or empty. Convert returns an error of kind fault.Invalid, a *FileError, or a *jsondoc.SyntaxError
+// for a result that is too large.
 func (c *Converter) Convert(v jsondoc.Value, name string) (d Document, err error) {
 	const keptBytesMax = 4 << 20 // larger buffers are released
 	if cap(c.text) > keptBytesMax {

@@ -90,8 +90,8 @@ func (c *Converter) couchDocument(v jsondoc.Value, d *Document) error {
 	return nil
 }
 
-// couchAttachments moves the attachments that have content into d. Stubs remain in the document, to
-// show what is missing.
+// extractCouchAttachments moves the attachments that have content into d. Stubs remain in the
+// document, to show what is missing.
 func (c *Converter) couchAttachments(field, list jsondoc.Value, d *Document) error {
 	stubs := false
 	for i := range list.Len() {

@@ -29,7 +29,7 @@ func Dynamo(c *Converter, v jsondoc.Value, d *Document) error {
 	return nil
 }
 
-// dynamoID derives the ID only from attributes whose names are unambiguous. The file does not
+// setDynamoID derives the ID only from attributes whose names are unambiguous. The file does not
 // declare the table's key, and with only half of a key, items would overwrite each other.
 func (c *Converter) dynamoID(item jsondoc.Value, d *Document) {
 	for _, names := range [][2]string{{"PK", "SK"}, {"pk", "sk"}} {
@@ -52,14 +52,14 @@ func keyAttribute(item jsondoc.Value, name string) string {
 	return ""
 }
 
-// exportedItem unwraps the item in a line of an export, and reports whether v is such a line. A
-// bare item whose only attribute is named Item is not.
+// unwrapExportedItem unwraps the item in a line of an export, and reports whether v is such a line.
+// A bare item whose only attribute is named Item is not such a line.
 func exportedItem(v jsondoc.Value) (jsondoc.Value, bool) {
 	item, _ := v.Field("Item")
 	return item, v.Len() == 1 && item.Kind() == jsondoc.Object && (typeOf(item) == "" || IsDynamoItem(item))
 }
 
-// typeOf returns the type tag of an attribute value, or "" if v is not an attribute value.
+// attributeType returns the type tag of an attribute value, or "" if v is not an attribute value.
 func typeOf(v jsondoc.Value) string {
 	if v.Kind() != jsondoc.Object || v.Len() != 1 {
 		return ""

@@ -47,8 +47,8 @@ func escapeTrailingSeparator(id string) string {
 	return id
 }
 
-// idOf returns the ID for a key: the text of a scalar, or the values of an object or array joined
-// by slashes.
+// idFromKey returns the ID for a key: the text of a scalar, or the values of an object or array
+// joined by slashes.
 func idOf(key jsondoc.Value) string {
 	if key.Kind() != jsondoc.Object && key.Kind() != jsondoc.Array {
 		text, _ := keyText(key)

@@ -8,6 +8,6 @@ const (
 	examplesMax = 5
 	// shownBytesMax limits the length of a name or value in a message.
 	shownBytesMax = 64
-	// shapeDepthMax limits how deep ShapeOf searches a document for a list of documents.
+	// shapeDepthMax limits how deep DetectShape searches a document for a list of documents.
 	shapeDepthMax = 4
 )

@@ -25,7 +25,8 @@ func Mongo(c *Converter, v jsondoc.Value, d *Document) error {
 			return invalid("_id is %s, which gives no ID", value.Raw())
 		}
 		c.Log.Count(Finding{What: "IDs taken from _id"})
-		// other keys are kept, because the ID does not preserve their type or parts
+		// An ObjectId or UUID is removed from the document. Other keys are kept, because the ID
+		// does not preserve their type or parts.
 		if _, hasMetadata := v.Field(metadata); d.Unique && !hasMetadata {
 			c.text = c.text[:before]
 		}
@@ -86,8 +87,8 @@ func (c *Converter) appendDBRef(collection string, key jsondoc.Value) error {
 	return nil
 }
 
-// wrapperOf returns the name of the type wrapper that v is. An object with additional fields is
-// ordinary data, such as a stored query.
+// typeWrapperName returns the name of the type wrapper, such as $oid, if v is one. An object with
+// additional fields is ordinary data, such as a stored query.
 func wrapperOf(v jsondoc.Value) (name string, ok bool) {
 	switch {
 	case v.Kind() != jsondoc.Object:

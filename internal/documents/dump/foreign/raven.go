@@ -9,7 +9,7 @@ import (
 )
 
 // This file converts the items of a RavenDB server's dump that differ from Rookery's. Each
-// converter is a Dialect that goes by the structure of the item, and leaves an item in Rookery's
+// converter is a Dialect that recognizes an item by its structure, and leaves an item in Rookery's
 // form unchanged.
 
 // RavenIndex extracts the definition from {"Type":…,"Definition":…}.

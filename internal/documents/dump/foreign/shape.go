@@ -20,8 +20,8 @@ type Shape struct {
 	Certain bool
 }
 
-// ShapeOf inspects the first document of a file that is not being converted. It returns false if
-// nothing is suspicious.
+// DetectShape inspects the first document of a file that is not being converted. It returns false
+// if nothing is suspicious.
 func ShapeOf(v jsondoc.Value) (Shape, bool) {
 	if verb, _ := BulkAction(v); verb != "" {
 		return Shape{
@@ -57,7 +57,7 @@ func ShapeOf(v jsondoc.Value) (Shape, bool) {
 	return Shape{Finding{what, "to import each as its own document, set the path to " + strings.Join(paths, " or ")}, sure}, true
 }
 
-// findLists calls found for each outermost array of objects, and each outermost object whose values
+// findLists calls visit for each outermost array of objects, and each outermost object whose values
 // are similar objects.
 func findLists(v jsondoc.Value, path string, depth int, found func(path string, list jsondoc.Value)) {
 	switch {

@@ -68,8 +68,8 @@ type termPosition struct {
 	queryTerm int // index of the query term
 }
 
-// positionsOf appends the occurrences in c of the terms for which indexOf returns a non-negative
-// index, in document order.
+// appendPositions appends, in document order, the occurrences in data of the terms for which
+// indexOf returns a non-negative index.
 func positionsOf(dst []termPosition, c *fieldData, indexOf func(term []byte) int) ([]termPosition, error) {
 	at := termPosition{}
 	encoded := c.positions

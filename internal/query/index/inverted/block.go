@@ -8,8 +8,8 @@ import (
 )
 
 // The posting list of a term is stored in blocks. Each block covers 8,192 consecutive row numbers
-// and lists those that have the term. An update thus rewrites one small value, a rare term costs
-// one small entry, and a frequent term is read in large steps.
+// and lists the rows among them that have the term. An update thus rewrites one small value, a rare
+// term costs one small entry, and a frequent term is read in large steps.
 //
 // A block with up to 511 rows is a sorted list of two bytes per row, and a larger one is a bitmap
 // of 1,024 bytes. docs/adr/0034-inverted-index.md compares other sizes.
@@ -34,7 +34,9 @@ func removePosting(row uint32) postingChange { return postingChange(row) << 1 }
 func (c postingChange) row() uint32   { return uint32(c >> 1) }
 func (c postingChange) isAdd() bool   { return c&1 != 0 }
 func (c postingChange) block() uint32 { return c.row() >> blockBits }
-func (c postingChange) low() uint16   { return uint16(c.row() & (blockRows - 1)) }
+
+// offset returns the position of the row within its block.
+func (c postingChange) low() uint16 { return uint16(c.row() & (blockRows - 1)) }
 
 // appendBlock appends the block that results from applying changes to old. The changes must be
 // sorted and belong to that block. A row that is both removed and added is present afterwards.

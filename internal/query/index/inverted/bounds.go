@@ -1,7 +1,7 @@
 package inverted
 
-// boundsOf returns a range such that every row that matches q has a value of f within it, or nil if
-// no such range is known. A scan in the order of f can start and end at these bounds.
+// impliedBounds returns a range such that every row that matches q has a value of f within it, or
+// nil if no such range is known. A scan in the order of f can start and end at these bounds.
 func boundsOf(q Query, f *Field) *termRange {
 	r := &termRange{field: f}
 	if f.isFullText() || !r.narrow(q) {
@@ -10,8 +10,8 @@ func boundsOf(q Query, f *Field) *termRange {
 	return r
 }
 
-// narrow adopts the bounds that q implies, as long as they are of one kind, and reports whether r
-// has any bounds. It need not find the tightest ones.
+// narrow adopts the bounds that q implies, as long as they are all numbers or all strings, and
+// reports whether r has any bounds. It need not find the tightest bounds.
 func (r *termRange) narrow(q Query) bool {
 	switch q := q.(type) {
 	case And:

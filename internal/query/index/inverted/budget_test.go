@@ -46,18 +46,18 @@ func TestSearch_StopsOnBudgetOrCancel(t *testing.T) {
 			q.TermsMax = 2500
 			var budget *inverted.BudgetError
 			if err := run(t.Context()); !errors.As(err, &budget) || budget.Terms != 2500 || fault.Of(err) != fault.TooLarge {
-				t.Errorf("%s with a budget: %v", name, err)
+				t.Errorf("%s with a budget: error = %v, want a *BudgetError for 2500 terms", name, err)
 			}
 			q.TermsMax = 0
 			canceled, cancel := context.WithCancel(t.Context())
 			cancel()
 			if err := run(canceled); !errors.Is(err, context.Canceled) {
-				t.Errorf("%s after cancellation: %v", name, err)
+				t.Errorf("%s after cancellation: error = %v, want context.Canceled", name, err)
 			}
 		})
 	}
 	f("many values", inverted.Request{Query: many})
 	f("a leading wildcard", inverted.Request{Query: inverted.Match{Field: "a", Pattern: inverted.Suffix, Text: "7"}})
-	f("an order of all rows", inverted.Request{Order: []inverted.Order{{By: inverted.ByAlphaNumeric, Field: "a"}}})
+	f("sorting all rows", inverted.Request{Order: []inverted.Order{{By: inverted.ByAlphaNumeric, Field: "a"}}})
 	f("many phrases", inverted.Request{Query: inverted.Search{Field: "text", Text: `"word and word"`}})
 }

@@ -177,8 +177,8 @@ func (c *checker) expectPosting(row uint32, field uint16, term []byte) {
 	}
 }
 
-// checkTerms counts the postings. checkRows has found every expected posting, so an extra one shows
-// up as a wrong total.
+// checkTerms counts the postings. checkRows has found every expected posting, so an extra posting
+// shows up as a wrong total.
 func (c *checker) checkTerms() {
 	found, counts := 0, 0
 	cursor := c.terms.Cursor()
@@ -211,6 +211,7 @@ func (c *checker) checkTerms() {
 	}
 }
 
+// checkIDs verifies that the ids tree lists as many rows as the rows tree holds.
 func (c *checker) checkIDs() {
 	rows := 0
 	cursor := c.ids.Cursor()
@@ -223,6 +224,7 @@ func (c *checker) checkIDs() {
 	}
 }
 
+// checkFree verifies that no row number in the free tree is in use.
 func (c *checker) checkFree(tx storage.Tx) {
 	free, _ := tx.FixedTree(freeName)
 	cursor := free.Cursor()

@@ -9,7 +9,7 @@ type termMatcher interface {
 	collect(s *searcher, g *rowSetBuilder) error
 }
 
-// termMatcherFor returns q as a termMatcher. It returns nil if q is another kind of query, or if no
+// newTermMatcher returns q as a termMatcher. It returns nil if q is another kind of query, or if no
 // row has the field.
 func (s *searcher) termMatcherFor(q Query) (v termMatcher, f *Field, err error) {
 	switch q := q.(type) {
@@ -30,8 +30,8 @@ func (s *searcher) termMatcherFor(q Query) (v termMatcher, f *Field, err error) 
 	return nil, nil, err
 }
 
-// and evaluates a conjunction. It starts with the cheapest operands and stops evaluating once no
-// rows remain.
+// evalAnd evaluates a conjunction. It starts with the cheapest operands and stops evaluating once
+// no rows remain.
 func (s *searcher) and(terms []Query) (rowSet, error) {
 	var rows rowSet
 	started := false

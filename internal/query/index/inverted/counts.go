@@ -41,9 +41,10 @@ func appendCounts(dst, old []byte, changes []countEntry) []byte {
 	return append(dst, old...)
 }
 
+// countOffset returns the position within its block of the row whose count is at the start of b.
 func countOffset(b []byte) uint32 { return (uint32(b[0]) | uint32(b[1])<<8) & (1<<countBlockBits - 1) }
 
-// countsIn yields the counts in a stored block.
+// decodeCounts yields the counts in a stored block.
 func countsIn(block uint32, stored []byte) iter.Seq[countEntry] {
 	return func(yield func(countEntry) bool) {
 		for ; len(stored) >= countBytes; stored = stored[countBytes:] {

@@ -17,8 +17,8 @@ type decade struct {
 	scientific bool
 }
 
-// makeDecades returns all decades. Zero has its own, because its neighbor is in scientific
-// notation.
+// makeDecades returns all decades. Zero has a decade of its own, because the numbers just above it
+// are written in scientific notation.
 func makeDecades() []decade {
 	all := []decade{
 		{from: 0, to: math.SmallestNonzeroFloat64, digits: 1},
@@ -103,8 +103,8 @@ func (s *searcher) iterateDecade(f *Field, d decade, negative, reverse bool, sta
 	return s.iterateTerms(key(from), key(to), reverse)
 }
 
-// start returns an absolute value at which to start a scan of the decade for texts that are at
-// least text. It is close to the first such number, and never after it.
+// scanStart returns an absolute value at which to start a scan of the decade for texts that are at
+// least text. The value is close to the first such number, and never after it.
 func (d *decade) start(text []byte, negative bool) number {
 	first := floatNumber(d.from)
 	if negative && len(text) > 0 {
@@ -144,8 +144,8 @@ func (d *decade) maxByteAt(i int) byte {
 	return '9'
 }
 
-// padded returns the smallest number that starts with digits or, if above is set, the first number
-// after all of those.
+// padDigits returns the smallest number of the decade that starts with digits. If above is set, it
+// returns the first number after all numbers that start with digits.
 func (d *decade) padded(digits []byte, above bool) number {
 	const exactDigits = 15 // a float64 always has this many exact digits
 	if len(digits) > d.digits && d.digits > exactDigits {

@@ -56,7 +56,7 @@ func (d *dictionary) intern(arena []byte, at span) uint32 {
 	return d.slots[i] - 1
 }
 
-// tailOf returns the last eight bytes of a term, or 0 if headOf already covers the whole term.
+// termTail returns the last eight bytes of a term, or 0 if termHead already covers the whole term.
 func tailOf(term []byte) uint64 {
 	if len(term) <= 8 {
 		return 0
@@ -79,7 +79,7 @@ func (d *dictionary) grow() {
 	}
 }
 
-// sorted returns the numbers of all terms, in term order.
+// sortedNumbers returns the numbers of all terms, in term order.
 func (d *dictionary) sorted(numbers []uint32, arena []byte) []uint32 {
 	numbers = numbers[:0]
 	for n := range d.terms {

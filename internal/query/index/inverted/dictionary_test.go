@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// termsIn copies terms into an arena.
+// newTermArena copies terms into an arena.
 func termsIn(terms []string) (arena []byte, spans []span) {
 	for _, term := range terms {
 		spans = append(spans, span{uint32(len(arena)), uint32(len(term))})
@@ -60,8 +60,8 @@ func TestDictionary_WithstandsACollisionFlood(t *testing.T) {
 			steps += 1 + int((uint32(i)-d.terms[n-1].hash)%slots)
 		}
 	}
-	if t.Logf("%.1f steps for a term", float64(steps)/count); len(d.slots) != slots || steps > 5*count {
-		t.Errorf("%d steps for %d terms in %d slots", steps, count, len(d.slots))
+	if t.Logf("%.1f probes per term", float64(steps)/count); len(d.slots) != slots || steps > 5*count {
+		t.Errorf("%d probes for %d terms in %d slots, want at most 5 per term and 2048 slots", steps, count, len(d.slots))
 	}
 }
 

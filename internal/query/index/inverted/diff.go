@@ -100,7 +100,7 @@ func appendChanges(dst []postingChange, rows []uint32, event func(uint32) postin
 	return dst
 }
 
-// record returns the stored record of a row that must exist. The result points into a page.
+// storedRecord returns the stored record of a row that must exist. The result points into a page.
 func (f *flushState) record(row uint32) []byte {
 	if f.err != nil {
 		return nil
@@ -113,8 +113,8 @@ func (f *flushState) record(row uint32) []byte {
 	return record
 }
 
-// diffRecords records the changes to one row. old is nil for a new row, and fresh is nil for a
-// deleted one. off is the offset of fresh in the arena.
+// diffRecords records the changes to one row. old is nil for a new row, and updated is nil for a
+// deleted row. off is the offset of updated in the arena.
 func (f *flushState) diffRecords(row uint32, old, fresh []byte, off uint32) {
 	if f.err != nil {
 		return
@@ -182,13 +182,13 @@ func (f *flushState) diffFields(row uint32, oldRecord, newRecord *record, off ui
 	}
 }
 
-// addTerms records that a row gains the terms of c, which are in the arena at off.
+// addTerms records that a row gains the terms of data, which are in the arena at off.
 func (f *flushState) addTerms(row uint32, c *fieldData, off uint32) {
 	f.recordTerms(addPosting(row), c, off)
 }
 
-// removeTerms records that a row loses the terms of c. They point into a page, so it copies them to
-// the arena.
+// removeTerms records that a row loses the terms of data. The terms point into a page, so
+// removeTerms copies them to the arena.
 func (f *flushState) removeTerms(row uint32, c *fieldData) {
 	if len(c.terms) == 0 {
 		return
@@ -235,7 +235,7 @@ func (f *flushState) recordTerms(event postingChange, c *fieldData, off uint32) 
 	}
 }
 
-// headOf returns the first eight bytes of a term as an integer with the same sort order.
+// termHead returns the first eight bytes of a term as an integer with the same sort order.
 func headOf(term []byte) uint64 {
 	if len(term) >= 8 {
 		return binary.BigEndian.Uint64(term)

@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// TermOf returns the term of a value.
+// EncodeTerm returns the term of a value.
 func TermOf(v jsondoc.Value) []byte { return appendTerm(nil, v, false) }
 
 // DecodeRecord decodes every part of a record.
@@ -44,7 +44,7 @@ func ChangeBlock(old []byte, removed, added []uint32) []byte {
 	return appendBlock(nil, old, changes)
 }
 
-// RowsOfBlock returns the rows of block 0 and the result of checkBlock.
+// DecodeBlock returns the rows of block 0 and the result of checkBlock.
 func RowsOfBlock(stored []byte) (rows []uint32, problem string) {
 	g := newRowSetBuilder(blockRows)
 	g.addBlock(0, stored)
@@ -63,7 +63,7 @@ func ChangeCounts(old []byte, set map[uint32]int) []byte {
 	return appendCounts(nil, old, changes)
 }
 
-// Counts returns the counts in block 0.
+// DecodeCounts returns the counts in block 0.
 func Counts(stored []byte) map[uint32]int {
 	all := map[uint32]int{}
 	for c := range countsIn(0, stored) {

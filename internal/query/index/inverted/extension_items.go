@@ -7,7 +7,7 @@ import "bytes"
 // document ID, a zero byte, and a suffix that identifies the item. Search results report only
 // document IDs. An index holds either documents or extension items, never both.
 
-// documentOf returns id without the suffix of an extension item.
+// trimItemSuffix returns the document ID: id without the suffix of an extension item.
 func documentOf(id []byte) []byte {
 	document, _, _ := bytes.Cut(id, []byte{0})
 	return document
@@ -19,7 +19,8 @@ func (r *Reader) hasExtensionItems() (bool, error) {
 	return c.First() && bytes.IndexByte(c.Key(), 0) >= 0, c.Err()
 }
 
-// appendRowsOf appends the rows of a document, or of all its extension items. id must be lowercase.
+// appendDocumentRows appends the rows of a document, or of all its extension items. id must be
+// lowercase.
 func (r *Reader) appendRowsOf(dst []uint32, id []byte) ([]uint32, error) {
 	stored, ok, err := r.ids.Get(id)
 	if err != nil {

@@ -99,7 +99,7 @@ func (s *searcher) countByTerms(f *Field, rows rowSet) ([]Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	// withoutValue omits rows that have null in addition to other values.
+	// rowsWithoutValue omits rows that have null in addition to other values.
 	nulls, err := s.rowsWithTerm(f.number, []byte{markNull})
 	if err != nil {
 		return nil, err
@@ -144,8 +144,8 @@ func (s *searcher) newFacetCollector(sums []string) (*facetCollector, error) {
 	return c, nil
 }
 
-// addRows adds each row to the buckets for its values in the field by. If by is nil, all rows go
-// into one bucket.
+// addRows adds each row to the buckets for its values in field. If field is nil, all rows go into
+// one bucket.
 func (c *facetCollector) addRows(rows rowSet, by *Field) error {
 	for row := range rows.all() {
 		r, err := c.loadRecord(row)
@@ -163,7 +163,7 @@ func (c *facetCollector) addRows(rows rowSet, by *Field) error {
 	return nil
 }
 
-// bucketsOf returns the buckets that a row belongs to, without duplicates.
+// findBuckets returns the buckets that a row belongs to, without duplicates.
 func (c *facetCollector) bucketsOf(r *record, by *Field) (into []*Bucket, err error) {
 	into = c.into[:0]
 	var terms []byte
@@ -192,6 +192,8 @@ func (c *facetCollector) bucketsOf(r *record, by *Field) (into []*Bucket, err er
 	return into, nil
 }
 
+// ensureBucket returns the bucket for text, or the null bucket if hasValue is false. It creates the
+// bucket if necessary.
 func (c *facetCollector) bucket(text []byte, ok bool) *Bucket {
 	if !ok {
 		if c.null == nil {

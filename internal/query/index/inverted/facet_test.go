@@ -57,6 +57,7 @@ func (m model) buckets(q inverted.Query, field string, sums []string) []inverted
 	return list
 }
 
+// bucketKey returns a map key for a bucket. The key of the null bucket sorts before all others.
 func bucketKey(text string, ok bool) string {
 	if !ok {
 		return "0"
@@ -121,15 +122,15 @@ func TestBuckets_MatchFullScan(t *testing.T) {
 					t.Fatal(err)
 				}
 				if diff := cmp.Diff(got, m.buckets(q, field, sums), near); diff != "" && !hasHuge(got) {
-					t.Fatalf("%s of %#v with %v (- found, + wanted):\n%s", field, q, sums, diff)
+					t.Fatalf("%s of %#v with %v (-got +want):\n%s", field, q, sums, diff)
 				}
 			}
 		})
 	})
 }
 
-// hasHuge reports whether a sum includes numbers so large that they absorb the others in any order
-// of addition.
+// hasHugeValues reports whether a sum includes numbers so large that they absorb the others in any
+// order of addition.
 func hasHuge(buckets []inverted.Bucket) bool {
 	return slices.ContainsFunc(buckets, func(b inverted.Bucket) bool {
 		return slices.ContainsFunc(b.Aggregates, func(s inverted.Aggregate) bool { return math.Max(-s.Min, s.Max) > 1e15 })
@@ -157,10 +158,10 @@ func TestBucket_WithCondition(t *testing.T) {
 		got, err := result.Bucket(inverted.Range{Field: "a", High: &high}, "b")
 		if err != nil || got.Rows != 2 || got.Aggregates[0].Total != 3.2 || got.Aggregates[0].Min != 1.1 ||
 			got.Aggregates[0].Max != 2.1 || got.Aggregates[0].Mean() != 1.6 {
-			t.Errorf("%+v, %v", got, err)
+			t.Errorf("Bucket(a <= 2) = %+v, %v; want 2 rows with total 3.2, min 1.1, max 2.1 and mean 1.6", got, err)
 		}
 		if got, err := result.Bucket(inverted.None{}, "b"); err != nil || got.Rows != 0 || got.Aggregates[0].Count != 0 {
-			t.Errorf("empty bucket: %+v, %v", got, err)
+			t.Errorf("Bucket(None) = %+v, %v; want an empty bucket", got, err)
 		}
 	})
 }

@@ -37,7 +37,7 @@ const (
 	spatialBoxes
 )
 
-// isCompatible reports whether the options of v agree with those of f.
+// isCompatible reports whether the options of v agree with the options of f.
 func (f *Field) isCompatible(v *entry.Field) bool {
 	a, b := &f.Options, v.Options
 	if v.Spatial != (a.Spatial != nil) || b == nil {

@@ -34,7 +34,7 @@ type flushState struct {
 	scratch, value, key []byte
 	changes             []postingChange
 	counts              []countEntry
-	events              []postingChange // the changes to all terms of one field
+	events              []postingChange // the changes to all terms of one field, grouped by term
 	sortedTerms         []uint32        // dictionary numbers, in term order
 }
 

@@ -74,7 +74,7 @@ func TestBlock_MatchesASet(t *testing.T) {
 		var block []byte
 		want := map[uint32]bool{}
 		for range rapid.IntRange(1, 5).Draw(t, "changes") {
-			added := rapid.SliceOfN(row, 0, rapid.SampledFrom([]int{3, 100, 1200}).Draw(t, "most")).Draw(t, "come")
+			added := rapid.SliceOfN(row, 0, rapid.SampledFrom([]int{3, 100, 1200}).Draw(t, "max added")).Draw(t, "added")
 			var removed []uint32
 			for r := range want {
 				if r%3 == uint32(len(added)%3) {
@@ -138,14 +138,14 @@ func TestBlock_Full(t *testing.T) {
 	}
 	block := inverted.ChangeBlock(nil, nil, all)
 	if got, problem := inverted.RowsOfBlock(block); len(block) != 1 || problem != "" || !slices.Equal(got, all) {
-		t.Errorf("%d bytes, %d rows, %s", len(block), len(got), problem)
+		t.Errorf("full block: %d bytes, %d rows, problem %s; want 1 byte, 8192 rows and no problem", len(block), len(got), problem)
 	}
 	block = inverted.ChangeBlock(block, all[7:8], nil)
 	if got, problem := inverted.RowsOfBlock(block); problem != "" || len(got) != 8191 || got[7] != 8 {
-		t.Errorf("%d rows without the eighth, %s", len(got), problem)
+		t.Errorf("after removing row 7: %d rows, problem %s; want 8191 rows and no problem", len(got), problem)
 	}
 	if block = inverted.ChangeBlock(block, nil, all[7:8]); len(block) != 1 {
-		t.Errorf("%d bytes when it is full again", len(block))
+		t.Errorf("after restoring row 7: %d bytes, want 1", len(block))
 	}
 }
 

@@ -68,7 +68,7 @@ func wildcardPattern(f *Field, w *text.Word) *pattern {
 	return &pattern{field: f, matchText: func(word []byte) bool { return bytes.Contains(word, fragment) }}
 }
 
-// withPositions returns the rows that contain all terms at positions that satisfy accept.
+// rowsWithPositions returns the rows that contain all terms at positions that satisfy accept.
 func (s *searcher) withPositions(f *Field, terms [][]byte, accept func([]termPosition) bool) (rowSet, error) {
 	rows, err := s.withAllTerms(f, terms)
 	if err != nil {
@@ -98,7 +98,7 @@ func (s *searcher) withPositions(f *Field, terms [][]byte, accept func([]termPos
 	return listSet(matching), nil
 }
 
-// withAllTerms returns the rows that contain all terms.
+// rowsWithAllTerms returns the rows that contain all terms.
 func (s *searcher) withAllTerms(f *Field, terms [][]byte) (rows rowSet, err error) {
 	for i, term := range terms {
 		matches, err := s.rowsWithTerm(f.number, term)

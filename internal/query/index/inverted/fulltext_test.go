@@ -43,7 +43,7 @@ func drawTextQuery(t *rapid.T) inverted.Query {
 		words = []string{"fox", "red", "hen", "the", `"red fox"`, "ox"}
 	}
 	q := inverted.Search{
-		Field: "text", AllWords: rapid.Bool().Draw(t, "every"), Text: strings.Join(rapid.SliceOfN(rapid.SampledFrom(words), 0, 3).Draw(t, "sought"), " "),
+		Field: "text", AllWords: rapid.Bool().Draw(t, "all words"), Text: strings.Join(rapid.SliceOfN(rapid.SampledFrom(words), 0, 3).Draw(t, "search words"), " "),
 	}
 	if near {
 		return inverted.Proximity{Search: q, Distance: rapid.IntRange(0, 4).Draw(t, "distance")}
@@ -81,7 +81,7 @@ func (r modelRow) matchesText(q inverted.Query) bool {
 		}
 		return len(wanted) > 0 && slices.ContainsFunc(r.texts(q.Search.Field), func(line []text.Term) bool { return areNear(line, wanted, q.Distance) })
 	}
-	panic("no such query")
+	panic("BUG: unexpected query type")
 }
 
 func (r modelRow) texts(field string) (all [][]text.Term) {
@@ -127,7 +127,8 @@ func hasWord(line []text.Term, w text.Word) bool {
 	return false
 }
 
-// areNear tries every window of the line that is short enough.
+// containsTermsWithinDistance reports whether line has all wanted terms with at most distance other
+// words among them. It tries every window that is short enough.
 func areNear(line []text.Term, wanted map[string]bool, distance int) bool {
 	for i := range line {
 		found := map[string]bool{}

@@ -37,7 +37,8 @@ func (r *Result) HitsFrom(start int) iter.Seq2[Hit, error] {
 			}
 			found := pendingHit{row: row, position: position, hasSiblings: hasSiblings, score: 1}
 			if r.scores != nil && position >= start {
-				found.score, found.err = r.scores.scoreOf(row) // cached only while this is the last ranked row
+				// the score is cached only while this is the last ranked row
+				found.score, found.err = r.scores.scoreOf(row)
 			}
 			g.rows = append(g.rows, found)
 			if (len(g.rows) == len(g.buf) || position >= r.expectedHits-1 && r.expectedHits > 0) && !g.flush(yield) {
@@ -109,8 +110,8 @@ func (b *hitBatch) record(i int, row uint32) (record, error) {
 	return b.result.search.record(row)
 }
 
-// isFirst records a row of a document with several rows, and reports whether it is yielded as that
-// document's hit.
+// markSeen records a row of a document with several rows, and reports whether the row is yielded as
+// that document's hit.
 func (b *hitBatch) isFirst(id string, position int) bool {
 	if b.seen == nil {
 		b.seen = map[string]bool{}
@@ -123,7 +124,7 @@ func (b *hitBatch) isFirst(id string, position int) bool {
 	return !duplicate && position >= b.start
 }
 
-// hit builds the Hit for a row.
+// buildHit builds the Hit for a row.
 func (r *Result) hit(found *pendingHit, id string, rec *record) (Hit, error) {
 	hit, err := Hit{Row: uint64(found.row), ID: id, Score: found.score}, found.err
 	if r.distance != nil && err == nil {

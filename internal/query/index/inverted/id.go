@@ -66,8 +66,8 @@ func (s *searcher) idsMatching(q *Match) (rowSet, error) {
 	})
 }
 
-// collectIDs scans the document IDs starting at from, and returns the rows of those that match
-// accepts. It stops when match reports that no more can follow.
+// collectIDs scans the document IDs starting at from, and returns the rows of the IDs that match
+// accepts. It stops when match reports that no more matches can follow.
 func (s *searcher) collectIDs(from []byte, match func(id []byte) (match, more bool)) (rowSet, error) {
 	g := newRowSetBuilder(s.rowLimit)
 	var rows []uint32

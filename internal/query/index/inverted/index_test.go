@@ -14,16 +14,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// options returns the field options for tests. The stored field "row" distinguishes rows.
+// testFieldOptions returns the field options for tests. The stored field "row" distinguishes rows.
 func options() map[string]entry.Options {
 	return map[string]entry.Options{"exact": {Indexing: entry.Exact}, "text": {Indexing: entry.Search}, "row": {Indexing: entry.No, Stored: true}}
 }
 
-// index is a test index in its own environment.
+// testIndex is an inverted index in its own storage environment.
 type index struct {
 	*storagetest.Env
 	w              *inverted.Writer
-	extensionItems bool // put each row as a separate extension item of its document
+	extensionItems bool // whether put stores each row as a separate extension item of its document
 }
 
 func newIndex(t rapid.TB) *index {
@@ -92,9 +92,11 @@ func (x *index) put(t rapid.TB, id string, rows ...jsondoc.Doc) {
 	}
 }
 
-// rowsMax is the most rows per document that tests put as extension items.
+// rowsMax is the maximum number of rows per document that tests put as extension items.
 const rowsMax = 3
 
+// toEntries converts rows to index entries, with a boost on every second row. A nil row gives an
+// empty entry.
 func entriesOf(rows []jsondoc.Doc) []entry.Entry {
 	entries := make([]entry.Entry, len(rows))
 	for i, row := range rows {
@@ -111,7 +113,7 @@ func entriesOf(rows []jsondoc.Doc) []entry.Entry {
 	return entries
 }
 
-// doc returns v as a document.
+// toDoc converts v to a document through JSON.
 func doc(t rapid.TB, v any) jsondoc.Doc {
 	t.Helper()
 	text, err := json.Marshal(v)

@@ -24,8 +24,8 @@ func (s *searcher) intersect(terms []Query) (rows rowSet, err error) {
 	return rows, nil
 }
 
-// withSiblings returns rows together with all other rows of their documents. multiRow holds the
-// rows whose documents may have others.
+// addSiblingRows returns rows together with all other rows of their documents. multiRow holds the
+// rows whose documents may have other rows.
 func (s *searcher) withSiblings(rows, multiRow rowSet) (rowSet, error) {
 	shared := rows.and(multiRow)
 	if shared.count == 0 {

@@ -24,7 +24,7 @@ func postingKeyPrefix(field uint16, term []byte) []byte {
 	return key
 }
 
-// collectTerm adds the rows that have a term to g.
+// collectTerm adds the rows that have a term to builder.
 func (s *searcher) collectTerm(g *rowSetBuilder, field uint16, term []byte) error {
 	return s.collectPostings(g, postingKeyPrefix(field, term))
 }
@@ -40,9 +40,9 @@ func (s *searcher) collectPostings(g *rowSetBuilder, key []byte) error {
 	return s.spend(lookupCost)
 }
 
-// collectKeyRange adds the rows of all keys in [from, to) to g. It reads a leaf at a time, because
-// a range often covers half of the index. Keys hold only a prefix of a long term, so match decides
-// whether such a term is included.
+// collectKeyRange adds the rows of all keys in [from, to) to builder. It reads a leaf at a time,
+// because a range often covers half of the index. Keys hold only a prefix of a long term, so match
+// decides whether such a term is included.
 func (s *searcher) collectKeyRange(g *rowSetBuilder, f *Field, from, to []byte, match func(term []byte) bool) error {
 	cursor := s.terms.Cursor()
 	var leaf [256]btree.Pair
@@ -75,8 +75,8 @@ func (s *searcher) collectKeyRange(g *rowSetBuilder, f *Field, from, to []byte, 
 	return cursor.Err()
 }
 
-// collectNumbers adds the rows that have a number whose text match accepts. It starts at the text
-// from, and ends each run when match reports that no more can follow.
+// collectNumbers adds the rows that have a number whose text is accepted by match. It starts at the
+// text from, and ends each sorted run when match reports that no more matches can follow.
 func (s *searcher) collectNumbers(g *rowSetBuilder, f *Field, from []byte, match func(text []byte) (match, more bool)) error {
 	runs, err := s.numberRuns(f, from, false)
 	for _, r := range runs {

@@ -16,8 +16,8 @@ const (
 	BatchBytesMax = 1 << 30
 	// retainedBytesMax limits the memory that a Writer retains from one batch to the next.
 	retainedBytesMax = 32 << 20
-	// arenaBytesMax limits the buffered data plus the old terms that it replaces. Offsets have 32
-	// bits, and so may int.
+	// arenaBytesMax limits the buffered data plus the old terms that it replaces. Arena offsets
+	// have 32 bits, and so does int on some platforms.
 	arenaBytesMax = 1<<31 - 1 - 64<<20
 
 	// TermsMax is the default limit on the terms that one search scans. It corresponds to about
@@ -27,9 +27,9 @@ const (
 	// to the length of the pattern times the length of the text.
 	PatternBytesMax = 1000
 
-	// totalSlots is the number of totals in a TotalCache, which take 64 KiB plus their terms. The
-	// cache is used only for an index with at least totalRowsMin rows; in a smaller one, counting
-	// costs less than a tree lookup.
+	// totalSlots is the number of per-term row counts in a TotalCache, which take 64 KiB plus their
+	// terms. The cache is used only for an index with at least totalRowsMin rows; in a smaller
+	// index, counting costs less than a tree lookup.
 	totalSlots   = 4096
 	totalRowsMin = 16 * blockRows
 

@@ -71,7 +71,7 @@ func (p *pattern) matches(term []byte) bool {
 	return ok && p.matchText(s)
 }
 
-// collect adds the rows that have a matching text to g.
+// collect adds the rows that have a matching text to builder.
 func (p *pattern) collect(s *searcher, g *rowSetBuilder) error {
 	from, to := fieldKey(p.field.number, []byte{markText}), fieldKey(p.field.number, []byte{markText + 1})
 	if p.prefix != nil {
@@ -89,7 +89,7 @@ func (p *pattern) collect(s *searcher, g *rowSetBuilder) error {
 }
 
 func (p *pattern) collectStrings(s *searcher, g *rowSetBuilder, from, to []byte) error {
-	if p.prefix != nil { // the key range decides, except for long terms
+	if p.prefix != nil { // every term in the key range matches; only long terms have to be tested
 		return s.collectKeyRange(g, p.field, from, to, p.matches)
 	}
 	w := s.iterateTerms(from, to, false)

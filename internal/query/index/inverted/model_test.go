@@ -146,7 +146,8 @@ func matchesPattern(v jsondoc.Value, q *inverted.Match) bool {
 	return regexp.MustCompile(pattern).MatchString(text)
 }
 
-// compareAs compares v with w, a value from a query, according to the kind of w.
+// compareWithQueryValue compares v with queryValue according to the kind of queryValue. ok is false
+// if they are not comparable.
 func compareAs(v, w jsondoc.Value, exact bool) (c int, ok bool) {
 	switch w.Kind() {
 	case jsondoc.Null:
@@ -170,6 +171,7 @@ func valueOf(v jsondoc.Value) *big.Rat {
 	return new(big.Rat).SetFloat64(f)
 }
 
+// comparableText returns the text by which the index compares v. It returns false for null.
 func textOf(v jsondoc.Value, exact bool) (string, bool) {
 	var text string
 	switch v.Kind() {

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A path that leads to several values gives a field with More, and each of its values can be found.
+// A path that leads to several values puts the additional ones in entry.Field.More. A search finds
+// each of the values.
 func TestPut_FieldWithMoreValues(t *testing.T) {
 	x := newIndex(t)
 	defer x.close(t)
@@ -38,7 +39,7 @@ func TestPut_FieldWithMoreValues(t *testing.T) {
 			for _, value := range values {
 				got, err := r.Search(t.Context(), inverted.Request{Query: inverted.Equal{Field: field.Name, Value: value}})
 				if err != nil || got.Total != 1 {
-					t.Errorf("%s = %s: %v, %v", field.Name, value.Raw(), got, err)
+					t.Errorf("Search(%s = %s) = %v, %v; want 1 match", field.Name, value.Raw(), got, err)
 				}
 			}
 		}

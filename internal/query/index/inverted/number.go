@@ -44,7 +44,7 @@ func floatNumber(f float64) number {
 	return number{approx: f}
 }
 
-// numberOf returns the value of a JSON number.
+// numberFromJSON returns the value of a JSON number.
 func numberOf(v jsondoc.Value) number {
 	if bytes.IndexByte(v.Raw(), '.') < 0 { // avoids the allocation of a failed integer parse
 		if i, ok := v.Int64(); ok {

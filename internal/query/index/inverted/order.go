@@ -112,6 +112,7 @@ const (
 	keyPresent = 1
 )
 
+// appendKey appends the row's ascending sort key for this one Order. r is the row's record.
 func (o *orderKey) appendKey(dst []byte, row uint32, r *record) ([]byte, error) {
 	switch {
 	case o.By == ByID:
@@ -155,6 +156,7 @@ func (o *orderKey) hasValue(key []byte) bool {
 	return key[0] != keyMissing
 }
 
+// randomSortKey returns a pseudo-random sort key that depends only on seed and row.
 func randomOf(seed string, row uint32) uint64 {
 	var key [4]byte
 	binary.BigEndian.PutUint32(key[:], row)

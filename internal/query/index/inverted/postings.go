@@ -33,8 +33,8 @@ func (f *flushState) writeTerms() {
 	}
 }
 
-// writeValues updates the posting lists of one field. If counts is set, it also updates the term
-// frequencies.
+// writeValues updates the posting lists of one field. If withCounts is set, it also updates the
+// term frequencies.
 func (f *flushState) writeValues(prefix []byte, c *fieldChanges, counts bool) {
 	f.sortedTerms = c.terms.sorted(f.sortedTerms, f.w.arena)
 	next := uint32(0)
@@ -66,9 +66,9 @@ func (f *flushState) writeValues(prefix []byte, c *fieldChanges, counts bool) {
 	}
 }
 
-// netChanges reduces the sorted changes of one term to their net effect. It sets f.changes to the
-// postings to add or remove, and f.counts to the frequencies that change and are or were greater
-// than one.
+// computeNetChanges reduces the sorted changes of one term to their net effect. It sets f.changes
+// to the postings to add or remove, and f.counts to the frequencies that change and are or were
+// greater than one.
 func (f *flushState) netChanges(events []postingChange) {
 	f.changes, f.counts = f.changes[:0], f.counts[:0]
 	for i := 0; i < len(events); {

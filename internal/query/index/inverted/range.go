@@ -62,7 +62,7 @@ func (r *termRange) isAbove(term []byte) bool {
 	return c > 0 || c == 0 && r.highOpen
 }
 
-// collect adds the rows that have a value in the range to g.
+// collect adds the rows that have a value in the range to builder.
 func (r *termRange) collect(s *searcher, g *rowSetBuilder) error {
 	switch {
 	case r.isUnbounded():

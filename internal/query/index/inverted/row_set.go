@@ -72,7 +72,7 @@ func (r *rowSetBuilder) addBlock(block uint32, rows []byte) {
 	}
 }
 
-// addList adds the rows of a list block whose first row number is base.
+// addList adds the rows of a list block. base is the first row number that the block covers.
 func (r *rowSetBuilder) addList(base uint32, rows []byte) {
 	if len(rows) < 2 {
 		return

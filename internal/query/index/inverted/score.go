@@ -20,7 +20,8 @@ const (
 	bm25B  = 0.75 // controls how much the length of the field matters
 )
 
-// scorer computes the scores of a set of rows lazily, one window at a time.
+// scorer computes the scores of a set of rows lazily, one window of windowRows consecutive row
+// numbers at a time.
 type scorer struct {
 	*searcher
 	rows    windowedSet
@@ -49,7 +50,7 @@ type clauseScorer struct {
 type fieldNorms struct {
 	*countReader
 	mean  float64
-	cache [256]float64 // normOf for small lengths, which covers most rows
+	cache [256]float64 // results of computeNorm for small lengths, which cover most rows
 }
 
 // hasScores reports whether q can give different scores to different rows.
@@ -78,7 +79,7 @@ func (s *searcher) newScorer(q Query, rows rowSet) (*scorer, error) {
 	return c, c.add(q, rows, 1)
 }
 
-// scoreOf returns the score of a row, or 0 if it is not among the scorer's rows.
+// rowScore returns the score of a row, or 0 if it is not among the scorer's rows.
 func (s *scorer) scoreOf(row uint32) (float64, error) {
 	if s.last.valid && s.last.row == row {
 		return s.last.score, nil
@@ -135,8 +136,9 @@ func (s *scorer) addEach(terms []Query, within rowSet, factor float64) error {
 	return nil
 }
 
-// addAny adds the operands of a disjunction, each only for the rows that it matches. A conjunction
-// must be restricted here; a single clause restricts itself.
+// addDisjunction adds the operands of a disjunction, each only for the rows that it matches. An
+// operand that is a conjunction must be restricted to its matches here; a single clause restricts
+// itself.
 func (s *scorer) addAny(terms []Query, within rowSet, factor float64) error {
 	for _, q := range terms {
 		inside := within
@@ -154,7 +156,7 @@ func (s *scorer) addAny(terms []Query, within rowSet, factor float64) error {
 	return nil
 }
 
-// fieldOf returns the field of a single clause, or nil if it has none.
+// clauseField returns the field of a single clause, or nil if it has none.
 func (s *scorer) fieldOf(q Query) (*Field, error) {
 	name := ""
 	switch q := q.(type) {
@@ -315,13 +317,14 @@ func (s *clauseScorer) load(n uint32, rows *window) error {
 	return errors.Join(s.freqs.load(n, rows), s.norms.load(n, rows))
 }
 
-// tfFactor returns the BM25 term frequency factor of a row, which is less than 1 + bm25K1.
+// tfFactor returns the BM25 term frequency factor of the row at offset in the current window. The
+// factor is less than 1 + bm25K1.
 func (s *clauseScorer) tfFactor(low uint32) float64 {
 	n := float64(max(1, s.freqs.counts[low]))
 	return n * (bm25K1 + 1) / (n + s.norms.norm(low))
 }
 
-// norm returns the BM25 length normalization of a row.
+// norm returns the BM25 length normalization of the row at offset in the current window.
 func (n *fieldNorms) norm(low uint32) float64 {
 	words := max(1, int(n.counts[low]))
 	if words < len(n.cache) {
@@ -334,7 +337,7 @@ func (n *fieldNorms) normOf(words int) float64 {
 	return bm25K1 * (1 - bm25B + bm25B*float64(words)/n.mean)
 }
 
-// normsOf returns the length normalization for a field.
+// loadNorms returns the length normalization for a field.
 func (s *searcher) normsOf(f *Field) (*fieldNorms, error) {
 	stored, _, err := s.terms.Get(appendBlockNumber(fieldKey(metaField, metaTerm(markTotalLength, f.number)), countsFlag))
 	if err != nil {
@@ -348,8 +351,8 @@ func (s *searcher) normsOf(f *Field) (*fieldNorms, error) {
 	return all, err
 }
 
-// frequenciesOf returns a reader for the frequencies of a word. Wildcards and phrases always have a
-// frequency of 1.
+// newFrequencyReader returns a reader for the frequencies of a word. Wildcards and phrases always
+// have a frequency of 1.
 func (s *searcher) frequenciesOf(f *Field, w *text.Word) *countReader {
 	if len(w.Terms) == 1 && !w.Prefix && !w.Suffix {
 		return s.newCountReader(f.number, appendPlainTerm(nil, w.Terms[0].Text, true))

@@ -63,7 +63,7 @@ func TestSearch_BestFirst(t *testing.T) {
 	// Rare words score higher than frequent ones.
 	f(search("owl cow"), "owl other none once +twice")
 	f(search("fox hen"), "once other short twice")
-	// A boost can reverse that, and does not affect other clauses.
+	// A query boost can reverse the order, and does not affect other clauses.
 	f(inverted.Or{Terms: []inverted.Query{search("fox"), inverted.Boost{Term: search("owl"), Factor: 9}}}, "other +owl short twice once")
 	// The clauses of an And score only where the whole And matches.
 	f(inverted.Or{Terms: []inverted.Query{search("fox"), inverted.And{Terms: []inverted.Query{search("hen"), search("owl")}}}}, "other short twice once")
@@ -73,7 +73,7 @@ func TestSearch_BestFirst(t *testing.T) {
 	f(search("fox"), "short once twice", inverted.Order{By: inverted.ByLong, Field: "a"})
 }
 
-// Index-time boosts rank rows first in every query without an explicit order.
+// Index-time boosts affect the ranking of every query that has no explicit order.
 func TestSearch_BoostedRows(t *testing.T) {
 	x := newIndex(t)
 	defer x.close(t)

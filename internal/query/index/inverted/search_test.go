@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// values returns a small set of values, so that many rows share them. They cluster around the
+// sampleValues returns a small set of values, so that many rows share them. They cluster around the
 // boundaries of the encodings.
 func values() []any {
 	long := strings.Repeat("long ", 60)
@@ -145,7 +145,7 @@ func drawOrders(t *rapid.T) []inverted.Order {
 func TestSearch_MatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x, m := newIndex(t), model{}
-		x.extensionItems = rapid.Bool().Draw(t, "parts")
+		x.extensionItems = rapid.Bool().Draw(t, "extension items")
 		defer func() { x.close(t) }()
 		n := 0
 		put := func(t *rapid.T) {
@@ -169,13 +169,13 @@ func TestSearch_MatchesModel(t *testing.T) {
 		}
 		t.Repeat(map[string]func(*rapid.T){
 			"put": func(t *rapid.T) { put(t); x.flush(t) },
-			"many": func(t *rapid.T) {
+			"put many": func(t *rapid.T) {
 				for range rapid.IntRange(2, 20).Draw(t, "documents") {
 					put(t)
 				}
 				x.flush(t)
 			},
-			"again": func(t *rapid.T) { // rewriting the same rows must change nothing
+			"rewrite": func(t *rapid.T) { // rewriting the same rows must change nothing
 				for id, rows := range m {
 					x.put(t, id, rows...)
 				}
@@ -190,6 +190,8 @@ func TestSearch_MatchesModel(t *testing.T) {
 	})
 }
 
+// wantSearchMatchesModel checks that a search returns the same documents and totals as the model,
+// in an order that is consistent with orders.
 func wantSame(t *rapid.T, x *index, m model, q inverted.Query, orders []inverted.Order) {
 	t.Helper()
 	wantIDs, wantRows := m.search(q)
@@ -207,7 +209,7 @@ func wantSame(t *rapid.T, x *index, m model, q inverted.Query, orders []inverted
 		ids, total, duplicates := hitsOf(t, r, inverted.Request{Query: q, Order: orders})
 		slices.Sort(ids)
 		if diff := cmp.Diff(ids, wantIDs); diff != "" || total != wantRows || total != len(ids)+duplicates {
-			t.Fatalf("%#v\ndocuments (- found, + wanted):\n%s%d rows, want %d; %d duplicates", q, diff, total, wantRows, duplicates)
+			t.Fatalf("%#v\ndocuments (-got +want):\n%s%d rows, want %d; %d duplicates", q, diff, total, wantRows, duplicates)
 		}
 		result, err := r.Search(t.Context(), inverted.Request{Query: q, Order: orders, KeepDuplicates: true})
 		if err != nil {

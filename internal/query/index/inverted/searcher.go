@@ -78,7 +78,7 @@ func (s *searcher) field(name string) (*Field, error) {
 	return f, nil
 }
 
-// rowsOf returns the rows that match q.
+// evalQuery returns the rows that match q.
 func (s *searcher) rowsOf(q Query) (rowSet, error) {
 	if rows, ok, err := s.searchID(q); ok {
 		return rows, err
@@ -122,7 +122,7 @@ func (s *searcher) rowsOf(q Query) (rowSet, error) {
 	return rowSet{}, &QueryError{Why: fmt.Sprintf("an index cannot answer %T", q)}
 }
 
-// inField calls find with the named field. If no row has the field, it returns the empty set.
+// evalOnField calls find with the named field. If no row has the field, it returns the empty set.
 func (s *searcher) inField(name string, find func(*Field) (rowSet, error)) (rowSet, error) {
 	f, err := s.field(name)
 	if f == nil || err != nil {
@@ -148,8 +148,8 @@ func (s *searcher) or(terms []Query) (rowSet, error) {
 	return g.build(), nil
 }
 
-// collectQuery adds the rows that match q to g. Equal is by far the most common operand of Or, and
-// is collected without an intermediate set.
+// collectQuery adds the rows that match q to builder. Equal is by far the most common operand of
+// Or, and is collected without an intermediate set.
 func (s *searcher) collectQuery(g *rowSetBuilder, q Query) error {
 	if equal, ok := q.(Equal); ok && equal.Field != FieldID {
 		f, err := s.field(equal.Field)
@@ -225,8 +225,8 @@ func (s *searcher) collectEqual(g *rowSetBuilder, f *Field, v jsondoc.Value) err
 	return nil
 }
 
-// numberWithText returns the term of the number whose text equals that of a string term, if there
-// is such a number.
+// equivalentNumberTerm takes a string term and returns the term of the number that has the same
+// text, if there is such a number.
 func numberWithText(term []byte) (number []byte, ok bool) {
 	const digitsMax = 32 // more than any number needs: 23 characters, or 21 zeros and a sign
 	if len(term) > digitsMax || term[1] != '-' && term[1]-'0' > 9 {

@@ -13,8 +13,8 @@ import (
 // order. The total follows from the sizes of the term's blocks, and only the blocks of the page
 // have to be decoded, so this fast path builds no set of all matches.
 
-// searchSingleTerm runs q on the fast path. It returns nil if q is another kind of request, or if
-// scores or duplicate documents make the rows depend on each other.
+// searchSingleTerm runs req on the fast path. It returns nil if req is another kind of request, or
+// if scores or duplicate documents make the rows depend on each other.
 func (s *searcher) searchSingleTerm(q *Request) (*Result, error) {
 	equal, ok := q.Query.(Equal)
 	if !ok || len(q.Order) > 0 || equal.Field == FieldID {
@@ -54,7 +54,7 @@ func (s *searcher) countPostings(key []byte) (int, error) {
 		}
 		rows, blocks = rows+blockCardinality(b.rows), blocks+1
 	}
-	if blocks > 1 { // caching rare terms would evict the ones that are expensive to count
+	if blocks > 1 { // caching rare terms would evict the terms that are expensive to count
 		s.totals.put(key, s.txID, rows)
 	}
 	return rows, nil
@@ -112,7 +112,7 @@ func (s *searcher) postings(key []byte) iter.Seq2[uint32, error] {
 	}
 }
 
-// each yields the rows of the block. It returns false if the consumer stopped.
+// yieldRows yields the rows of the block. It returns false if the consumer stopped.
 func (b postingBlock) each(yield func(uint32, error) bool) bool {
 	base := b.number << blockBits
 	if !isBitmapBlock(b.rows) {

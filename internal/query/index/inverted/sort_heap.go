@@ -56,8 +56,8 @@ func (s *searcher) sortByHeap(rows rowSet, o ordering) iter.Seq2[uint32, error] 
 	}
 }
 
-// heapAfter returns a heap of the first rows that sort after last, or the first rows overall if
-// last is nil. It has at least heapRowsMax rows, if that many remain.
+// buildHeap returns a heap of the first rows that sort after last, or the first rows overall if
+// last is nil. The heap has at least heapRowsMax rows, if that many remain.
 func (s *searcher) heapAfter(last *sortEntry, rows rowSet, o ordering) (sortHeap, error) {
 	rowsMax := heapRowsMax()
 	h := make(sortHeap, 0, min(rows.count, 2*rowsMax))

@@ -129,8 +129,8 @@ func (o *orderedScan) emit(rows rowSet) error {
 	return nil
 }
 
-// emitGroup yields the matching rows in blocks, except those whose first value belongs to another
-// group. key is the group's value of the first sort key.
+// emitGroup yields the matching rows in blocks, except for rows whose first value belongs to
+// another group. key is the group's value of the first sort key.
 func (o *orderedScan) emitGroup(key []byte, blocks []postingBlock) error {
 	if err := o.spend(1); err != nil {
 		return err
@@ -170,8 +170,8 @@ func (o *orderedScan) filterByKey(rows rowSet, accept func(key []byte) bool) (ro
 	return listSet(accepted), nil
 }
 
-// withoutValue returns the matches that have nothing to sort by: no value at all, or only values of
-// other kinds.
+// rowsWithoutValue returns the matches that have nothing to sort by: no value at all, or only
+// values of other kinds.
 func (o *orderedScan) withoutValue() (rowSet, error) {
 	f := o.order[0].field
 	present, err := o.rowsWithMeta(markPresent, f.number)
@@ -297,7 +297,7 @@ func (o *orderedScan) scanIDs() error {
 	return o.emitMatching(rows)
 }
 
-// emitMatching yields those of the given rows that match the query.
+// emitMatching yields the subset of rows that match the query.
 func (o *orderedScan) emitMatching(rows []uint32) error {
 	g := newRowSetBuilder(o.rowLimit)
 	for _, row := range rows {

@@ -53,6 +53,8 @@ func (r *sortedRun) next() bool {
 	return true
 }
 
+// advance moves r.terms to the next term that has not been returned, and charges it to the search
+// budget.
 func (r *sortedRun) advance() bool {
 	if r.peeked {
 		r.peeked = false
@@ -97,8 +99,8 @@ func (r *sortedRun) sortBuffered() {
 	})
 }
 
-// runs returns the sorted runs of a field. They cover the texts that are at least from, or all
-// texts if from is empty or reverse is set.
+// sortedRuns returns the sorted runs of a field. They cover the texts that are at least from, or
+// all texts if from is empty or reverse is set.
 func (s *searcher) runs(f *Field, from []byte, reverse bool) ([]*sortedRun, error) {
 	texts, err := s.stringRun(f, from, reverse)
 	if err != nil {
@@ -108,6 +110,7 @@ func (s *searcher) runs(f *Field, from []byte, reverse bool) ([]*sortedRun, erro
 	return append(numbers, texts), err
 }
 
+// stringRun returns the run of the field's string terms.
 func (s *searcher) stringRun(f *Field, from []byte, reverse bool) (*sortedRun, error) {
 	first := []byte{markText}
 	if len(from) > 0 {

@@ -96,6 +96,8 @@ func (s *searcher) collectPoints(g *rowSetBuilder, r *spatialFilter, cells []geo
 	return nil
 }
 
+// cellKey returns the key prefix of the field's point or cell terms, as mark selects, at a grid
+// position.
 func (s *searcher) cellKey(f *Field, mark byte, cell uint64) []byte {
 	key := appendCellTerm(nil, geo.Cell{First: cell})[:cellBytes-1]
 	key[0] = mark
@@ -140,7 +142,7 @@ func (s *searcher) collectShapes(g *rowSetBuilder, r *spatialFilter, cells []geo
 	return nil
 }
 
-// shapesOf returns the shapes of a row.
+// loadShapes returns the shapes that a row has in field f.
 func (s *searcher) shapesOf(f *Field, row uint32) (shapes []*geo.Shape, err error) {
 	record, err := s.loadRecord(row)
 	if err != nil {
@@ -149,7 +151,7 @@ func (s *searcher) shapesOf(f *Field, row uint32) (shapes []*geo.Shape, err erro
 	return f.shapesIn(&record, math.MaxInt)
 }
 
-// shapesIn returns at most limit shapes that a record has in the field.
+// decodeShapes returns at most limit shapes that a record has in the field.
 func (f *Field) shapesIn(r *record, limit int) (shapes []*geo.Shape, err error) {
 	c, _, err := r.field(f.number)
 	if err != nil {

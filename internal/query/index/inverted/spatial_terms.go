@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/geo"
 )
 
-// Lengths of spatial terms.
+// Lengths of spatial terms. A point has a marker, its grid position, X and Y. A cell has a marker,
+// its first grid position and its level.
 const (
 	pointBytes = 1 + 8 + 8 + 8
 	cellBytes  = 1 + 8 + 1
@@ -81,7 +82,7 @@ func (f *Field) appendPoint(dst []byte, p geo.Point) ([]byte, error) {
 	return binary.BigEndian.AppendUint64(dst, math.Float64bits(p.Y)), nil
 }
 
-// pointOf decodes the point in a markPoint term.
+// decodePoint decodes the point in a markPoint term.
 func pointOf(term []byte) geo.Point {
 	return geo.Point{
 		X: math.Float64frombits(binary.BigEndian.Uint64(term[9:])), Y: math.Float64frombits(binary.BigEndian.Uint64(term[17:])),
@@ -118,7 +119,7 @@ func (f *Field) normalizeShape(s *geo.Shape, unit Unit) *geo.Shape {
 	return s
 }
 
-// shapeOf decodes the shape in a markPoint or markShape term. It returns nil for other terms.
+// decodeShape decodes the shape in a markPoint or markShape term. It returns nil for other terms.
 func (f *Field) shapeOf(term []byte) (*geo.Shape, error) {
 	switch term[0] {
 	case markPoint:

@@ -24,8 +24,8 @@ func (x *index) putLocation(t rapid.TB, id string, place any, options *entry.Opt
 	return x.w.Put(id, []entry.Entry{{Fields: []entry.Field{{Name: "place", Value: doc(t, place).Root(), Spatial: true, Options: options}}}})
 }
 
-// A field can compare shapes by their bounding boxes, and a shape crosses the antimeridian where
-// that is shorter.
+// A field can compare shapes by their bounding boxes. An edge crosses the antimeridian if that is
+// the shorter path.
 func TestSearch_BoundingBoxesAndAntimeridian(t *testing.T) {
 	f := func(boxes bool, place, queryShape string, want int) {
 		t.Helper()
@@ -63,7 +63,8 @@ func TestSearch_BoundingBoxesAndAntimeridian(t *testing.T) {
 	}
 }
 
-// For any set of shapes, a search finds exactly those with the requested relation, nearest first.
+// For any set of shapes, a search finds exactly the shapes with the requested relation, nearest
+// first.
 func TestSearch_SpatialMatchesFullScan(t *testing.T) {
 	coordinate := func(t *rapid.T, name string, limit float64) float64 {
 		return rapid.OneOf(rapid.Float64Range(-limit, limit), rapid.Map(rapid.IntRange(-5, 5), func(i int) float64 { return float64(i) })).Draw(t, name)
@@ -100,7 +101,7 @@ func TestSearch_SpatialMatchesFullScan(t *testing.T) {
 			}
 		}
 		x.flush(t)
-		text, relation := shape.Draw(t, "sought"), rapid.SampledFrom([]inverted.Relation{
+		text, relation := shape.Draw(t, "query shape"), rapid.SampledFrom([]inverted.Relation{
 			inverted.Within, inverted.Contains, inverted.Intersects, inverted.Disjoint,
 		}).Draw(t, "relation")
 		queryShape, err := geo.Parse(text)
@@ -134,13 +135,13 @@ func TestSearch_SpatialMatchesFullScan(t *testing.T) {
 			for hit, err := range result.Hits() {
 				distance := geo.Space{}.Distance(places[hit.ID].Center(), geo.Point{X: 4, Y: 3})
 				if err != nil || hit.Distance != distance || distance < last {
-					t.Fatalf("%v: %s is %f km away, want %f; before it %f", err, hit.ID, hit.Distance, distance, last)
+					t.Fatalf("%v: %s is %f km away, want %f; the previous hit was at %f", err, hit.ID, hit.Distance, distance, last)
 				}
 				got, last = append(got, hit.ID), distance
 			}
 			slices.Sort(got)
 			if diff := cmp.Diff(got, want); diff != "" {
-				t.Fatalf("%s, relation %d (- found, + wanted):\n%s", text, relation, diff)
+				t.Fatalf("%s, relation %d (-got +want):\n%s", text, relation, diff)
 			}
 		})
 	})

@@ -87,9 +87,8 @@ func (r *Reader) termStats(f *Field, freqs map[string]int) ([]TermStats, error) 
 // TextRange is a range of byte offsets in a text.
 type TextRange struct{ Start, End int }
 
-// MatchOffsets returns the ranges of s that hold words which q searches for in a full-text field,
-// in order. They are the ranges to highlight. Each word of a phrase matches on its own, wherever it
-// occurs.
+// MatchOffsets returns, in order, the ranges of s to highlight: the words that q searches for in a
+// full-text field. Each word of a phrase matches on its own, wherever it occurs.
 func (r *Reader) MatchOffsets(field, s string, q Query) ([]TextRange, error) {
 	f, err := r.Field(field)
 	if f == nil || err != nil || !f.isFullText() {

@@ -101,6 +101,8 @@ func suggestionOrder(byFrequency bool) func(a, b suggestion) int {
 	}
 }
 
+// add adds a candidate. To amortize the cost of sorting, it truncates the list only when the list
+// has twice the limit, and more than 64, candidates.
 func (s *topSuggestions) add(a suggestion) {
 	if s.all = append(s.all, a); len(s.all) >= min(2*s.limit, math.MaxInt32) && len(s.all) > 64 {
 		s.truncate()

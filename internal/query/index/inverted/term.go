@@ -91,8 +91,8 @@ func cutTerm(terms []byte) (term, rest []byte, err error) {
 	return nil, nil, errTerm
 }
 
-// textOfTerm returns the text of a term, without copying if possible. ok is false if the term has
-// no text.
+// termText returns the text of a term, without copying if possible. ok is false if the term has no
+// text.
 func textOfTerm(buf, term []byte) (text []byte, ok bool) {
 	switch term[0] {
 	case markNumber:
@@ -108,7 +108,7 @@ func textOfTerm(buf, term []byte) (text []byte, ok bool) {
 	return nil, false
 }
 
-// numberOfTerm returns the number in a term, if it is a number term.
+// termNumber returns the number in a term, if it is a number term.
 func numberOfTerm(term []byte) (n number, ok bool) {
 	if term[0] != markNumber {
 		return n, false

@@ -32,12 +32,14 @@ func fieldKey(field uint16, term []byte) []byte {
 	return append(key, term...)
 }
 
-// prefixEnd returns a key that sorts after all keys that start with key. No text contains the byte
-// 0xFF, no block number consists of it, and the hash of a long term is shorter than the suffix.
+// prefixEnd returns a key that sorts after all keys that start with key, by appending 17 bytes of
+// 0xFF. This suffices because no text contains the byte 0xFF, no block number consists only of that
+// byte, and the hash of a long term has just 16 bytes.
 func prefixEnd(key []byte) []byte {
 	return append(bytes.Clone(key), "\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF"...)
 }
 
+// iterateTerms returns an iterator over the terms in the key range [from, to).
 func (r *Reader) iterateTerms(from, to []byte, reverse bool) *termIterator {
 	w := &termIterator{cursor: r.terms.Cursor(), from: from, to: to, reverse: reverse}
 	if !reverse {
@@ -50,7 +52,7 @@ func (r *Reader) iterateTerms(from, to []byte, reverse bool) *termIterator {
 }
 
 // next advances to the next term. It returns false at the end, or after an error, which is in
-// w.err.
+// i.err.
 func (i *termIterator) next() bool {
 	i.term, i.blocks = nil, i.blocks[:0]
 	for ; i.cursor.Valid(); i.step() {
@@ -93,7 +95,7 @@ func (i *termIterator) isInside(key []byte) bool {
 
 func blockNumber(b []byte) uint32 { return uint32(b[0])<<16 | uint32(b[1])<<8 | uint32(b[2]) }
 
-// firstRow returns some row that has the current term.
+// anyRow returns some row that has the current term.
 func (i *termIterator) firstRow() uint32 {
 	return i.blocks[0].number<<blockBits | uint32(firstInBlock(i.blocks[0].rows))
 }

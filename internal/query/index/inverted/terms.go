@@ -56,7 +56,8 @@ func (s *searcher) listTerms(f *Field, after string, yield func(Term) bool) erro
 	return all.err()
 }
 
-// rowsIn returns the number of rows in a stored block.
+// countBlockRows returns the number of rows in a stored block. Its length identifies its encoding:
+// one byte for a full block, bitmapBytes for a bitmap, and otherwise two bytes per row.
 func rowsIn(rows []byte) int {
 	switch len(rows) {
 	case 1:

@@ -52,8 +52,8 @@ func wantTerms(t *rapid.T, x *index, m model) {
 	t.Helper()
 	field := rapid.SampledFrom(fields).Draw(t, "field of terms")
 	after := ""
-	if known := m.terms(field, ""); len(known) > 0 && rapid.Bool().Draw(t, "some") {
-		after = rapid.SampledFrom(known).Draw(t, "after").Text + rapid.SampledFrom([]string{"", "", "0", "5", "\x00", "."}).Draw(t, "more")
+	if known := m.terms(field, ""); len(known) > 0 && rapid.Bool().Draw(t, "start after a term") {
+		after = rapid.SampledFrom(known).Draw(t, "after").Text + rapid.SampledFrom([]string{"", "", "0", "5", "\x00", "."}).Draw(t, "suffix")
 	}
 	x.MustView(t, func(tx storage.Tx) {
 		r, err := inverted.NewReader(tx)
@@ -68,7 +68,7 @@ func wantTerms(t *rapid.T, x *index, m model) {
 			got = append(got, term)
 		}
 		if diff := cmp.Diff(got, m.terms(field, after)); diff != "" {
-			t.Fatalf("terms of %s after %q (- found, + wanted):\n%s", field, after, diff)
+			t.Fatalf("terms of %s after %q (-got +want):\n%s", field, after, diff)
 		}
 	})
 }
@@ -130,7 +130,7 @@ func TestReader_TermStats(t *testing.T) {
 			return func(want ...inverted.TermStats) {
 				t.Helper()
 				if diff := cmp.Diff(got, want); diff != "" || err != nil {
-					t.Errorf("%v\n%s", err, diff)
+					t.Errorf("term statistics: error %v, diff (-got +want):\n%s", err, diff)
 				}
 			}
 		}
@@ -177,7 +177,7 @@ func TestReader_TermsAfterMaxInt64(t *testing.T) {
 		n := 0
 		for term, err := range r.Terms(t.Context(), "a", "92233720368547758070") {
 			if n++; err != nil || n == 1 && term.Text != "9223372036854776000" {
-				t.Errorf("%+v, %v", term, err)
+				t.Errorf("Terms yielded %+v, %v; want 9223372036854776000 first, and no error", term, err)
 			}
 		}
 		if n != 2 {

@@ -80,7 +80,7 @@ func (s *scorer) ranked(expected int) iter.Seq2[uint32, error] {
 	}
 }
 
-// topAfter returns the best n rows that rank after last, or the best n overall if last is not
+// nextBest returns the best n rows that rank after last, or the best n overall if last is not
 // valid.
 func (s *scorer) topAfter(last scoredRow, n int) ([]scoredRow, error) {
 	best := make([]scoredRow, 0, min(s.rows.count, 2*n))

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// drawWords appends words with a Zipf distribution, as in natural language.
+// appendZipfWords appends words with a Zipf distribution, as in natural language.
 func drawWords(dst []byte, seed uint64, count int) []byte {
 	zipf := rand.NewZipf(rand.New(rand.NewPCG(1, seed)), 1.1, 4, 30_000)
 	for range count {

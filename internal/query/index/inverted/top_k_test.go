@@ -16,8 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ranking is a full-text index with a model of its rows, which computes scores row by row from the
-// BM25 formula.
+// rankingModel is a full-text index with a model of its rows, which computes scores row by row from
+// the BM25 formula.
 type ranking struct {
 	x     *index
 	rows  []rankedRow
@@ -32,7 +32,7 @@ type rankedRow struct {
 	boost, fieldBoost float64
 }
 
-// newRanking indexes enough rows for several windows, with both very common and rare words.
+// newRankingModel indexes enough rows for several windows, with both very common and rare words.
 func newRanking(t *testing.T, boosted bool) *ranking {
 	t.Helper()
 	r := &ranking{x: newIndex(t)}
@@ -90,7 +90,7 @@ func (r *ranking) holds(row *rankedRow, q inverted.Query) bool {
 	case inverted.Boost:
 		return holds(q.Term)
 	}
-	panic("no such query")
+	panic("BUG: unexpected query type")
 }
 
 // idf returns the inverse document frequency of q.
@@ -107,7 +107,8 @@ func (r *ranking) idf(q inverted.Query) float64 {
 // clauseScore returns the score that one clause gives a row.
 type clauseScore func(row *rankedRow) float64
 
-// clauses returns the clauses of q in the order in which their scores are added.
+// clauses returns the clauses of q in the order in which their scores are added. Words are scored
+// by BM25 with k1 = 1.2 and b = 0.75.
 func (r *ranking) clauses(q inverted.Query, factor float64) (all []clauseScore) {
 	switch q := q.(type) {
 	case inverted.Equal:
@@ -180,12 +181,14 @@ func TestSearch_RanksByBM25(t *testing.T) {
 			r := newRanking(t, boosted)
 			defer r.x.close(t)
 			rapid.Check(t, func(t *rapid.T) {
-				r.wantRanked(t, r.drawQuery(t, 2), rapid.IntRange(0, 12).Draw(t, "likely"), rapid.IntRange(1, 50).Draw(t, "taken"))
+				r.wantRanked(t, r.drawQuery(t, 2), rapid.IntRange(0, 12).Draw(t, "expected hits"), rapid.IntRange(1, 50).Draw(t, "taken"))
 			})
 		})
 	}
 }
 
+// wantRanked searches with ExpectedHits set to expected, and compares the first taken hits with the
+// model.
 func (r *ranking) wantRanked(t *rapid.T, q inverted.Query, expected, taken int) {
 	t.Helper()
 	var want []inverted.Hit

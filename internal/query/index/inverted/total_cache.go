@@ -49,8 +49,8 @@ func (w *Writer) UseCache(c *TotalCache, tx storage.Tx) {
 // UseCache makes r use c. tx is the transaction that r was created from.
 func (r *Reader) UseCache(c *TotalCache, tx *storage.ReadTx) { r.totals, r.txID = c.current(), tx.ID() }
 
-// open allocates the table once the index is large enough. No transaction after tx may have
-// started.
+// allocateIfLarge allocates the table once the index is large enough. No transaction after tx may
+// have started.
 func (c *TotalCache) open(tx storage.Tx) {
 	if c == nil || c.current() != nil {
 		return
@@ -82,7 +82,9 @@ func (t *totalTable) get(key []byte, txID storage.TxID) (rows int, ok bool) {
 		return 0, false
 	}
 	slot := t.slot(key)
-	cached := slot.total.Load() // load it first, so that changed covers every change that it has seen
+	// Load the total before changedTxID, so that changedTxID covers every change that the total
+	// reflects.
+	cached := slot.total.Load()
 	if cached == nil || cached.key != string(key) || !t.isUnchangedAfter(slot, min(txID, cached.txID)) {
 		return 0, false
 	}

@@ -93,7 +93,7 @@ func flushAndRollBack(t *testing.T, x *index) {
 	}
 }
 
-// cachedTotal returns the number of rows with a value in field a, and whether the total was cached.
+// searchTotal returns the number of rows with a value in field a, and whether the total was cached.
 func cachedTotal(t *testing.T, tx *storage.ReadTx, cache *inverted.TotalCache, value int) (total int, known bool) {
 	t.Helper()
 	r, err := inverted.NewReader(tx)

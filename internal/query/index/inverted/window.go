@@ -17,7 +17,7 @@ type window [windowRows / 64]uint64
 
 func (w *window) has(low uint32) bool { return w[low/64]&(1<<(low%64)) != 0 }
 
-// and returns the rows that are in both w and v.
+// and returns the rows that are in both w and other.
 func (w *window) and(v *window) (common window) {
 	for i := range w {
 		common[i] = w[i] & v[i]
@@ -117,9 +117,9 @@ func (r *countReader) load(number uint32, rows *window) error {
 	return err
 }
 
-// countIn returns the count of a row in a stored block, or 0 if it has none. If all rows have a
-// count, its index equals the row's offset; each missing count can move it down by one, which
-// bounds the binary search.
+// lookupCount returns the count of a row in a stored block, or 0 if it has none. If all rows have a
+// count, the index of the row's entry equals the row's offset. Each missing count can move the
+// entry down by one, which bounds the binary search.
 func countIn(stored []byte, low uint32) uint16 {
 	count := len(stored) / countBytes
 	from, to := max(0, int(low)-(windowRows-count)), min(int(low), count-1)

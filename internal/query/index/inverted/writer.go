@@ -19,7 +19,7 @@ type Writer struct {
 	declared    map[string]entry.Options
 	fields      map[string]*Field
 	byNumber    []*Field // the first is nil, because number 0 is metaField
-	savedFields int      // how many of byNumber are stored in the trees
+	savedFields int      // number of entries of byNumber that are stored in the trees
 	changed     []*Field // stored fields that must be rewritten
 
 	arena   []byte       // holds the IDs and records
@@ -70,8 +70,8 @@ func (w *Writer) Bytes() int { return len(w.arena) }
 func (w *Writer) DocumentCount() int { return len(w.docs) }
 
 // Detach moves the buffered documents to another Writer, which can be flushed while w buffers more.
-// It must be flushed in the same transaction as w's next Flush, and before it. chunk is the flushed
-// result of the previous Detach, to be reused, or nil.
+// The returned Writer must be flushed in the same transaction as w's next Flush, and before that
+// Flush. chunk is the flushed result of the previous Detach, to be reused, or nil.
 func (w *Writer) Detach(chunk *Writer) *Writer {
 	if chunk == nil {
 		chunk = &Writer{}
@@ -80,7 +80,7 @@ func (w *Writer) Detach(chunk *Writer) *Writer {
 	chunk.docs, w.docs = w.docs, chunk.docs
 	chunk.records, w.records = w.records, chunk.records
 	chunk.totals = w.totals
-	// w saves the fields, since it may still change them
+	// The chunk treats all fields as saved. Only w saves them, since w may still change them.
 	chunk.byNumber, chunk.savedFields = slices.Clip(w.byNumber), len(w.byNumber)
 	return chunk
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// orders returns 1,024 orders that are spread over the given number of companies.
+// newOrders returns 1,024 orders that are spread over the given number of companies.
 func orders(b *testing.B, companies int) []jsondoc.Value {
 	b.Helper()
 	random := rand.New(rand.NewPCG(1, 1))
@@ -31,6 +31,8 @@ func orders(b *testing.B, companies int) []jsondoc.Value {
 	return all
 }
 
+// mapOrder returns the map result of an order. one is the JSON number 1, which is parsed in
+// advance.
 func rowsOf(doc jsondoc.Value, one jsondoc.Value) []entry.Entry {
 	company, _ := doc.Field("Company")
 	weight, _ := doc.Field("Weight")

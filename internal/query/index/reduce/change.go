@@ -31,7 +31,10 @@ func ParseGroupID(s string) (GroupID, bool) {
 // Change reports the new result of a group.
 type Change struct {
 	Group GroupID
-	Key   []byte      // the same for this group in every index with the same definition; valid as long as Row
-	Row   jsondoc.Doc // the new result; nil if there is none
-	Err   error       // set if the group has rows but the function failed; retried when the group next changes
+	// the same for this group in every index with the same definition; valid for as long as Row is
+	Key []byte
+	Row jsondoc.Doc // the new result; nil if there is none
+	// set if the group has rows but the reduce function failed; it is retried when the group next
+	// changes
+	Err error
 }

@@ -53,7 +53,7 @@ func (c *checker) fail(err error) {
 	}
 }
 
-// mix is the finalizer of SplitMix64. A sum of mixed document numbers identifies the set of
+// hashDocumentNumber is the finalizer of SplitMix64. A sum of such hashes identifies a set of
 // documents.
 func mix(x uint64) uint64 {
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
@@ -154,8 +154,8 @@ func (c *checker) checkRows(r groupRecord, want *contributions) {
 	}
 }
 
-// readNode adds the rows under a node to found, and returns the highest document number in it. last
-// is the highest number before the node.
+// checkNode adds the rows under a node to found, and returns the highest document number in the
+// node. last is the highest document number before the node.
 func (c *checker) readNode(group GroupID, level uint8, src []byte, found *contributions, last uint64) uint64 {
 	items, err := decodeItems(level, src)
 	if c.fail(err); err != nil || c.stopped {

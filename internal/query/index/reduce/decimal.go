@@ -18,8 +18,8 @@ type decimal struct {
 }
 
 const (
-	// digitsMax is the most digits with which a number is taken exactly. A longer number is rounded
-	// to the nearest float64.
+	// digitsMax is the maximum number of digits that are represented exactly. A longer number is
+	// rounded to the nearest float64.
 	digitsMax = 40
 	// exponentMax exceeds any valid exponent, and the byte length of any valid digits, because
 	// numbers outside the range of float64 are rejected.
@@ -33,7 +33,8 @@ var powersOfTen = [...]int64{
 	1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18,
 }
 
-// parseDecimal parses a JSON number.
+// parseDecimal parses a JSON number. Numbers of up to 18 digits, which always fit in an int64, take
+// the fast path.
 func parseDecimal(text []byte) decimal {
 	var a decimal
 	i, digits, point := 0, 0, 0
@@ -97,7 +98,8 @@ func parseWide(text []byte) decimal {
 func decimalFromBig(digits *big.Int, exponent int32) decimal {
 	ten, rest := big.NewInt(10), new(big.Int)
 	for !digits.IsInt64() {
-		// each trailing decimal zero needs a factor of 2 and saves less than 4 bits
+		// Removing a trailing decimal zero needs a factor of 2 and saves less than 4 bits. Give up
+		// if even the best case does not fit in 64 bits.
 		if digits.BitLen()-4*int(digits.TrailingZeroBits()) > 64 {
 			return decimal{exponent: exponent, wide: digits}
 		}
@@ -171,9 +173,9 @@ func (d decimal) big() *big.Int {
 	return big.NewInt(d.digits)
 }
 
-// appendText appends a as a JSON number. The text is the same for all representations of a. A sum
-// outside the range of float64 is clamped to it, because JSON parsers accept no more, and a number
-// with more than digitsMax digits is rounded to the nearest float64.
+// appendText appends d as a JSON number. The text is the same for all representations of d. A sum
+// outside the range of float64 is clamped to that range, because JSON parsers accept no more, and a
+// number with more than digitsMax digits is rounded to the nearest float64.
 func (d decimal) appendText(dst []byte) []byte {
 	var buf [numberBytes]byte
 	var digits []byte
@@ -203,8 +205,8 @@ func appendRounded(dst, digits []byte, exponent int) []byte {
 	return appendDigits(dst, strconv.AppendInt(nil, a.digits, 10), int(a.exponent))
 }
 
-// appendDigits appends digits × 10^exponent in the style of JavaScript, without an exponent if that
-// is short enough.
+// appendDigits appends digits × 10^exponent in the style of JavaScript: in plain notation if that
+// is short enough, and otherwise with an exponent.
 func appendDigits(dst, digits []byte, exponent int) []byte {
 	point := len(digits) + exponent // position of the decimal point, relative to the first digit
 	switch {
@@ -233,7 +235,7 @@ func appendDigits(dst, digits []byte, exponent int) []byte {
 	return strconv.AppendInt(append(dst, 'e'), int64(point-1), 10)
 }
 
-// appendEncodedDecimal appends the stored form of a, which decoder.decimal reads. It starts with a
+// appendEncodedDecimal appends the stored form of d, which decoder.decimal reads. It starts with a
 // varint of twice the exponent, plus one for a wide number. A narrow number continues with its
 // digits as a varint. A wide number continues with a uvarint of twice its byte length, plus one if
 // it is negative, and then its big-endian magnitude.

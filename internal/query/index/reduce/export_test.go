@@ -2,8 +2,8 @@ package reduce
 
 import "github.com/rookerydb/rookery/internal/base/jsondoc"
 
-// Canonical round-trips a JSON number through its stored form, and returns it as a sum would be
-// written.
+// CanonicalDecimal round-trips a JSON number through its stored form, and returns it as a sum would
+// be written.
 func Canonical(number []byte) string {
 	d := decoder{src: appendEncodedDecimal(nil, parseDecimal(number))}
 	a := d.decimal()
@@ -13,13 +13,13 @@ func Canonical(number []byte) string {
 	return string(a.appendText(nil))
 }
 
-// Added returns a + b + c - c.
+// AddWithRoundTrip returns a + b, computed as a + c + b - c.
 func Added(a, b, c []byte) string {
 	x := parseDecimal(c)
 	return string(parseDecimal(a).add(x).add(parseDecimal(b)).add(x.negate()).appendText(nil))
 }
 
-// KeyOf returns the group key for v.
+// EncodeKey returns the group key for v.
 func KeyOf(v jsondoc.Value) []byte { return AppendKey(nil, v) }
 
 // KeyText returns the JSON text of a key.

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// finishGroups updates every group of the batch in ID order, and calls changed for each one whose
-// result has changed.
+// finishGroups updates every group of the batch in ID order, and calls onChange for each group
+// whose result has changed.
 func (w *Writer) finishGroups(ctx context.Context, changed func(Change) error) error {
 	order := make([]int, 0, len(w.groups.all))
 	for i, g := range w.groups.all {

@@ -46,10 +46,10 @@ const (
 	groupBytes = 8
 )
 
-// appendGroup appends the key of a group in groupsTree.
+// appendGroupKey appends the key under which groupsTree stores a group: its ID.
 func appendGroup(dst []byte, g GroupID) []byte { return binary.BigEndian.AppendUint64(dst, uint64(g)) }
 
-// appendNode appends the key of a node in groupsTree.
+// appendNodeKey appends the key under which groupsTree stores a node.
 func appendNode(dst []byte, g GroupID, node uint64) []byte {
 	return binary.BigEndian.AppendUint64(appendGroup(dst, g), node)
 }
@@ -121,7 +121,7 @@ func (d *decoder) more() bool { return len(d.src) > 0 }
 
 func (d *decoder) fail() { d.src, d.bad = nil, true }
 
-// end returns an error if a value of the named tree was truncated.
+// err returns an error if a value of the named tree was truncated.
 func (d *decoder) end(tree string) error {
 	if d.bad {
 		return &CorruptError{Tree: tree, Why: "a value that ends too early"}

@@ -6,10 +6,11 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Function is the reduce of an index definition. Rows are JSON objects.
+// Function is the reduce function of an index definition. Rows are JSON objects.
 //
-// Results are passed to Reduce again, in any grouping and order, though never alone. The final
-// result must not depend on that. For a small group, Reduce receives all rows at once.
+// Results are passed to Reduce again, in any grouping and order, though never a single result
+// alone. The final result must not depend on the grouping or the order. For a small group, Reduce
+// receives all rows at once.
 type Function interface {
 	// AppendKey appends the values of the row's group key to dst. It must append the same number of
 	// values for every row. Numbers are compared by value.

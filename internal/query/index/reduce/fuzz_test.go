@@ -49,17 +49,17 @@ func FuzzAmount(f *testing.F) {
 		}
 		text := reduce.Canonical([]byte(a))
 		if again := reduce.Canonical([]byte(text)); again != text {
-			t.Fatalf("%s is %s, and that is %s", a, text, again)
+			t.Fatalf("the canonical text of %s is %s, which changes again to %s; want it to be stable", a, text, again)
 		}
 		want, _ := strconv.ParseFloat(a, 64)
 		if got, err := strconv.ParseFloat(text, 64); err != nil || got != want {
-			t.Fatalf("%s is %s: %v", a, text, err)
+			t.Fatalf("the canonical text of %s is %s (error %v), want the same float64 value", a, text, err)
 		}
 		if x, y := exact(a), exact(text); len(a) < 20 && want != 0 && x.Cmp(y) != 0 {
-			t.Fatalf("%s is %s", a, text)
+			t.Fatalf("the canonical text of %s is %s, want exactly the same value", a, text)
 		}
 		if got, want := reduce.Added([]byte(a), []byte("0"), []byte(b)), text; got != want {
-			t.Fatalf("%s + %s - %s is %s", a, b, b, got)
+			t.Fatalf("%s + %s - %s = %s, want the first operand", a, b, b, got)
 		}
 	})
 }
@@ -85,11 +85,11 @@ func FuzzKey(f *testing.F) {
 		key := reduce.KeyOf(doc.Root())
 		got, rest, err := reduce.KeyText(key)
 		if err != nil || len(rest) > 0 {
-			t.Fatalf("%s: %x is left of the key: %v", text, rest, err)
+			t.Fatalf("KeyText for %s: rest = %x, error = %v; want neither", text, rest, err)
 		}
 		again, err := jsondoc.Parse(got)
 		if err != nil || !bytes.Equal(reduce.KeyOf(again.Root()), key) {
-			t.Fatalf("%s came back as %s: %v", text, got, err)
+			t.Fatalf("the key of %s decodes to %s (error %v), want a value with the same key", text, got, err)
 		}
 	})
 }

@@ -18,7 +18,7 @@ type groupTable struct {
 type group struct {
 	key  []byte  // nil if only the ID is known
 	id   GroupID // 0 until it has been looked up
-	used bool    // a row of the batch belongs to the group
+	used bool    // whether a row of the batch belongs to the group
 }
 
 // indexByKey returns the index of the group with the given key, adding the group if necessary.

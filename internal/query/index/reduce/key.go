@@ -46,7 +46,7 @@ func AppendKey(dst []byte, v jsondoc.Value) []byte {
 	return sortkey.AppendNull(dst)
 }
 
-// appendArray appends the header of an array with n items.
+// appendArrayHeader appends the header of an array with n items.
 func appendArray(dst []byte, n int) []byte {
 	return binary.BigEndian.AppendUint32(append(dst, arrayMark), uint32(n))
 }

@@ -29,8 +29,8 @@ func appendMultiRow(dst []byte, result jsondoc.Doc, rows []row) []byte {
 	return dst
 }
 
-// splitMultiRow splits the data of an item. one is the single row or, if isResult is set, the
-// result of several rows. rows then holds those rows, if they are stored.
+// splitMultiRow splits the data of an item. value is the single row or, if isResult is set, the
+// result of several rows. In the latter case, rows holds the original rows if they are stored.
 func splitMultiRow(data []byte) (one jsondoc.Doc, rows decoder, isResult bool) {
 	if len(data) == 0 || data[0] != multiRowMark {
 		return data, decoder{}, false

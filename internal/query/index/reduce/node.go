@@ -7,7 +7,7 @@ import (
 
 // item is an entry of a node.
 type item struct {
-	number uint64 // document number; for a child node, its lowest when it was written
+	number uint64 // document number; for a child node, its lowest document number when it was written
 	node   uint64 // ID of the child node; 0 at level 0
 	data   []byte // one or several rows (multi_row.go), or the child's result; empty if the function failed
 }
@@ -62,8 +62,8 @@ type child struct {
 	shrunk bool
 }
 
-// mergeSmall merges children that have shrunk below nodeBytesMin with a neighbor, so that small
-// nodes do not accumulate.
+// mergeSmallChildren merges children that have shrunk below nodeBytesMin with a neighbor, so that
+// small nodes do not accumulate.
 func (t *treeAggregator) mergeSmall(level uint8, children []child) ([]child, error) {
 	for i := 0; i < len(children) && len(children) > 1; {
 		if c := children[i]; !c.shrunk || itemsSize(c.items) >= nodeBytesMin {
@@ -124,7 +124,8 @@ func (t *treeAggregator) writeChildren(level uint8, children []child) ([]item, e
 	return items, nil
 }
 
-// splitPoint returns the number of items that go into the next node.
+// splitPoint returns the number of items that go into the next node. If fill is set, the node is
+// filled up to nodeBytesMax; otherwise the items are spread evenly over as many nodes as they need.
 func splitPoint(items []item, fill bool) int {
 	total, capacity := itemsSize(items), nodeBytesMax
 	if total <= nodeBytesMax {
@@ -165,7 +166,7 @@ func (t *treeAggregator) fitRoot(level uint8, items []item, capacity int) (uint8
 	return level, items, nil
 }
 
-// load returns the items of a node. Their data is in t.memory.
+// loadNode returns the items of a node. Their data is in t.memory.
 func (t *treeAggregator) load(level uint8, node uint64) ([]item, error) {
 	t.key = appendNode(t.key[:0], t.group, node)
 	value, ok, err := t.tree.Get(t.key)
@@ -178,7 +179,7 @@ func (t *treeAggregator) load(level uint8, node uint64) ([]item, error) {
 	return decodeItems(level, t.memory.copy(value))
 }
 
-// write writes a node, allocating an ID if node is 0, and returns the item for its parent.
+// writeNode writes a node, allocating an ID if node is 0, and returns the item for its parent.
 func (t *treeAggregator) write(level uint8, node uint64, items []item) (item, error) {
 	if node == 0 {
 		t.counters.node++

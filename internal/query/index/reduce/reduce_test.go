@@ -19,8 +19,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// sums is a reduce function that groups by K and computes Count, Sum and Max. It fails for rows
-// with a field named Bad.
+// sumReducer is a reduce function that groups by K and computes Count, Sum and Max. It fails for
+// rows with a field named Bad.
 type sums struct {
 	calls, rows int
 	failIf      func(rows []jsondoc.Value) bool
@@ -154,7 +154,7 @@ func (r resultTracker) check(t rapid.TB, e *storagetest.Env, want []string) {
 	}
 }
 
-// fromScratch reduces all rows of all documents at once.
+// reduceFromScratch reduces all rows of all documents at once.
 func fromScratch(docs map[string]testDocument) (results []string) {
 	byKey := map[string][]jsondoc.Value{}
 	for _, th := range docs {
@@ -206,7 +206,7 @@ func TestRows_EqualRecomputation(t *testing.T) {
 				}
 			},
 			"delete": func(t *rapid.T) {
-				part := rapid.SampledFrom([]int{1, 2, 50}).Draw(t, "part")
+				part := rapid.SampledFrom([]int{1, 2, 50}).Draw(t, "delete one in")
 				for _, id := range slices.Sorted(maps.Keys(docs)) {
 					if random.IntN(part) == 0 {
 						delete(docs, id)
@@ -256,8 +256,8 @@ func TestRows_RetriesFailedNodes(t *testing.T) {
 	tracker.check(t, e, fromScratch(docs))
 }
 
-// averages is a naive average, as users often write it. It is wrong when applied to its own
-// results, because it ignores their weights.
+// averageReducer computes a naive average, as users often write it. It is wrong when applied to its
+// own results, because it ignores their weights.
 type averages struct{ sums }
 
 func (*averages) Reduce(_ context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error) {
@@ -299,13 +299,13 @@ func TestGroupID_NamesSortLikeIDs(t *testing.T) {
 	for _, g := range []reduce.GroupID{1, 9, 10, 11, 99, 100, 1 << 40, 1<<64 - 1} {
 		name := g.String()
 		if got, ok := reduce.ParseGroupID(name); got != g || !ok || name <= last {
-			t.Errorf("%d is %s, after %s; that is %d, %t", g, name, last, got, ok)
+			t.Errorf("GroupID(%d) has the name %s (previous name %s), which parses to %d, %t; want ascending names that round-trip", g, name, last, got, ok)
 		}
 		last = name
 	}
 	for _, name := range []string{"", "a", "1", "a12", "b1", "a0", "a-", "orders/1"} {
 		if _, ok := reduce.ParseGroupID(name); ok {
-			t.Errorf("%q is the name of a group", name)
+			t.Errorf("ParseGroupID(%q) succeeded, want failure", name)
 		}
 	}
 }

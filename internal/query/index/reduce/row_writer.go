@@ -27,7 +27,7 @@ func NewRowWriter(f Function) *RowWriter {
 }
 
 // Put replaces the previous rows of a document with rows, using only the names and values of their
-// fields. id must be lowercase and is retained; rows is not.
+// fields. id must be lowercase. Put retains id, but not rows.
 //
 // Rows of one document with the same key are reduced immediately. If the function fails, Put
 // returns its error, and the document keeps its previous rows.
@@ -64,7 +64,7 @@ func (w *RowWriter) putRows(rows []entry.Entry) error {
 	return nil
 }
 
-// document encodes an entry as an object, which is stored in w.data.
+// encodeEntry encodes an entry as an object, which is stored in w.data.
 func (w *RowWriter) document(e entry.Entry) (jsondoc.Doc, error) {
 	text := append(w.text[:0], '{')
 	for i, f := range e.Fields {

@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// totalsOf returns a definition with the given key paths, a count, and a sum for each of sums.
+// newTotals returns a definition with the given key paths, a count, and a sum for each of sums.
 func totalsOf(keys []string, sums ...string) reduce.Totals {
 	def := reduce.Totals{Count: "Count"}
 	for _, k := range keys {
@@ -191,7 +191,7 @@ func float(r *big.Rat) string {
 	return strconv.FormatFloat(f+0, 'g', -1, 64)
 }
 
-// rounded converts a result to the format of totalsFromScratch.
+// formatResult converts a result to the format of totalsFromScratch, which rounds sums to float64.
 func rounded(t *rapid.T, result string) string {
 	doc, err := jsondoc.Parse([]byte(result))
 	must(t, err)

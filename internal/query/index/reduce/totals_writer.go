@@ -22,12 +22,12 @@ type TotalsWriter struct {
 
 // step is one segment of the path to a key. Several keys may share it.
 type step struct {
-	parent int // index of the parent's value in bound
+	parent int // index of the parent's value in boundValues
 	name   string
 }
 
-// valueSource locates values: a path relative to an element of bound. For a key that is not Whole,
-// the path is empty.
+// valueSource locates values by a path relative to an element of TotalsWriter.boundValues. For a
+// key that is not Whole, the path is empty.
 type valueSource struct {
 	from int
 	path string
@@ -56,7 +56,8 @@ func NewTotalsWriter(def Totals) *TotalsWriter {
 	return w
 }
 
-// step returns the index in bound of the named step under parent, adding the step if necessary.
+// addStep returns the index in boundValues of the named step under parent, adding the step if
+// necessary.
 func (w *TotalsWriter) step(parent int, name string) int {
 	i := slices.Index(w.steps, step{parent, name})
 	if i < 0 {
@@ -74,7 +75,7 @@ func (w *TotalsWriter) pathRoot(path string) valueSource {
 	return valueSource{path: path}
 }
 
-// followKeySteps advances p along its path for as long as it shares steps with the keys.
+// followKeySteps advances source along its path for as long as it shares steps with the keys.
 func (w *TotalsWriter) followKeySteps(p valueSource) valueSource {
 	for p.path != "" {
 		name, rest := jsondoc.CutPath(p.path)
@@ -87,11 +88,13 @@ func (w *TotalsWriter) followKeySteps(p valueSource) valueSource {
 	return p
 }
 
-// Put replaces what the document gave before, and returns how many rows it gives now: one, unless
-// arrays lead to keys. id is in lower case and kept; doc is not. meta is its whole metadata, if
-// paths lead there; else the zero Value will do.
+// Put replaces the previous contributions of a document, and returns the number of rows that it now
+// produces: one, unless a key path passes through an array. id must be lowercase. Put retains id,
+// but not doc. meta is the document's full metadata, or the zero Value if no path refers to the
+// metadata.
 //
-// fault.TooLarge when the arrays of the document make too many rows: then it is as it was before.
+// Put returns a fault.TooLarge error if the document's arrays produce more than rowsMax rows. The
+// document then keeps its previous contributions.
 func (w *TotalsWriter) Put(id string, doc, meta jsondoc.Value) (rows int, err error) {
 	from := len(w.rows)
 	w.bound[0], w.meta = doc, meta
@@ -107,7 +110,7 @@ func (w *TotalsWriter) Put(id string, doc, meta jsondoc.Value) (rows int, err er
 }
 
 // expand emits the rows for every combination of values of the steps from i on, with the earlier
-// steps bound. The rows of the document start at index from.
+// steps bound. The rows of the document start at index firstRow.
 func (w *TotalsWriter) expand(i, from int) error {
 	if i == len(w.steps) {
 		return w.emitRow(from)
@@ -164,7 +167,7 @@ func (w *TotalsWriter) emitRow(from int) error {
 	return nil
 }
 
-// appendWhole appends all values at path as one array, or null if there are none.
+// appendWholeArrayKey appends all values at path as one array, or null if there are none.
 func appendWhole(dst []byte, doc jsondoc.Value, path string) []byte {
 	n := 0
 	doc.Walk(path, func(jsondoc.Value) bool { n++; return true })

@@ -70,7 +70,7 @@ func (t *treeAggregator) replace(group int, document uint64, _, data []byte) err
 	return nil
 }
 
-// changesOf returns the changes to a group, ordered by document number.
+// groupChanges returns the changes to a group, ordered by document number.
 func (t *treeAggregator) changesOf(group int) []rowChange {
 	byGroup := func(c rowChange, group int) int { return cmp.Compare(c.group, group) }
 	if !t.sorted {

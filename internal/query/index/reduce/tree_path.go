@@ -27,7 +27,9 @@ type Node struct {
 
 // NodeItem is a row, or the result of a child node.
 type NodeItem struct {
-	Number   uint64      // document number, or one in the child node; can be passed to Inspector.PathToGroup
+	// document number; for a child node, a number in its range; can be passed to
+	// Inspector.PathToGroup
+	Number   uint64
 	Document string      // lowercase ID of the row's document; empty for a child node or if too costly to find
 	Value    jsondoc.Doc // the row or result (also for several rows of a document); nil if the function failed
 	Rows     int         // rows under the item, or 1 for a row; 0 if too costly to count
@@ -55,7 +57,7 @@ const (
 // most pathsMax. id must be lowercase.
 func (in *Inspector) PathsFromDocument(id string) (paths []TreePath, err error) {
 	c := in.View.documents.Cursor()
-	// the document, or each of its extension items
+	// Visit the document and each of its extension items.
 	for ok := c.Seek([]byte(id)); ok && documentOf(c.Key()) == id; ok = c.Next() {
 		d := decoder{src: c.Value()}
 		for number := d.uint(); d.more() && len(paths) < pathsMax; {
@@ -82,8 +84,8 @@ func (in *Inspector) PathsFromDocument(id string) (paths []TreePath, err error) 
 	return paths, in.resolveDocumentIDs()
 }
 
-// documentOf returns the document ID in a key. For an extension item, a zero byte and a hash follow
-// the ID.
+// documentIDFromKey returns the document ID in a key. For an extension item, a zero byte and a hash
+// follow the ID.
 func documentOf(key []byte) string {
 	id, _, _ := bytes.Cut(key, []byte{0})
 	return string(id)
@@ -93,7 +95,7 @@ func documentOf(key []byte) string {
 // groups.
 const pathsMax = 64
 
-// setMapResult sets w.MapResult to the contribution of the document with the given number.
+// setMapResult sets treePath.MapResult to the contribution of the document with the given number.
 func (in *Inspector) setMapResult(w *TreePath, number uint64, data []byte) (err error) {
 	if in.Totals != nil {
 		w.MapResult, err = in.Totals.contributionJSON(w.key, data)
@@ -109,8 +111,8 @@ func (in *Inspector) setMapResult(w *TreePath, number uint64, data []byte) (err 
 }
 
 // PathToGroup returns the path to the result of the group with the given key, or false if there is
-// no such group. If through is the Number of an item, the path leads through that item; if it is 0,
-// the path has only the root.
+// no such group. If itemNumber is the Number of an item, the path leads through that item; if it is
+// 0, the path has only the root.
 func (in *Inspector) PathToGroup(key []jsondoc.Value, through uint64) (w TreePath, ok bool, err error) {
 	var k []byte
 	for _, v := range key {
@@ -161,8 +163,8 @@ func keyText(key []byte) (text []byte, err error) {
 	return append(text, ']'), nil
 }
 
-// path returns the path from the root of a group to the leaf for the document number through, or
-// only the root if through is 0.
+// buildPath returns the path from the root of a group to the leaf for documentNumber, or only the
+// root if documentNumber is 0.
 func (in *Inspector) path(group GroupID, through uint64) (w TreePath, ok bool, err error) {
 	value, ok, err := in.View.groups.Get(appendGroup(nil, group))
 	if err != nil || !ok {
@@ -256,7 +258,7 @@ func (in *Inspector) countRows(group GroupID, level uint8, node uint64) (rows in
 	return rows, nil
 }
 
-// resolveDocumentIDs fills in the document IDs of the items in g.unresolved.
+// resolveDocumentIDs fills in the document IDs of the items in in.unresolved.
 func (in *Inspector) resolveDocumentIDs() error {
 	c := in.View.documents.Cursor()
 	scanned := 0

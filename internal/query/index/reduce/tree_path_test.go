@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// On every path, each result equals the reduce of the items below it, and the row counts match.
+// On every path, each result equals the reduction of the items below it, and the row counts match.
 func TestInspector_ExplainsResults(t *testing.T) {
 	e, tracker, w := storagetest.NewEnv(t), resultTracker{}, reduce.NewRowWriter(&sums{})
 	defer e.MustClose(t)
@@ -28,13 +28,13 @@ func TestInspector_ExplainsResults(t *testing.T) {
 		paths, err := g.PathsFromDocument("things/1000")
 		must(t, err)
 		if len(paths) != 2 {
-			t.Fatalf("got %d paths", len(paths))
+			t.Fatalf("PathsFromDocument returned %d paths, want 2", len(paths))
 		}
 		for _, path := range paths {
 			checkPath(t, &path, "things/1000")
 		}
 		if many := paths[1]; string(many.Key) != `["many"]` || len(many.Nodes) < 2 || string(many.MapResult) != `{"K":"many","Count":1,"Sum":1000,"Max":1000}` {
-			t.Errorf("got a path of %d nodes to %s, from %s", len(many.Nodes), many.Key, many.MapResult)
+			t.Errorf("got a path of %d nodes to %s with map result %s, want at least 2 nodes to the group many, and a Sum of 1000", len(many.Nodes), many.Key, many.MapResult)
 		}
 
 		key, err := jsondoc.Parse([]byte(`["many"]`))
@@ -42,23 +42,23 @@ func TestInspector_ExplainsResults(t *testing.T) {
 		root, ok, err := g.PathToGroup([]jsondoc.Value{key.Root().At(0)}, 0)
 		must(t, err)
 		if !ok || len(root.Nodes) != 1 || root.Nodes[0].Chosen != -1 {
-			t.Fatalf("got %+v", root)
+			t.Fatalf("got %+v, want one path with only the root and the expected results", root)
 		}
 		last := root.Nodes[0].Items[len(root.Nodes[0].Items)-1]
 		through, _, err := g.PathToGroup([]jsondoc.Value{key.Root().At(0)}, last.Number)
 		must(t, err)
 		checkPath(t, &through, through.Nodes[len(through.Nodes)-1].Items[0].Document)
 		if through.Nodes[0].Chosen != len(root.Nodes[0].Items)-1 {
-			t.Errorf("the path to the last item goes through %d", through.Nodes[0].Chosen)
+			t.Errorf("the path to the last item goes through item %d, want the last one", through.Nodes[0].Chosen)
 		}
 		if _, ok, err := g.PathToGroup([]jsondoc.Value{key.Root()}, 0); ok || err != nil {
-			t.Errorf("found a group that is not there: %v", err)
+			t.Errorf("PathToGroup(unknown key) found a group or failed: %v", err)
 		}
 		if first, err := g.FirstGroups(1); err != nil || len(first) != 1 || string(first[0].Key) != `["few"]` {
-			t.Errorf("the first groups are %+v, %v", first, err)
+			t.Errorf("FirstGroups(1) = %+v, %v; want the group few", first, err)
 		}
 		if paths, err := g.PathsFromDocument("things"); err != nil || len(paths) > 0 {
-			t.Errorf("a document that is not there has %+v, %v", paths, err)
+			t.Errorf("PathsFromDocument(unknown ID) = %+v, %v; want no paths", paths, err)
 		}
 		return nil
 	}))
@@ -77,10 +77,10 @@ func checkPath(t *testing.T, path *reduce.TreePath, document string) {
 			named = named || document != "" && it.Document == document
 		}
 		if want := above.Root(); count != number(want, "Count") || sum != number(want, "Sum") || rows != int(count) {
-			t.Errorf("level %d: %d rows with a count of %d and a sum of %d make %s", n.Level, rows, count, sum, want.Raw())
+			t.Errorf("level %d: got %d rows, count %d and sum %d, want them to match the parent's result %s", n.Level, rows, count, sum, want.Raw())
 		}
 		if n.Level != len(path.Nodes)-1-i || named != (n.Level == 0) {
-			t.Errorf("node %d is of level %d, and has the document: %v", i, n.Level, named)
+			t.Errorf("node %d has level %d, contains the document = %v; want descending levels, and the document only at level 0", i, n.Level, named)
 		}
 		if n.Chosen >= 0 {
 			above = n.Items[n.Chosen].Value
@@ -103,7 +103,7 @@ func TestInspector_ExplainsTotals(t *testing.T) {
 		must(t, err)
 		if len(paths) != 1 || string(paths[0].MapResult) != `{"K":1,"Count":1,"sum(N)":2.5}` ||
 			string(paths[0].Result.Text()) != `{"K":1,"Count":2,"sum(N)":6.5}` {
-			t.Errorf("got %+v", paths)
+			t.Errorf("got %+v, want one path with only the root and the expected results", paths)
 		}
 		return nil
 	}))

@@ -22,7 +22,7 @@ func NewView(tx storage.Tx) View {
 	return v
 }
 
-// GroupCount returns the number of groups, including those for which the function failed.
+// GroupCount returns the number of groups, including groups for which the reduce function failed.
 func (v View) GroupCount() int { return int(v.keys.Entries()) }
 
 // DocumentCount returns the number of documents that have rows.

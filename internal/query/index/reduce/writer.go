@@ -64,12 +64,12 @@ func (w *Writer) Delete(id string) { w.add(id, len(w.rows)) }
 // Bytes returns the approximate memory used by the current batch.
 func (w *Writer) Bytes() int { return w.bytes }
 
-// Flush writes the batch to tx, and calls changed for each group whose result has changed, in ID
+// Flush writes the batch to tx, and calls onChange for each group whose result has changed, in ID
 // order. Change.Row is valid only during the call. If a document was put several times, the last
 // call wins. The batch is empty afterwards, even after an error.
 //
-// Errors of the reduce function are reported in Change.Err. Flush itself returns errors of storage,
-// ctx and changed, and *CorruptError; the caller must then discard the transaction.
+// Errors of the reduce function are reported in Change.Err. Flush itself returns a *CorruptError,
+// or an error from storage, ctx or onChange; the caller must then discard the transaction.
 func (w *Writer) Flush(ctx context.Context, tx *storage.WriteTx, changed func(Change) error) error {
 	defer w.reset()
 	if err := w.open(tx); err != nil {
@@ -89,7 +89,7 @@ func (w *Writer) Flush(ctx context.Context, tx *storage.WriteTx, changed func(Ch
 	return w.store.groups.Put(idCountersKey[:], appendIDCounters(nil, w.store.counters))
 }
 
-// add buffers a document whose rows start at index from.
+// addDocument buffers a document whose rows start at index from.
 func (w *Writer) add(id string, from int) {
 	w.documents = append(w.documents, document{id: id, from: from, to: len(w.rows)})
 	w.bytes += len(id) + 64
@@ -124,7 +124,8 @@ func (w *Writer) open(tx *storage.WriteTx) (err error) {
 // idCountersKey is the key of the idCounters in groupsTree.
 var idCountersKey [groupBytes]byte
 
-// sortDocuments sorts the buffered documents by ID, and keeps only the last of each.
+// sortDocuments sorts the buffered documents by ID, and keeps only the last put or delete for each
+// ID.
 func (w *Writer) sortDocuments() {
 	slices.SortStableFunc(w.documents, func(a, b document) int { return strings.Compare(a.id, b.id) })
 	kept := w.documents[:0]
@@ -251,8 +252,8 @@ func (w *Writer) diffRows(document uint64, old *decoder, rows []row) ([]byte, er
 	return value, err
 }
 
-// removeOldRows removes a document's old rows from the groups before to, and returns its old
-// contribution to the group to. If to is 0, it removes all remaining rows.
+// removeOldRows removes a document's old rows from the groups with IDs below stopAt, and returns
+// its old contribution to the group stopAt. If stopAt is 0, it removes all remaining rows.
 func (w *Writer) removeOldRows(document uint64, old *decoder, to GroupID) ([]byte, error) {
 	for old.more() {
 		rest := old.src

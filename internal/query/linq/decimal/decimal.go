@@ -47,7 +47,7 @@ func FromParts(low uint64, high uint32, scale uint8, negative bool) Decimal {
 
 func (d Decimal) coefficient() uint192 { return uint192{low: d.low, mid: uint64(d.high)} }
 
-// aligned returns the coefficients of d and e, converted to a common scale.
+// alignScales returns the coefficients of d and e, converted to a common scale.
 func aligned(d, e Decimal) (x, y uint192, scale int) {
 	x, y, scale = d.coefficient(), e.coefficient(), int(max(d.scale, e.scale))
 	return x.mulPow10(scale - int(d.scale)), y.mulPow10(scale - int(e.scale)), scale

@@ -60,6 +60,7 @@ func TestDecimal_CalculatesLikeDotNet(t *testing.T) {
 	f("79228162514264337593543950335 % 0.0000000007", "0")
 }
 
+// The expected results are in the order ToEven, AwayFromZero, ToZero, Down, Up.
 func TestDecimal_Rounds(t *testing.T) {
 	f := func(text string, places int, want ...string) {
 		t.Helper()
@@ -108,7 +109,7 @@ func TestParse_AcceptsRepresentableNumbers(t *testing.T) {
 	f("1x", "refused")
 }
 
-// ratOf returns d as a rational number.
+// toRat returns d as a rational number.
 func ratOf(d decimal.Decimal) *big.Rat {
 	r, _ := new(big.Rat).SetString(d.String())
 	return r
@@ -126,7 +127,7 @@ func TestDecimal_MatchesRationalNumbers(t *testing.T) {
 		a, b := number.Draw(t, "a"), number.Draw(t, "b")
 		x, y := ratOf(a), ratOf(b)
 		if got, want := a.Cmp(b), x.Cmp(y); got != want {
-			t.Fatalf("%s and %s: got %d, want %d", a, b, got, want)
+			t.Fatalf("Cmp(%s, %s) = %d, want %d", a, b, got, want)
 		}
 		near := func(sign string, got decimal.Decimal, ok bool, want *big.Rat) {
 			if !ok {
@@ -134,7 +135,7 @@ func TestDecimal_MatchesRationalNumbers(t *testing.T) {
 			}
 			_, _, scale, _ := got.Parts()
 			off := new(big.Rat).Sub(ratOf(got), want)
-			// the minimum number of fractional digits that fit
+			// A Decimal has room for at least this many fractional digits.
 			size := max(0, 28-len(strings.TrimLeft(strings.Split(got.String(), ".")[0], "-0")))
 			half := new(big.Rat).SetFrac(big.NewInt(1), new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(max(size, int(scale)))), nil))
 			if off.Abs(off).Add(off, off).Cmp(half) > 0 {
@@ -149,7 +150,7 @@ func TestDecimal_MatchesRationalNumbers(t *testing.T) {
 			quotient, ok := a.Quo(b)
 			near("/", quotient, ok, new(big.Rat).Quo(x, y))
 			if rest := ratOf(a.Rem(b)); new(big.Rat).Abs(rest).Cmp(new(big.Rat).Abs(y)) >= 0 || !new(big.Rat).Quo(new(big.Rat).Sub(x, rest), y).IsInt() {
-				t.Fatalf("%s %% %s: got %s", a, b, rest.FloatString(28))
+				t.Fatalf("%s %% %s = %s, want the remainder of the truncated division", a, b, rest.FloatString(28))
 			}
 		}
 	})

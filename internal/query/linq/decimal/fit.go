@@ -26,8 +26,8 @@ const (
 	aboveHalf
 )
 
-// truncate removes the given number of trailing digits from w, and classifies them. sticky is true
-// if nonzero digits after those of w have been discarded already.
+// truncate removes the given number of trailing digits from u, and classifies them. sticky is true
+// if nonzero digits after the last digit of u have been discarded already.
 func (u uint192) truncate(digits int, sticky bool) (uint192, discarded) {
 	dropped := exact
 	if sticky {
@@ -52,7 +52,7 @@ func (u uint192) truncate(digits int, sticky bool) (uint192, discarded) {
 }
 
 // roundsAway reports whether mode r rounds a number away from zero, given its truncated coefficient
-// w and the digits that were dropped.
+// and the digits that were dropped.
 func (r Rounding) roundsAway(w uint192, dropped discarded, negative bool) bool {
 	switch r {
 	case ToEven:
@@ -68,9 +68,9 @@ func (r Rounding) roundsAway(w uint192, dropped discarded, negative bool) bool {
 	}
 }
 
-// fit returns w / 10^scale, rounded half to even to the precision of a Decimal. sticky is true if
-// the exact value has further nonzero digits after those of w. fit returns false on overflow, or if
-// rounding leaves fewer than float64Digits digits.
+// fit returns coeff / 10^scale, rounded half to even to the precision of a Decimal. sticky is true
+// if the exact value has further nonzero digits after the last digit of coeff. fit returns false on
+// overflow, or if rounding leaves fewer than float64Digits digits.
 func fit(w uint192, scale int, negative, sticky bool) (Decimal, bool) {
 	if scale < 0 {
 		if w.bitLen()-scale*4 > 192 && w != (uint192{}) {
@@ -80,7 +80,8 @@ func fit(w uint192, scale int, negative, sticky bool) (Decimal, bool) {
 	}
 	drop := max(0, scale-ScaleMax)
 	if over := w.bitLen() - bitsMax; over > 0 {
-		drop = max(drop, (over-1)*30103/100000+1) // a lower bound; one more digit may be needed
+		// 30103/100000 approximates log10(2). This is a lower bound; one more digit may be needed.
+		drop = max(drop, (over-1)*30103/100000+1)
 	}
 	kept, dropped := w, exact
 	for drop > 0 {
@@ -98,7 +99,7 @@ func fit(w uint192, scale int, negative, sticky bool) (Decimal, bool) {
 	return normalize(kept, scale, negative), true
 }
 
-// normalize returns w / 10^scale with the trailing zeros of the fraction removed.
+// normalize returns coeff / 10^scale with the trailing zeros of the fraction removed.
 func normalize(w uint192, scale int, negative bool) Decimal {
 	for scale > 0 && w.low&1 == 0 {
 		shorter, rem := w.quo(10)

@@ -60,7 +60,7 @@ func Parse(s string) (d Decimal, ok bool) {
 			break
 		}
 		sawDigit = true
-		if w.bitLen() > 128 { // w already has more digits than a Decimal keeps.
+		if w.bitLen() > 128 { // coeff already has more digits than a Decimal keeps
 			sticky = sticky || c != '0'
 			if !sawPoint {
 				scale--

@@ -48,14 +48,14 @@ func (u uint192) add(v uint192) uint192 {
 	return uint192{low, mid, u.high + v.high + carry}
 }
 
-// sub returns w - v. v must not exceed w.
+// sub returns u - v. v must not exceed u.
 func (u uint192) sub(v uint192) uint192 {
 	low, borrow := bits.Sub64(u.low, v.low, 0)
 	mid, borrow := bits.Sub64(u.mid, v.mid, borrow)
 	return uint192{low, mid, u.high - v.high - borrow}
 }
 
-// mul returns w * factor. The product must fit in 192 bits.
+// mul returns u * factor. The product must fit in 192 bits.
 func (u uint192) mul(factor uint64) uint192 {
 	carryLow, low := bits.Mul64(u.low, factor)
 	carryMid, mid := bits.Mul64(u.mid, factor)
@@ -63,7 +63,7 @@ func (u uint192) mul(factor uint64) uint192 {
 	return uint192{low, mid, u.high*factor + carryMid + carry}
 }
 
-// mulPow10 returns w * 10^digits.
+// mulPow10 returns u * 10^digits.
 func (u uint192) mulPow10(digits int) uint192 {
 	for digits > chunkDigits {
 		u, digits = u.mul(powersOfTen[chunkDigits]), digits-chunkDigits
@@ -74,7 +74,7 @@ func (u uint192) mulPow10(digits int) uint192 {
 	return u
 }
 
-// quo returns the quotient and the remainder of w / v.
+// quo returns the quotient and the remainder of u / v.
 func (u uint192) quo(v uint64) (q uint192, rem uint64) {
 	if u.high != 0 {
 		q.high, rem = u.high/v, u.high%v

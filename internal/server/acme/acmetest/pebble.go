@@ -160,7 +160,7 @@ func (p *Pebble) run(name string, args ...string) {
 	log, err := os.Create(filepath.Join(p.dir, name+".log"))
 	must(p.tb, err)
 	cmd := exec.CommandContext(p.tb.Context(), filepath.Join(os.Getenv("ROOKERY_PEBBLE"), name), args...)
-	// Pebble still rejects one nonce in 20
+	// With these settings, Pebble keeps its default of rejecting one nonce in 20.
 	cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PEBBLE_VA_NOSLEEP=1", "PEBBLE_AUTHZREUSE=0"}, log, log
 	must(p.tb, cmd.Start())
 	// the canceled test context has already killed the process

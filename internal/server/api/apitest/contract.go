@@ -123,7 +123,7 @@ func foldEnumCase(v any) {
 	}
 }
 
-// Check returns the ways in which x differs from the document.
+// Check returns a description of each deviation of trip from the OpenAPI document.
 func (c *Contract) Check(x *RoundTrip) (problems []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

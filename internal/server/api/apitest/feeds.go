@@ -23,7 +23,7 @@ var WebSocketHeaders = []string{
 	"Connection", "Upgrade", "Upgrade", "websocket", "Sec-WebSocket-Version", "13", "Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ==",
 }
 
-// ReadUntil returns the first message from next that contains part.
+// ReadUntil returns the first message from next that contains substring.
 func ReadUntil(next func() string, part string) string {
 	for {
 		if text := next(); strings.Contains(text, part) {
@@ -43,7 +43,7 @@ func (n *Node) GetArchive(path string) map[string]string {
 	files := map[string]string{}
 	for _, f := range archive.File {
 		if f.Modified.Year() < 2000 {
-			n.T.Errorf("%s has the modification time %v", f.Name, f.Modified)
+			n.T.Errorf("%s has the modification time %v, want a current time", f.Name, f.Modified)
 		}
 		r, err := f.Open()
 		if err != nil {
@@ -97,8 +97,8 @@ func (n *Node) WantSockets(want int) {
 	}
 }
 
-// HoldQuery starts a query that waits for a stopped index, and returns the channel that receives
-// its response.
+// StartBlockedQuery starts a query that waits for a stopped index, and returns the channel that
+// receives its response.
 func (n *Node) HoldQuery() <-chan Response {
 	n.T.Helper()
 	n.Want(http.StatusCreated, "PUT", DocsPath+"?id=users/1", `{"Name":"Ada","@metadata":{"@collection":"Users"}}`)

@@ -66,7 +66,7 @@ func (n *Node) Put(id, collection string) {
 // SizesSorter is the body of a request that defines the sorter Sizes.
 const SizesSorter = `{"Sorters":[{"Name":"Sizes","Code":"// small ones first\nsize => ['s', 'm', 'l'].indexOf(size)"}]}`
 
-// ForeignVector is the change vector of a write on another replica.
+// RemoteChangeVector is the change vector of a write on another replica.
 const ForeignVector = "B:1-1123456789012345678901"
 
 // AddConflict adds a conflicting version of a document, as if another replica had sent it.
@@ -75,7 +75,8 @@ func (n *Node) AddConflict(t testing.TB, id string) {
 	n.AddVersion(t, id, `{"v":2}`)
 }
 
-// AddVersion is like AddConflict, but the version has this text. An empty text is a deletion.
+// AddConflictVersion is like AddConflict, but text is the JSON of the conflicting version. An empty
+// text adds a deletion.
 func (n *Node) AddVersion(t testing.TB, id, text string) {
 	t.Helper()
 	db, err := n.Server.Database(t.Context(), "db1")
@@ -92,7 +93,7 @@ func (n *Node) AddVersion(t testing.TB, id, text string) {
 	}
 	cmd := database.AddConflict{In: in}
 	if err := db.Do(t.Context(), &cmd); err != nil || !cmd.Added {
-		t.Fatalf("added: %v, %v", cmd.Added, err)
+		t.Fatalf("AddConflict: Added = %v, error = %v; want true, nil", cmd.Added, err)
 	}
 }
 
@@ -120,7 +121,8 @@ func WaitForIndex(n *Node, name string) {
 		fmt.Sprintf(`{"Query":"from index '%s'","WaitForNonStaleResults":true}`, name)).WantField(n.T, false, "IsStale")
 }
 
-// AwaitOperation polls an operation below path until it ends, and returns its last state.
+// AwaitOperation polls the state of an operation until the operation ends, and returns its last
+// state. path is the prefix of the operation routes, such as /databases/db1/operations.
 func (n *Node) AwaitOperation(path string, id any) Response {
 	n.T.Helper()
 	for {
@@ -149,8 +151,8 @@ func StartWithShops(t *testing.T) *Node {
 	return n
 }
 
-// AwaitStarted is like AwaitOperation for an operation of db1. started is the response that
-// contains its ID.
+// AwaitStartedOperation is like AwaitOperation for an operation of db1. started is the response
+// that contains the operation's ID.
 func (n *Node) AwaitStarted(started Response) Response {
 	n.T.Helper()
 	id, _ := started.Get(n.T, "OperationId").(float64)

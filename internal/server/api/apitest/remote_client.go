@@ -51,13 +51,13 @@ func (n *Node) NewRemoteClient(t *testing.T, headers ...string) RemoteClient {
 	}
 }
 
-// WithHeaders returns a copy of v that also sends headers.
+// WithHeaders returns a copy of c that also sends headers.
 func (v RemoteClient) WithHeaders(headers ...string) RemoteClient {
 	v.Headers = slices.Concat(v.Headers, headers)
 	return v
 }
 
-// WithToken returns a copy of v that sends a bearer token.
+// WithToken returns a copy of c that sends a bearer token.
 func (v RemoteClient) WithToken(token string) RemoteClient {
 	return v.WithHeaders("Authorization", "Bearer "+token)
 }
@@ -95,8 +95,8 @@ func (v RemoteClient) Want(status int, method, path, body string) Response {
 	return a
 }
 
-// WantRefused checks that a request is refused with the error code m and the exception class, from
-// which clients decide whether to log in again.
+// WantRefused checks that a request is refused with the given error code and exception class.
+// Clients use the class to decide whether to log in again.
 func (v RemoteClient) WantRefused(class string, m *errcode.Descriptor, method, path, body string) Response {
 	v.t.Helper()
 	a := v.Want(http.StatusForbidden, method, path, body)
@@ -104,7 +104,7 @@ func (v RemoteClient) WantRefused(class string, m *errcode.Descriptor, method, p
 	return a
 }
 
-// WantUnauthenticated checks that authentication fails with the error code m.
+// WantUnauthenticated checks that authentication fails with the given error code.
 func (v RemoteClient) WantUnauthenticated(m *errcode.Descriptor) {
 	v.t.Helper()
 	v.WantRefused("Authentication", m, "GET", WhoAmIPath, "")
@@ -129,7 +129,7 @@ func (v RemoteClient) Token(key string) string {
 	return token([]byte(v.Want(200, "POST", path, body).Body))
 }
 
-// WantLoginFailure checks that a login with key fails with the error code m.
+// WantLoginFailure checks that a login with key fails with the given error code.
 func (v RemoteClient) WantLoginFailure(m *errcode.Descriptor, key string) Response {
 	v.t.Helper()
 	path, body, _ := v.LoginRequest(key)

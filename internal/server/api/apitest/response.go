@@ -48,7 +48,8 @@ func (r Response) WantField(t testing.TB, want any, path ...any) {
 	}
 }
 
-// WantError fails the test unless the body is an error of this class whose text contains part.
+// WantError fails the test unless the body is an error of this exception class whose text contains
+// substring.
 func (r Response) WantError(t testing.TB, class, part string) {
 	t.Helper()
 	typ, _ := r.Get(t, "Type").(string)

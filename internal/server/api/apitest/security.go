@@ -82,16 +82,16 @@ func CertificateBody(c *x509.Certificate, clearance, permissions string) string 
 		base64.StdEncoding.EncodeToString(c.Raw), clearance, permissions)
 }
 
-// RegisterCertificate registers a new certificate that becomes valid after the given duration, for
-// one hour.
+// RegisterCertificate registers a new certificate that is valid for one hour, starting at the
+// current time plus startsIn.
 func (n *Node) RegisterCertificate(after time.Duration, clearance, permissions string) *x509.Certificate {
 	c := nodetest.ForeignCertificate(n.T, time.Now().Add(after)).Leaf
 	n.Want(http.StatusNoContent, "PUT", CertificatesPath, CertificateBody(c, clearance, permissions))
 	return c
 }
 
-// StatusWithCertificate sends a request as if it came over TLS with a certificate, which may be
-// nil.
+// StatusWithCertificate sends a request as if it came over TLS with clientCert, which may be nil,
+// and returns the status of the response.
 func (n *Node) StatusWithCertificate(h http.Handler, clientCert *x509.Certificate, method, path, body string) int {
 	req, w := httptest.NewRequestWithContext(n.T.Context(), method, path, strings.NewReader(body)), httptest.NewRecorder()
 	if req.TLS = new(tls.ConnectionState); clientCert != nil {

@@ -51,6 +51,8 @@ func (h *handler) getClusterTopology(r *web.Request) error {
 	return nil
 }
 
+// writePeerStatus writes the i-th property of the Status object, which describes the connection to
+// p.
 func writePeerStatus(r *web.Response, i int, p cluster.Peer) {
 	if i > 0 {
 		r.Str(`,`)
@@ -104,7 +106,7 @@ func roleName(st *state.State, tag string) string {
 	return string(n.Role)
 }
 
-// clusterStatus returns a short description of the cluster's leadership.
+// describeLeadership returns a short description of the cluster's leadership.
 func clusterStatus(st *state.State, lead cluster.Leadership) string {
 	switch {
 	case len(st.Nodes) == 1:
@@ -129,7 +131,7 @@ func (h *handler) putNode(r *web.Request) error {
 	return h.writeMemberResult(r, result, err)
 }
 
-// moveNode changes the URL of a node.
+// changeNodeURL changes the URL of a node.
 func (h *handler) moveNode(r *web.Request) error {
 	tag, nodeURL := r.Params.Get("nodeTag"), r.Params.Get("url")
 	if tag == "" || nodeURL == "" {

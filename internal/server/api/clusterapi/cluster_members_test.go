@@ -42,7 +42,8 @@ func startMember(t *testing.T, seed uint64) *apitest.Node {
 	return n
 }
 
-// waitForState waits until the cluster state on n satisfies done. what describes the condition.
+// waitForState waits until the cluster state on n satisfies done. description names the condition
+// in the failure message.
 func waitForState(n *apitest.Node, what string, done func(*state.State) bool) {
 	n.T.Helper()
 	for {
@@ -58,13 +59,13 @@ func waitForState(n *apitest.Node, what string, done func(*state.State) bool) {
 	}
 }
 
-// TestCluster_Members takes a node through its life cycle as an operator would: it joins, changes
-// its role in the cluster and in a database group, and is removed.
+// This test takes a node through its life cycle as an operator would: the node joins, changes its
+// role in the cluster and in a database group, and is removed.
 func TestCluster_Members(t *testing.T) {
 	t.Parallel()
 	a, b := startMember(t, 1), startMember(t, 2)
 	b.Want(http.StatusOK, "DELETE", "/admin/databases", `{"DatabaseNames":["db1"],"HardDelete":true}`)
-	waitForState(b, "b is empty", func(s *state.State) bool { return s.DatabaseCount() == 0 })
+	waitForState(b, "b has no databases", func(s *state.State) bool { return s.DatabaseCount() == 0 })
 	role := func(want state.Role) func(*state.State) bool {
 		return func(s *state.State) bool { n, _ := s.Node("B"); return n.Role == want }
 	}
@@ -114,5 +115,5 @@ func TestCluster_Members(t *testing.T) {
 	a.Want(http.StatusNoContent, "POST", "/admin/cluster/reelect", "")
 	a.Want(http.StatusNoContent, "POST", "/admin/cluster/timeout", "")
 	a.Want(http.StatusOK, "DELETE", "/admin/cluster/node?nodeTag=B", "")
-	waitForState(a, "A is alone", func(s *state.State) bool { return len(s.Nodes) == 1 })
+	waitForState(a, "A is the only node", func(s *state.State) bool { return len(s.Nodes) == 1 })
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/monitor"
 )
 
-// clusterMetrics describes the whole cluster as this node sees it. Sizes are in bytes.
+// clusterStatusResponse describes the whole cluster as this node sees it. Sizes are in bytes.
 type clusterMetrics struct {
 	NodeTag   string
 	Leader    *string
@@ -27,6 +27,8 @@ type clusterMetrics struct {
 	ObserverSuspended bool
 }
 
+// clusterNode is the status of one node. LastHeard is the time of its last report, and AwaySince is
+// the time at which the leader marked it as not responding.
 type clusterNode struct {
 	Tag       string
 	URL       string `json:"Url"`
@@ -51,6 +53,8 @@ type nodeLoad struct {
 	PendingWrites           int
 }
 
+// clusterDatabase is the status of one database group. Leaving lists the nodes that are deleting
+// their replica.
 type clusterDatabase struct {
 	Name                     string
 	Disabled                 bool
@@ -70,6 +74,7 @@ type clusterReplica struct {
 	Documents int64
 }
 
+// clusterLink is the status of replication from one replica to another.
 type clusterLink struct {
 	From, To     string
 	Connected    bool
@@ -171,8 +176,8 @@ func databaseStatus(o *monitor.ClusterOverview, d *state.Database) clusterDataba
 	return status
 }
 
-// lagReason explains why the target of link l lags behind the replica on node from. It returns ""
-// if the target is up to date or is only waiting for its turn.
+// lagReason explains why the target of link lags behind the replica on node from. It returns "" if
+// the target is up to date, or if nothing is known to be wrong with the link.
 func lagReason(o *monitor.ClusterOverview, d *state.Database, from monitor.NodeOverview, l gossip.Link) string {
 	to, _ := o.Node(l.To)
 	switch {

@@ -19,7 +19,7 @@ func (h *handler) finishUpgrade(r *web.Request) error {
 	return r.JSON(u)
 }
 
-// withBuilds fills in the build of nodes that report their version only through gossip.
+// addGossipedBuilds fills in the build of nodes that report their version only through gossip.
 func (h *handler) withBuilds(u cluster.Upgrade) cluster.Upgrade {
 	o := h.monitor.ClusterOverview()
 	for i := range u.Nodes {

@@ -8,9 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// The test drivers of official clients form and break clusters by sending scripts to the admin
-// console. The node recognizes the few statements that they send, emulates their effect, and
-// rejects all others.
+// The test drivers of official clients form clusters and simulate node failures by sending scripts
+// to the admin console. The node recognizes the few statements that they send, emulates their
+// effect, and rejects all others.
 
 // ConsolePath is the path of the admin console. It is the only route that a node still serves after
 // a script has silenced it.

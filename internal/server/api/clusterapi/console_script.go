@@ -31,7 +31,7 @@ type statement struct {
 	text   string
 }
 
-// readStatements splits a script into statements at semicolons, and tokenizes each statement.
+// parseStatements splits a script into statements at semicolons, and tokenizes each statement.
 func readStatements(script string) (list []statement, err error) {
 	var tokens []token
 	begin, rest := script, script

@@ -109,7 +109,7 @@ func writeDatabaseRecord(r *web.Response, db *state.Database) {
 	r.Buf = server.WithRedactedTasks(db).AppendRecord(r.Buf, indexes)
 }
 
-// getOwnRecord returns the record of the database named in the path.
+// getRecordByPath returns the record of the database named in the path.
 func (h *handler) getOwnRecord(r *web.Request) error {
 	db, ok := h.server.Cluster().State().Database(r.DBName)
 	if !ok {
@@ -155,8 +155,9 @@ func (h *handler) putDatabase(r *web.Request) error {
 	return h.writeDatabaseResult(r, name, result, checked.Warnings...)
 }
 
-// checkRecord validates a database record with dbrecord.Check. It first adds to check the server's
-// settings, the validation callbacks and, for an update, the stored record.
+// checkRecord validates a database record with dbrecord.Check. It first completes the check
+// argument with the server's settings, the validation callbacks and, for an update, the stored
+// record.
 func (h *handler) checkRecord(r *web.Request, check dbrecord.Request) (dbrecord.Result, error) {
 	if etag, updates := recordEtag(r.Header); updates {
 		stored, ok := h.server.Cluster().State().Database(check.Name)
@@ -190,11 +191,11 @@ func (h *handler) checkRecord(r *web.Request, check dbrecord.Request) (dbrecord.
 	return dbrecord.Check(check)
 }
 
-// definitionChecker returns a function that validates the definitions in record as their own routes
-// do.
+// definitionChecker returns a function that validates the index, analyzer and sorter definitions in
+// record, in the same way as the routes that store them individually.
 func (h *handler) definitionChecker(ctx context.Context, record []byte) func(property, name string, value []byte) error {
-	// Indexes can use the server-wide analyzers and those of the record. Malformed ones are left
-	// out.
+	// Indexes can use both the server-wide analyzers and the analyzers in the record. Malformed
+	// analyzers are left out.
 	var inRecord struct{ Analyzers map[string]state.Code }
 	analyzers := map[string]state.Code{}
 	_ = json.Unmarshal(record, &inRecord)
@@ -227,8 +228,8 @@ func (h *handler) definitionChecker(ctx context.Context, record []byte) func(pro
 	}
 }
 
-// logIgnored logs the parts of a record that have no effect, because client libraries do not show
-// warnings.
+// logIgnoredProperties logs the parts of a record that have no effect, because client libraries do
+// not show warnings.
 func (h *handler) logIgnored(database string, warnings []string) {
 	if len(warnings) > 0 {
 		h.log.Warn("parts of a database record have no effect", "db", database, "warnings", warnings)
@@ -306,9 +307,9 @@ func (h *handler) deleteDatabases(r *web.Request) error {
 	return nil
 }
 
-// confirmationWait reads the property TimeToWaitForConfirmation, and returns 0 if it is absent. The
-// value is a time span or a number of milliseconds. One client sends nanoseconds, so a number that
-// is implausibly large for milliseconds is read as nanoseconds.
+// confirmationTimeout reads the property TimeToWaitForConfirmation, and returns 0 if it is absent.
+// The value is a time span or a number of milliseconds. One client sends nanoseconds, so a number
+// that is implausibly large for milliseconds is read as nanoseconds.
 func confirmationWait(v jsondoc.Value) time.Duration {
 	const nanosecondsThreshold = 100_000_000
 	f, ok := v.Field("TimeToWaitForConfirmation")
@@ -341,7 +342,8 @@ func namesField(v jsondoc.Value, name string) ([]string, error) {
 	return stringItems(f, name)
 }
 
-// nodesField reads FromNodes, which clients send as null, one tag, or an array of tags.
+// fromNodesField reads the property FromNodes, which clients send as null, one tag, or an array of
+// tags.
 func nodesField(v jsondoc.Value) ([]string, error) {
 	f, ok := v.Field("FromNodes")
 	switch {
@@ -371,8 +373,8 @@ func (h *handler) enableDatabases(r *web.Request) error { return h.setDisabled(r
 
 func (h *handler) disableDatabases(r *web.Request) error { return h.setDisabled(r, true) }
 
-// setDisabled disables or enables databases. A database that does not exist fails without affecting
-// the others.
+// setDisabled disables or enables databases. A database that does not exist is reported as a
+// failure in the response, and does not affect the others.
 func (h *handler) setDisabled(r *web.Request, disabled bool) error {
 	body, err := r.ReadObject()
 	if err != nil {

@@ -25,7 +25,7 @@ func TestDatabases_LifeCycle(t *testing.T) {
 	a.WantField(t, "A", "Topology", "Members", 0)
 	a.WantField(t, n.URL, "NodesAddedTo", 0)
 	if index, _ := a.Get(t, "RaftCommandIndex").(float64); index < 1 {
-		t.Errorf("RaftCommandIndex = %v", index)
+		t.Errorf("RaftCommandIndex = %v, want at least 1", index)
 	}
 	n.Want(http.StatusConflict, "PUT", "/admin/databases?name=SHOP", `{"DatabaseName":"SHOP"}`).WantError(t, "ConcurrencyException", "exists")
 	n.Want(http.StatusOK, "GET", "/databases?start=0&pageSize=20&namesOnly=true", "").WantField(t, "Shop", "Databases", 1)

@@ -74,8 +74,8 @@ func (h *handler) writeWorkerPort(r *web.Request, p subscriptions.WorkerPort) {
 	r.Str(`}`)
 }
 
-// addressFor returns the address at which this client can reach p. Without public URLs in its
-// settings, a node in a container or behind NAT does not know its external name, so it uses the
+// clientFacingAddress returns the address at which this client can reach p. Without public URLs in
+// its settings, a node in a container or behind NAT does not know its external name, so it uses the
 // Host header of the request.
 func (h *handler) addressFor(r *web.Request, p subscriptions.WorkerPort) string {
 	settings := h.server.Config()

@@ -36,7 +36,7 @@ func TestCluster_WithoutALeader(t *testing.T) {
 	handler, got := apitest.NewHandler(apitest.Options{Server: s, Now: time.Now, Logger: slog.New(logBuffer), Logs: logBuffer}), httptest.NewRecorder()
 	handler.ServeHTTP(got, httptest.NewRequest(http.MethodPut, "/admin/databases?name=db", strings.NewReader(`{"DatabaseName":"db"}`)))
 	if got.Code != http.StatusServiceUnavailable || !strings.Contains(got.Body.String(), "Cluster.NoLeaderException") {
-		t.Errorf("got %d %s", got.Code, got.Body)
+		t.Errorf("got %d %s, want 503 with NoLeaderException", got.Code, got.Body)
 	}
 }
 
@@ -46,7 +46,7 @@ func TestModifyTopology(t *testing.T) {
 	n := apitest.Start(t)
 	const path = "/admin/databases/topology/modify?name=db1"
 	if index, _ := n.Want(http.StatusOK, "POST", path, `{"Members":["A"],"Promotables":null}`).Get(t, "RaftCommandIndex").(float64); index < 1 {
-		t.Errorf("RaftCommandIndex is %v", index)
+		t.Errorf("RaftCommandIndex = %v, want at least 1", index)
 	}
 	n.Want(http.StatusBadRequest, "POST", path, `{"Members":["A","B"]}`).WantError(t, "BadRequestException", `the cluster has no node "B"`)
 	n.Want(http.StatusBadRequest, "POST", path, `{"Members":[]}`).WantError(t, "BadRequestException", "delete the database instead")

@@ -16,7 +16,7 @@ func TestObserver_Routes(t *testing.T) {
 		body := n.Want(status, method, path, "").Body
 		for _, part := range parts {
 			if !strings.Contains(body, part) {
-				t.Errorf("%s %s: no %s in %s", method, path, part, body)
+				t.Errorf("%s %s: the response does not contain %s: %s", method, path, part, body)
 			}
 		}
 	}

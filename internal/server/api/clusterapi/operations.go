@@ -102,10 +102,11 @@ func (h *handler) killOperation(r *web.Request) error {
 	return nil
 }
 
-// backupOperation is the fallback for when requestedOperation fails with lookupErr. An operation
-// that is missing on this node may be a backup on the node that owns the backup task, so it looks
-// there, and cancels the operation if cancel is set. It returns lookupErr if that is another kind
-// of error, or if the caller is not an administrator of the request's database.
+// remoteBackupOperation is the fallback for when requestedOperation fails with lookupErr. An
+// operation that is missing on this node may be a backup on the node that owns the backup task. It
+// therefore looks the operation up on that node, and cancels it if cancel is set. It returns
+// lookupErr if lookupErr does not report a missing operation, or if the caller is not an
+// administrator of the request's database.
 func (h *handler) backupOperation(r *web.Request, lookupErr error, cancel bool) (operation.Status, error) {
 	if r.DB == nil || !web.IsError[*operation.MissingError](lookupErr) || !r.Caller.May(access.AdminDatabase, r.DBName) {
 		return operation.Status{}, lookupErr

@@ -38,12 +38,12 @@ func TestCompact_ThroughTheAPI(t *testing.T) {
 	s.WantField(t, "Completed", "Status")
 	got, _ := s.Get(t, "Result", "BytesAfter").(float64)
 	if sizeBefore, _ := s.Get(t, "Result", "BytesBefore").(float64); got <= 0 || got >= sizeBefore {
-		t.Errorf("sizes %v and %v in %s", sizeBefore, got, s.Body)
+		t.Errorf("size went from %v to %v, want a smaller positive size: %s", sizeBefore, got, s.Body)
 	}
 	s.WantField(t, "putting the copy in place", "Progress", "Message")
 	if after := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/7", ""); after.Body != before.Body ||
 		after.Header.Get("ETag") != before.Header.Get("ETag") {
-		t.Errorf("the document was %s, is %s", before.Body, after.Body)
+		t.Errorf("compaction changed the document or its ETag: before %s, after %s", before.Body, after.Body)
 	}
 	n.CheckStorage()
 	n.Want(http.StatusOK, "GET", "/admin/operations", "").WantField(t, "DatabaseCompact", "Results", 0, "Kind")
@@ -61,7 +61,7 @@ func TestCompact_RebuildsIndexesSideBySide(t *testing.T) {
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"pad":"x"}`)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[{"Name":"ByPad","Maps":["from d in docs select new { d.pad }"]}]}`)
-	// so that the replacement is not swapped in yet
+	// Stop indexing, so that the replacement index is not swapped in yet.
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/stop", "")
 	a := n.Want(http.StatusAccepted, "POST", "/admin/compact", `{"DatabaseName":"db1","Documents":false,"Indexes":["bypad"]}`)
 	n.AwaitOperation("/operations", a.Get(t, "OperationId")).WantField(t, "Completed", "Status")
@@ -80,7 +80,7 @@ func TestCompact_ConcurrentRequestsGetRetryAfter(t *testing.T) {
 	a := n.Want(http.StatusServiceUnavailable, "GET", apitest.DocsPath+"?id=a", "")
 	a.WantError(t, "DatabaseLoadFailureException", "compacted")
 	if got := a.Header.Get("Retry-After"); got != "5" {
-		t.Errorf("Retry-After = %q", got)
+		t.Errorf("Retry-After = %q, want 5", got)
 	}
 	n.Want(http.StatusCreated, "PUT", "/databases/db2/docs?id=a", `{}`)
 	close(release)
@@ -90,8 +90,8 @@ func TestCompact_ConcurrentRequestsGetRetryAfter(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
 }
 
-// holdCompaction starts a compaction that blocks until release is closed. Its result is then sent
-// on outcome.
+// startBlockedCompaction starts a compaction that blocks until release is closed. Its result is
+// then sent on outcome.
 func holdCompaction(n *apitest.Node, name string) (release chan struct{}, outcome chan error) {
 	release, outcome = make(chan struct{}), make(chan error, 1)
 	started := make(chan struct{})
@@ -148,7 +148,7 @@ func wantFinalStatus(n *apitest.Node, path, id, want string) {
 		a := n.Want(http.StatusOK, "GET", path+"/state?id="+id, "")
 		if got := a.Get(n.T, "Status"); got != "InProgress" {
 			if got != want {
-				n.T.Errorf("operation %s ended %v, want %s: %s", id, got, want, a.Body)
+				n.T.Errorf("operation %s ended with status %v, want %s: %s", id, got, want, a.Body)
 			}
 			return
 		}

@@ -76,7 +76,7 @@ func TestPutDatabase_AcceptsDefaultsAndWarns(t *testing.T) {
 
 	header := n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/settings", `{"No.Such":"1"}`).Header
 	if got := header.Get("Rookery-Warning"); !strings.Contains(got, "No.Such") {
-		t.Errorf("got the warning %q", got)
+		t.Errorf("Rookery-Warning = %q, want it to name No.Such", got)
 	}
 }
 

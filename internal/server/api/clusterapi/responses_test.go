@@ -14,7 +14,7 @@ func TestDescriptions_MatchSecuredClusterResponses(t *testing.T) {
 	apitest.WantAsAdmin(t, a, http.StatusCreated, "PUT", "/admin/databases?name=db1", `{}`)
 	apitest.WantAsAdmin(t, a, http.StatusCreated, "PUT", apitest.SubscriptionsPath, `{"Name":"feed","Query":"from Orders"}`)
 	if port := apitest.WantAsAdmin(t, a, http.StatusOK, "GET", "/info/remote-task/tcp?database=db1&remote-task=feed", ""); !strings.Contains(port.Body, `"tcp://127.0.0.1:`) {
-		t.Errorf("the port is %s", port.Body)
+		t.Errorf("remote-task/tcp returned %s, want a tcp:// URL on 127.0.0.1", port.Body)
 	}
 
 	last := a.Grow(2)[2]

@@ -25,7 +25,7 @@ type handler struct {
 	subscriptions *subscriptions.Service
 	now           func() time.Time
 	log           *slog.Logger
-	stop          func() // may be nil
+	stop          func() // shuts the process down; nil for an embedded node
 }
 
 // Routes returns the routes for nodes, databases, topology and operations. The console calls stop

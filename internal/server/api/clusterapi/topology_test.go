@@ -42,7 +42,7 @@ func TestClientConfiguration(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	if got := n.Want(http.StatusOK, "GET", "/databases/db1/configuration/client", "").Body; got != `{"Etag":-2,"Configuration":null}` {
-		t.Errorf("unset configuration = %s", got)
+		t.Errorf("unset configuration = %s, want Etag -2 and a null Configuration", got)
 	}
 	n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/client?raft-request-id=a", `{"Etag":0,"MaxNumberOfRequestsPerSession":80}`)
 	a := n.Want(http.StatusOK, "GET", "/databases/db1/configuration/client", "")

@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// SaveIndexes validates index definitions and saves those that changed in the database record. It
-// returns the Raft index of the change, or the current index if nothing changed.
+// SaveIndexes validates index definitions, and saves the changed ones in the database record. It
+// returns the Raft index of the change, or the current Raft index if nothing changed.
 func SaveIndexes(env *web.Env, r *web.Request, list []*index.Definition) (raftIndex uint64, err error) {
 	set := r.DB.Indexes()
 	for _, d := range list {
@@ -61,8 +61,8 @@ func ProposeIndexes(env *web.Env, r *web.Request, cmd state.PutIndexes) (cluster
 	return env.Server.PutIndexes(r.HTTP.Context(), r.RaftRequestID(), cmd)
 }
 
-// MapMissingIndex turns an *index.MissingError into a *MissingIndexError, because clients take
-// status 404 to mean that there was nothing to do.
+// MapMissingIndex turns an *index.MissingError into a *MissingIndexError, which is reported with
+// status 400 instead of 404. Clients take 404 to mean that there was nothing to do.
 func MapMissingIndex(err error) error {
 	if missing, ok := errors.AsType[*index.MissingError](err); ok {
 		return &MissingIndexError{name: missing.Name}

@@ -22,8 +22,8 @@ var PolicyFields = map[string]string{
 	"time-series": "TimeSeries", "compression": "DocumentsCompression",
 }
 
-// CheckPolicy validates the policy that has this name in PolicyFields, and returns it in normal
-// form.
+// CheckPolicy validates the JSON text of a policy, and returns it in normalized form. name is a key
+// of PolicyFields.
 func CheckPolicy(env *web.Env, name string, text []byte) (_ []byte, err error) {
 	switch PolicyFields[name] {
 	case "Revisions":

@@ -110,7 +110,7 @@ func (h *handler) postAttachment(r *web.Request) error {
 type attachmentRef struct {
 	id, name     string
 	ofRevision   bool
-	changeVector string // identifies the revision, if ofRevision is set
+	changeVector string // identifies the revision, if isRevision is set
 }
 
 // parseAttachmentRef reads the properties Type and ChangeVector of v, which select the document or
@@ -185,7 +185,8 @@ func sendAttachment(r *web.Request, ref attachmentRef) error {
 		header["Content-Type"] = []string{a.ContentType}
 	}
 	rangeHeader := r.HTTP.Header.Get("Range")
-	if !strings.HasPrefix(rangeHeader, "bytes=") { // A range in an unknown unit is ignored (RFC 9110, section 14.2).
+	// A range in an unknown unit is ignored (RFC 9110, section 14.2).
+	if !strings.HasPrefix(rangeHeader, "bytes=") {
 		r.HTTP.Header.Del("Range")
 	}
 	r.HeadersSent = true

@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// A bulk request returns one stream: the metadata of each attachment, then the contents of those
-// that exist.
+// A bulk request returns one stream: the metadata of each attachment, then the contents of the
+// attachments that exist.
 func TestAttachments_BulkReturnsMetadataThenContents(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

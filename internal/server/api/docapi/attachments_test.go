@@ -76,11 +76,12 @@ func TestBulkDocs_AttachesToServerGeneratedIDs(t *testing.T) {
 	id, _ := a.Get(t, "Results", 0, "@id").(string)
 	a.WantField(t, id, "Results", 1, "Id")
 	if got := n.Want(http.StatusOK, "GET", attachmentsPath+"?name=X&id="+id, ""); got.Body != "content" || got.Header["Content-Type"] != nil {
-		t.Errorf("got %q, %v", got.Body, got.Header)
+		t.Errorf("attachment = %q with headers %v, want \"content\" without a Content-Type", got.Body, got.Header)
 	}
 }
 
-// An attachment uploaded by another user may be a page with scripts.
+// An attachment uploaded by another user may be an HTML page with scripts, so the response headers
+// must keep browsers from running them.
 func TestAttachments_BlockScriptsInBrowsers(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -89,7 +90,7 @@ func TestAttachments_BlockScriptsInBrowsers(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", attachmentsPath+"?id=a&name=x.html&contentType=text/html", "<script>1</script>")
 	got := n.Want(http.StatusOK, "GET", attachmentsPath+"?id=a&name=x.html", "").Header
 	if policy := got.Get("Content-Security-Policy"); !strings.Contains(policy, "script-src 'none'") || got.Get("X-Content-Type-Options") != "nosniff" {
-		t.Errorf("got %v", got)
+		t.Errorf("headers = %v, want script-src 'none' and nosniff", got)
 	}
 }
 
@@ -146,7 +147,7 @@ func TestAttachments_BulkResponseIsMultipart(t *testing.T) {
 		got = append(got, string(text))
 	}
 	if len(got) != 3 || got[1] != "first" || got[2] != "" {
-		t.Fatalf("got %q", got)
+		t.Fatalf("parts = %q, want the metadata, \"first\" and an empty part", got)
 	}
 	list := apitest.Response{Body: got[0]}
 	list.WantField(t, "text/x", "Attachments", 0, "ContentType")

@@ -18,7 +18,7 @@ type bulkBuffers struct {
 
 var bulkBufferPool = sync.Pool{New: func() any { return new(bulkBuffers) }}
 
-// parseObject parses text, which must be a JSON object, into m.body.
+// parseObject parses text, which must be a JSON object, into b.body.
 func (b *bulkBuffers) parseObject(text []byte) (jsondoc.Value, error) {
 	body, err := b.parser.Append(b.body[:0], text)
 	if err != nil {
@@ -28,7 +28,7 @@ func (b *bulkBuffers) parseObject(text []byte) (jsondoc.Value, error) {
 	return web.RootObject(body)
 }
 
-// document copies v, a value in the request body, into m.documents and returns it as a document.
+// document copies v, a value in the request body, into b.documents and returns it as a document.
 func (b *bulkBuffers) document(v jsondoc.Value) jsondoc.Doc {
 	start := len(b.documents)
 	// Growing step by step would copy a large batch several times.
@@ -40,7 +40,7 @@ func (b *bulkBuffers) document(v jsondoc.Value) jsondoc.Doc {
 	return b.documents[start:len(b.documents):len(b.documents)]
 }
 
-// release returns m to the pool, unless its buffers are too large. Nothing parsed from the request
+// release returns b to the pool, unless its buffers are too large. Nothing parsed from the request
 // may be used afterwards.
 func (b *bulkBuffers) release() {
 	if cap(b.body) > web.PooledBytesMax || cap(b.documents) > web.PooledBytesMax {

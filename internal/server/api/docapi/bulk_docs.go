@@ -112,8 +112,8 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 	if err := b.run(commands, reads, hasReadSet, &wait); err != nil {
 		return err
 	}
-	// Only on success: after an error, such as a client disconnect, the write may still be using
-	// the buffers.
+	// Release the buffers only on success. After an error, such as a client disconnect, the write
+	// may still be using them.
 	b.buffers.release()
 	return nil
 }

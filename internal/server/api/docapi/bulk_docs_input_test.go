@@ -117,7 +117,7 @@ func TestBulkDocs_SameIDTwice(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 2.0, "Results", 0, "v")
 	f(409, put(3, `,"ChangeVector":"`+first+`"`)).WantError(t, "ConcurrencyException", first)
 	second := strings.Trim(n.Want(http.StatusOK, "HEAD", apitest.DocsPath+"?id=a", "").Header.Get("ETag"), `"`)
-	// the first put changes the change vector
+	// The first put changes the change vector, so the second put conflicts.
 	f(409, put(3, `,"ChangeVector":"`+second+`"`)+","+put(4, `,"ChangeVector":"`+second+`"`))
 	f(409, put(3, "")+","+put(4, `,"ChangeVector":""`))
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 2.0, "Results", 0, "v")

@@ -73,13 +73,13 @@ func (b *bulkInsert) cleanup() {
 
 // bulkInsert streams the commands of one request into a database.
 //
-// It is a pipeline of three stages. The reader goroutine (read) decodes commands into one batch
-// while the previous batch is being applied, and the batch before that is being written to disk.
-// The handler's goroutine (storeAll) submits the batches in order.
+// It is a pipeline of three stages. The reader goroutine (readBatches) decodes commands into one
+// batch while the previous batch is being applied, and the batch before that is being written to
+// disk. The handler's goroutine (storeAll) submits the batches in order.
 //
 // The reader hands a batch over when it is full. While the reader is blocked on the client, it
-// leaves its partly filled batch in partial, where storeAll can take it on a timer. That way, the
-// commands of a slow client are stored without much delay.
+// leaves its partly filled batch in the channel partial, where storeAll can take it on a timer. As
+// a result, the commands of a slow client are stored without much delay.
 type bulkInsert struct {
 	h             *handler
 	r             *web.Request
@@ -91,9 +91,11 @@ type bulkInsert struct {
 	full chan *insertBatch // batches that are ready to be stored; closed at the end of the stream
 	// the current batch while the reader waits for the client; capacity 1, as there is one reader
 	partial chan *insertBatch
-	free    chan *insertBatch // batches for reuse; capacity 2, for the one being applied and the one being written
-	stopped chan struct{}     // closed when no more batches will be stored
-	reader  sync.WaitGroup    // waits for the reader goroutine
+	// free holds batches for reuse. Its capacity is 2: the batch being applied and the batch being
+	// written.
+	free    chan *insertBatch
+	stopped chan struct{}  // closed when no more batches will be stored
+	reader  sync.WaitGroup // waits for the reader goroutine
 
 	filling *insertBatch   // the batch being filled; owned by the reader, except while it is in partial
 	batches []*insertBatch // all allocated batches, at most four
@@ -169,7 +171,7 @@ type inflightBatch struct {
 	pending *database.PendingBatch
 }
 
-// done returns a channel that is closed when the batch has committed or failed. If s is nil, it
+// done returns a channel that is closed when the batch has committed or failed. If b is nil, it
 // returns a nil channel, which blocks forever.
 func (b *inflightBatch) done() <-chan struct{} {
 	if b == nil {
@@ -197,9 +199,9 @@ func (b *bulkInsert) submit(ctx context.Context, batch *insertBatch, prev *infli
 	return s
 }
 
-// finish waits for s, which may be nil, and adds it to the progress. If one of its commands is
-// rejected, finish stores the commands before it in a new transaction, so that the client can rely
-// on everything up to the failed command being stored.
+// awaitBatch waits for inflight, which may be nil, and adds it to the progress. If one of its
+// commands is rejected, awaitBatch stores the preceding commands in a new transaction, so that the
+// client can rely on everything before the failed command being stored.
 func (b *bulkInsert) finish(ctx context.Context, s *inflightBatch, report func(any)) error {
 	if s == nil {
 		return nil
@@ -266,8 +268,8 @@ func (e *BulkInsertError) Error() string {
 
 func (e *BulkInsertError) Unwrap() error { return e.err }
 
-// read decodes the stream into batches and sends them on b.full. It returns at the end of the
-// stream, on an error, or soon after b.stopped is closed.
+// readBatches decodes the stream into batches and sends them on b.full. It returns at the end of
+// the stream, on an error, or soon after b.stopped is closed.
 func (b *bulkInsert) read() {
 	defer close(b.full)
 	b.filling = b.nextBatch()
@@ -318,6 +320,7 @@ func (b *bulkInsert) Read(p []byte) (int, error) {
 // client.
 var errStopped = errors.New("the bulk insert has ended")
 
+// nextBatch returns an empty batch, reusing a recycled batch if one is available.
 func (b *bulkInsert) nextBatch() *insertBatch {
 	select {
 	case batch := <-b.free:

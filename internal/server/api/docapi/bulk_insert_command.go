@@ -34,6 +34,7 @@ type insertPosition struct {
 	kind insertKind
 }
 
+// wrap adds the position of the command to err.
 func (p *insertPosition) wrap(err error) error {
 	return fmt.Errorf("command %d of the stream (%s of %q, byte %d): %w", p.no, p.kind, p.id, p.off, err)
 }
@@ -53,7 +54,7 @@ func (k insertKind) String() string {
 	return [...]string{"PUT", "Counters", "TimeSeriesBulkInsert", "AttachmentPUT"}[k]
 }
 
-// counter returns the field of p that counts commands of this kind.
+// progressCounter returns the field of p that counts commands of this kind.
 func (k insertKind) counter(p *insertProgress) *int64 {
 	return [...]*int64{&p.DocumentsProcessed, &p.CountersProcessed, &p.TimeSeriesProcessed, &p.AttachmentsProcessed}[k]
 }
@@ -135,7 +136,7 @@ func (b *bulkInsert) decodeObject(in *bulkinsert.Reader, c bulkinsert.Command, v
 	return &web.InvalidError{What: "property Type", Value: typ, Want: "PUT, Counters, TimeSeriesBulkInsert, AttachmentPUT or HeartBeat"}
 }
 
-// put adds a document put to the current batch.
+// addPut adds a document put to the current batch.
 func (b *bulkInsert) put(c bulkinsert.Command, id string, document []byte) error {
 	batch := b.filling
 	start := len(batch.data)

@@ -13,7 +13,8 @@ import (
 // This file decodes the bulk insert commands for document extensions: counters, time series and
 // attachments.
 
-// putCounters adds a Counters command, which has the same format as in bulk_docs.
+// addCounters adds a Counters command to the current batch. The command has the same format as in
+// bulk_docs.
 func (b *bulkInsert) putCounters(c bulkinsert.Command, id string, v jsondoc.Value) error {
 	counters, ok := v.Field("Counters")
 	if !ok {
@@ -26,8 +27,7 @@ func (b *bulkInsert) putCounters(c bulkinsert.Command, id string, v jsondoc.Valu
 	return err
 }
 
-// putSeries adds a command that appends to a time series. In a bulk insert, each entry is an array:
-// the Unix time in milliseconds, the number of values, the values, and an optional tag.
+// addSeries adds a command that appends to a time series to the current batch.
 func (b *bulkInsert) putSeries(c bulkinsert.Command, id string, v jsondoc.Value) error {
 	series, ok := v.Field("TimeSeries")
 	if !ok || series.Kind() != jsondoc.Object {
@@ -63,6 +63,8 @@ func (b *bulkInsert) putSeries(c bulkinsert.Command, id string, v jsondoc.Value)
 	return nil
 }
 
+// decodeCompactEntry decodes a time series entry of a bulk insert. The entry is an array: the Unix
+// time in milliseconds, the number of values, the values, and an optional tag.
 func decodeCompactEntry(v jsondoc.Value) (e timeseries.Entry, ok bool) {
 	if v.Kind() != jsondoc.Array || v.Len() < 3 {
 		return e, false
@@ -87,8 +89,8 @@ func decodeCompactEntry(v jsondoc.Value) (e timeseries.Entry, ok bool) {
 	return e, true
 }
 
-// putAttachment adds an attachment whose content follows the command in the stream as raw bytes.
-// Long content is written to the database as it arrives.
+// addAttachment adds an attachment to the current batch. The content follows the command in the
+// stream as raw bytes. Long content is written to the database as it arrives.
 func (b *bulkInsert) putAttachment(in *bulkinsert.Reader, c bulkinsert.Command, id string, v jsondoc.Value) error {
 	name, err := requiredStringField(v, "Name", "the attachment's name")
 	if err != nil {

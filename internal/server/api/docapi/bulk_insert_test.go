@@ -42,7 +42,7 @@ func TestBulkInsert_StoresDocuments(t *testing.T) {
 	a := n.Want(http.StatusNoContent, "POST", bulkInsertPath+"?id="+id, "["+insertPut("a")+insertPut("b")+`,{"Type":"HeartBeat"},`+
 		` { "Type" : "put", "Document":{"x" : [1, 2]}, "Id": "c"} ]`)
 	if a.Body != "" {
-		t.Errorf("a body: %s", a.Body)
+		t.Errorf("response body = %s, want none", a.Body)
 	}
 	if diff := cmp.Diff([]string{"a", "b", "c"}, allDocumentIDs(n)); diff != "" {
 		t.Error(diff)
@@ -54,7 +54,7 @@ func TestBulkInsert_StoresDocuments(t *testing.T) {
 	n.CheckStorage()
 }
 
-// The commands before a rejected one are stored. Both the response and the operation's state
+// The commands before a rejected command are stored. Both the response and the operation's state
 // identify the rejected command.
 func TestBulkInsert_ErrorIdentifiesCommand(t *testing.T) {
 	t.Parallel()
@@ -68,7 +68,7 @@ func TestBulkInsert_ErrorIdentifiesCommand(t *testing.T) {
 		s.WantField(t, "Faulted", "Status")
 		s.WantField(t, a.Get(t, "Error"), "Result", "Error")
 		if diff := cmp.Diff(stored, allDocumentIDs(n)); diff != "" {
-			t.Errorf("%s: %s", body, diff)
+			t.Errorf("%s: stored IDs (-want +got): %s", body, diff)
 		}
 		for _, id := range stored {
 			n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id="+id, "")
@@ -142,7 +142,7 @@ func awaitDocument(n *apitest.Node, id string) {
 }
 
 // If the connection breaks at any byte, all complete commands are stored, and nothing of the
-// incomplete one.
+// incomplete command.
 func TestBulkInsert_TruncatedStreamKeepsCompleteCommands(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
@@ -159,7 +159,7 @@ func TestBulkInsert_TruncatedStreamKeepsCompleteCommands(t *testing.T) {
 		}
 		_ = c.Conn.Close()
 		if s := n.AwaitOperation("/databases/db1/operations", mustFloat(t, id)); s.Get(t, "Status") != "Faulted" {
-			t.Fatalf("cut at byte %d: %s", cut, s.Body)
+			t.Fatalf("stream truncated at byte %d: operation state = %s, want Faulted", cut, s.Body)
 		}
 		var want []string
 		for _, id := range []string{"a", "b", "c"} {
@@ -168,7 +168,7 @@ func TestBulkInsert_TruncatedStreamKeepsCompleteCommands(t *testing.T) {
 			}
 		}
 		if diff := cmp.Diff(want, allDocumentIDs(n)); diff != "" {
-			t.Fatalf("cut at byte %d: -want +got:\n%s", cut, diff)
+			t.Fatalf("stream truncated at byte %d: stored IDs (-want +got):\n%s", cut, diff)
 		}
 		for _, id := range want {
 			n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id="+id, "")
@@ -261,10 +261,10 @@ func TestBulkInsert_StoresDocumentExtensions(t *testing.T) {
 		`{"Id":"a","Type":"TimeSeriesBulkInsert","TimeSeries":{"Name":"HR","TimeFormat":"UnixTimeInMs","Appends":[[0,2,1,2,"tag"],[1000,1,5]]}}`+
 		`{"Id":"a","Type":"Counters","Counters":{"DocumentId":"a","Operations":[{"Type":"Increment","CounterName":"likes","Delta":5}]}}]`)
 	if got := n.Want(http.StatusOK, "GET", "/databases/db1/attachments?id=a&name=short", "").Body; got != "]},{[" {
-		t.Errorf("attachment %q", got)
+		t.Errorf("short attachment = %q, want the 5 bytes that follow its command", got)
 	}
 	if got := n.Want(http.StatusOK, "GET", "/databases/db1/attachments?id=a&name=long", "").Body; got != long {
-		t.Errorf("an attachment of %d bytes, want %d", len(got), len(long))
+		t.Errorf("long attachment has %d bytes, want %d", len(got), len(long))
 	}
 	a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
 	a.WantField(t, "likes", "Results", 0, "@metadata", "@counters", 0)

@@ -17,7 +17,7 @@ type replicaWait struct {
 	membership    *membership.Service
 	nodes         int
 	timeout       time.Duration
-	failOnTimeout bool // a timeout is an error
+	failOnTimeout bool // whether a timeout is an error
 
 	position changevector.Entry // position of the batch; zero means everything that this replica has
 }
@@ -43,7 +43,7 @@ func (h *handler) readReplicaWait(r *web.Request) (w replicaWait, err error) {
 		return w, err
 	}
 	if strings.EqualFold(wanted, "majority") {
-		w.nodes = (others + 1) / 2 // with this node, a majority
+		w.nodes = (others + 1) / 2 // Together with this node, these are a majority.
 		return w, nil
 	}
 	if w.nodes, err = strconv.Atoi(cmp.Or(wanted, "1")); err != nil || w.nodes < 0 {
@@ -71,7 +71,7 @@ func (w *replicaWait) await(r *web.Request) error {
 	if err == nil || !w.failOnTimeout {
 		return nil
 	}
-	// Report a timeout even if the database was closed. The 503 for that error would make the
-	// client send the committed batch again to another node.
+	// Report a timeout even if the wait failed because the database was closed. A closed database
+	// would result in a 503, which makes the client send the committed batch again to another node.
 	return &replicationTimeoutError{wanted: w.nodes, confirmed: confirmed, timeout: w.timeout}
 }

@@ -33,7 +33,7 @@ func (w *batchWait) await(r *web.Request, collections []string) error {
 // indexWait specifies which indexes must catch up with a batch before the response is sent.
 type indexWait struct {
 	timeout       time.Duration  // 0 means do not wait
-	failOnTimeout bool           // a timeout is an error
+	failOnTimeout bool           // whether a timeout is an error
 	named         []*index.Index // nil means the indexes that cover the written collections
 }
 

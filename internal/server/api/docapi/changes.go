@@ -30,7 +30,7 @@ type changesFeed struct {
 	operations   *operation.Registry
 	timing       web.FeedTiming
 	subscription *changes.Subscription
-	list         []changes.Change // reused buffer
+	list         []changes.Change // buffer for the changes taken from subscription; reused
 	// message is reused for every outgoing message. Its response buffer holds the text; its headers
 	// and caller are copied from the client's request.
 	message web.Request
@@ -41,8 +41,8 @@ type changesFeed struct {
 const capabilitiesMessage = `[{"TopologyChange":true,"AggressiveCachingChange":true}]`
 
 // run sends notifications until the client disconnects or falls too far behind, or the database
-// closes. No watch command is confirmed before the subscription has joined, so the client misses no
-// change after a confirmation.
+// closes. No watch command is confirmed before the subscription is registered with the database, so
+// the client misses no change after a confirmation.
 func (f *changesFeed) run(ctx context.Context, conn *websocket.Conn) {
 	if web.WriteMessage(ctx, conn, []byte(capabilitiesMessage), f.timing) != nil {
 		return // the client has disconnected

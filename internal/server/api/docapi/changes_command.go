@@ -11,9 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// listen runs the client's commands until it disconnects or sends an invalid one. An invalid
-// command closes the connection with a reason, rather than producing a message of type Error, which
-// would crash a Node.js process that does not handle it.
+// listen runs the client's commands until the client disconnects or sends an invalid command. An
+// invalid command closes the connection with a reason. It does not produce a message of type Error,
+// which would crash a Node.js process that does not handle such messages.
 func (f *changesFeed) listen(ctx context.Context, conn *websocket.Conn) error {
 	conn.SetReadLimit(commandBytesMax)
 	for {
@@ -34,7 +34,7 @@ func (f *changesFeed) listen(ctx context.Context, conn *websocket.Conn) error {
 	}
 }
 
-// readCommand parses a command such as
+// parseChangesCommand parses a command such as
 // {"CommandId":1,"Command":"watch-doc","Param":"users/1","Params":[…]}.
 func readCommand(text []byte) (changes.Command, error) {
 	doc, err := jsondoc.Parse(text)

@@ -50,6 +50,7 @@ func (f *changesFeed) beginElement(text string) {
 	f.message.Str(text)
 }
 
+// appendStringField appends prefix, which is literal JSON such as `,"Name":`, and the quoted value.
 func (f *changesFeed) appendStringField(name, value string) {
 	f.message.Str(name)
 	f.message.Quote(value)

@@ -58,7 +58,7 @@ func (w *watcher) send(text string) {
 	}
 }
 
-// do sends a command and reads until it is confirmed.
+// runCommand sends a command and reads until it is confirmed.
 func (w *watcher) do(command string, names ...string) {
 	w.t.Helper()
 	w.lastCommandID++
@@ -73,7 +73,7 @@ func (w *watcher) do(command string, names ...string) {
 	w.readUntil(fmt.Sprintf("Confirm %d", w.lastCommandID))
 }
 
-// message is one element of the JSON arrays that the server sends.
+// notification is one element of the JSON arrays that the server sends.
 type message struct {
 	Type      string
 	CommandId int //nolint:revive // the name on the wire
@@ -102,7 +102,7 @@ func (m message) String() string {
 	return m.Type
 }
 
-// read reads one WebSocket message and appends all of its elements to w.got.
+// read reads one WebSocket message and appends all of its elements to w.received.
 func (w *watcher) read(ctx context.Context) error {
 	_, text, err := w.conn.Read(ctx)
 	if err != nil {
@@ -128,8 +128,8 @@ func (w *watcher) readUntil(element string) {
 	}
 }
 
-// want sends a final command and waits for its confirmation. It then compares everything received
-// so far, except confirmations, with want.
+// wantNotifications sends a final command and waits for its confirmation. It then compares
+// everything received so far, except confirmations, with want.
 func (w *watcher) want(want ...string) {
 	w.t.Helper()
 	w.do("watch-topology-change")
@@ -160,7 +160,8 @@ func (w *watcher) readUntilClosed() (status websocket.StatusCode, reason string)
 	}
 }
 
-// This covers a put, a delete, a batch, a failed batch, a delete by prefix and a HiLo request.
+// Notifications are checked for a put, a delete, a batch, a failed batch, a delete by prefix and a
+// HiLo request.
 func TestChanges_ReportEveryKindOfWrite(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)
@@ -253,7 +254,7 @@ func TestChanges_ArriveInCommitOrder(t *testing.T) {
 		for _, m := range w.got {
 			if strings.HasPrefix(m, "Put") {
 				if at++; !strings.HasSuffix(m, fmt.Sprintf(" at A:%d", at)) {
-					t.Fatalf("%s, where A:%d should be", m, at)
+					t.Fatalf("got notification %s, want change vector A:%d", m, at)
 				}
 			}
 		}
@@ -316,7 +317,7 @@ func TestChanges_InvalidCommandClosesConnection(t *testing.T) {
 		w.send(text)
 		got, reason := w.readUntilClosed()
 		if got != status || !strings.Contains(reason, part) || len(w.got) > 0 {
-			t.Errorf("%.80s: closed with %v %q after %q", text, got, reason, w.got)
+			t.Errorf("%.80s: closed with %v %q after notifications %q, want the expected status and reason, and no notifications", text, got, reason, w.got)
 		}
 	}
 	policy := websocket.StatusPolicyViolation
@@ -338,7 +339,7 @@ func TestChanges_InvalidCommandClosesConnection(t *testing.T) {
 		t.Fatal(err)
 	}
 	if status, _ := w.readUntilClosed(); status != websocket.StatusUnsupportedData {
-		t.Errorf("a binary command: closed with %v", status)
+		t.Errorf("a binary command: closed with %v, want StatusUnsupportedData", status)
 	}
 	n.WantSockets(0)
 }
@@ -359,7 +360,7 @@ func TestChanges_LimitNumberOfWatches(t *testing.T) {
 	w.readUntil("Confirm 4097")
 	w.send(`{"CommandId":4098,"Command":"watch-doc","Param":"users/x"}`)
 	if status, reason := w.readUntilClosed(); status != websocket.StatusPolicyViolation || !strings.Contains(reason, "4096 watches") {
-		t.Errorf("closed with %v %q", status, reason)
+		t.Errorf("unexpected close status %v or reason %q", status, reason)
 	}
 }
 
@@ -382,7 +383,7 @@ func TestChanges_DisconnectSlowClient(t *testing.T) {
 	n.Put("a", "")
 	quick.want("Put a of @empty at A:1")
 	if status, reason := slow.readUntilClosed(); status != websocket.StatusTryAgainLater || !strings.Contains(reason, "read again") {
-		t.Errorf("closed with %v %q", status, reason)
+		t.Errorf("unexpected close status %v or reason %q", status, reason)
 	}
 	for _, m := range slow.got {
 		if strings.HasPrefix(m, "Put a of") {
@@ -420,7 +421,7 @@ func TestChanges_EndWhenDatabaseCloses(t *testing.T) {
 	w.do("watch-docs")
 	n.Want(http.StatusOK, "POST", "/admin/databases/disable", `{"DatabaseNames":["db1"]}`)
 	if status, reason := w.readUntilClosed(); status != websocket.StatusGoingAway || !strings.Contains(reason, "closed") {
-		t.Errorf("closed with %v %q", status, reason)
+		t.Errorf("unexpected close status %v or reason %q", status, reason)
 	}
 	n.Want(http.StatusServiceUnavailable, "GET", changesPath, "", apitest.WebSocketHeaders...).WantError(t, "DatabaseDisabledException", "db1")
 	n.Want(http.StatusOK, "POST", "/admin/databases/enable", `{"DatabaseNames":["db1"]}`)
@@ -430,12 +431,12 @@ func TestChanges_EndWhenDatabaseCloses(t *testing.T) {
 	again.want("Put a of @empty at A:1")
 	n.Want(http.StatusOK, "DELETE", "/admin/databases", `{"DatabaseNames":["db1"],"HardDelete":true}`)
 	if status, _ := again.readUntilClosed(); status != websocket.StatusGoingAway {
-		t.Errorf("closed with %v", status)
+		t.Errorf("closed with %v, want StatusGoingAway", status)
 	}
 	a := n.Want(http.StatusServiceUnavailable, "GET", changesPath, "", apitest.WebSocketHeaders...)
 	a.WantError(t, "DatabaseDoesNotExistException", "db1")
 	if got := a.Header.Get("Database-Missing"); got != "db1" {
-		t.Errorf("Database-Missing: %q", got)
+		t.Errorf("Database-Missing header = %q, want db1", got)
 	}
 	n.WantSockets(0)
 }

@@ -36,7 +36,7 @@ type clusterOutcome struct {
 	store        *docstore.Store
 }
 
-// clusterKind is a type of command in a cluster-wide batch, with its decoder.
+// clusterCommandKind is a type of command in a cluster-wide batch, with its decoder.
 type clusterKind struct {
 	name   string
 	decode func(b *clusterBatch, v jsondoc.Value) error
@@ -164,7 +164,8 @@ func (b *clusterBatch) decodePut(v jsondoc.Value) error {
 	if err != nil {
 		return err
 	}
-	// Not pooled: the Raft log may reference the document after the request has ended.
+	// The buffers do not come from the pool, because the Raft log may reference the document after
+	// the request has ended.
 	scratch := bulkRequest{buffers: new(bulkBuffers), generatedPuts: map[string]*database.Put{}}
 	put, err := scratch.decodePut(v)
 	if err != nil {
@@ -255,9 +256,9 @@ func (b *clusterBatch) addExchange(typ string, x values.ExchangeWrite) {
 	})
 }
 
-// written returns the version of a document that the transaction wrote. If another write has
-// replaced it since, the result has an older change vector than that write, so a client that relies
-// on it will detect the other write.
+// putResult returns the version of a document that the transaction wrote. If another write has
+// replaced the document since, the result has an older change vector than that write, so a client
+// that relies on the result will detect the other write.
 func (o *clusterOutcome) written(id string) (database.PutResult, error) {
 	doc, ok, err := o.store.Get(o.tx, id)
 	w := database.PutResult{
@@ -287,9 +288,10 @@ func IsClusterWide(r *web.Request) bool {
 	return strings.EqualFold(r.Params.Get("txMode"), "ClusterWide")
 }
 
-// ViewWithGuards is Request.View for a load of ids, and is linearizable if clusterWide is set.
-// guards is nil for other sessions, and if the snapshot was chosen earlier: the guards could then
-// be newer than the documents.
+// ViewWithGuards calls read with a snapshot in which to load ids, like Request.View. If clusterWide
+// is set, the read is linearizable and also receives the atomic guards of ids. guards is nil if
+// clusterWide is not set, and if the snapshot was chosen earlier, because the guards could then be
+// newer than the documents.
 func ViewWithGuards(
 	env *web.Env, r *web.Request, ids []string, clusterWide bool, read func(tx *storage.ReadTx, guards *LoadGuards) error,
 ) error {
@@ -309,8 +311,8 @@ type orphanedGuard struct {
 	changeVector string
 }
 
-// orphaned returns the guards that remain for those of ids that were not found. The session needs
-// them to create these documents again. g may be nil.
+// findOrphaned returns the guards that still exist for the IDs whose documents were not found. The
+// session needs these guards to create the documents again. g may be nil.
 func (g *LoadGuards) orphaned(found []render.LoadedDocument, ids []string) (guards []orphanedGuard) {
 	if g == nil {
 		return nil

@@ -80,8 +80,8 @@ func (h *handler) writeExchangeList(r *web.Request, list iter.Seq2[values.Compar
 	return nil
 }
 
-// putCompareExchange stores a value if the current one has the given index; index 0 means that none
-// may exist. If the comparison fails, the response contains the current value.
+// putCompareExchange stores a value if the current value has the given index; index 0 means that
+// the key must not exist. If the comparison fails, the response contains the current value.
 func (h *handler) putCompareExchange(r *web.Request) error {
 	key, index, err := exchangeParams(r)
 	if err != nil {
@@ -155,8 +155,8 @@ func exchangeParams(r *web.Request) (key string, index uint64, err error) {
 	return key, uint64(n), err
 }
 
-// proposeExchange proposes cmd to the cluster and writes its outcome. Value is an object even if
-// there is no value, because clients read it as one.
+// proposeExchange proposes cmd to the cluster and writes its outcome. The property Value is an
+// object even if there is no value, because clients always decode it as an object.
 func (h *handler) proposeExchange(r *web.Request, cmd state.Command) error {
 	result, err := h.server.ProposeValues(r.HTTP.Context(), r.RaftRequestID(), cmd)
 	if err != nil {
@@ -180,11 +180,11 @@ func (h *handler) proposeExchange(r *web.Request, cmd state.Command) error {
 }
 
 // writeExchangeIncludes appends the compare-exchange values whose keys appear at paths in the found
-// documents. Each value is written once, as a property named by its key. first indicates that the
-// enclosing object has no properties yet.
+// documents. Each value is written once, as a property named by its key. objectEmpty indicates that
+// the enclosing object has no properties yet.
 //
 // A missing key is written with the index -1, so that clients need not request it again. Atomic
-// guards are omitted, because clients treat one among the included values as an error.
+// guards are omitted, because clients treat a guard among the included values as an error.
 func (h *handler) writeExchangeIncludes(r *web.Request, found []render.LoadedDocument, paths []string, first bool) error {
 	vector, seen := render.CompareExchangeVector(h.env, r), map[string]bool{}
 	return h.clusterTx.ReadValues(r.HTTP.Context(), r.DBName, func(v *values.View) error {
@@ -213,7 +213,7 @@ func (h *handler) writeExchangeIncludes(r *web.Request, found []render.LoadedDoc
 	})
 }
 
-// stringsAt yields the strings at paths in the found documents.
+// stringsAtPaths yields the strings at paths in the found documents.
 func stringsAt(found []render.LoadedDocument, paths []string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for i := range found {

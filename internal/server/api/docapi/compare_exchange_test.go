@@ -22,7 +22,7 @@ func TestCompareExchange_PutGetDelete(t *testing.T) {
 	}
 	if again := n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key=emails%2Fa+b&index=0&raft-request-id=r1",
 		`{"Object":{"n":1.50,"s":"<&>"},"@metadata":{"x":[1]}}`); again.Body != a.Body {
-		t.Errorf("repeated: %s", again.Body)
+		t.Errorf("retry with the same request ID = %s, want the first response", again.Body)
 	}
 	conflict := n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key=emails%2Fa+b&index=0", `{"Object":null}`)
 	conflict.WantField(t, false, "Successful")
@@ -42,15 +42,15 @@ func TestCompareExchange_PutGetDelete(t *testing.T) {
 	got.WantField(t, "emails/a b", "Results", 1, "Key")
 	got.WantField(t, index, "Results", 1, "Index")
 	if cv, _ := got.Get(t, "Results", 1, "ChangeVector").(string); !strings.HasPrefix(cv, fmt.Sprintf("RAFT:%v-", index)) {
-		t.Errorf("change vector %q", cv)
+		t.Errorf("change vector = %q, want RAFT: and the index of the value", cv)
 	}
 	if a := n.Want(http.StatusOK, "GET", cmpxchgPath+"?key=nope", ""); a.Body != `{"Results":[]}` {
-		t.Errorf("a missing key: %s", a.Body)
+		t.Errorf("GET of a missing key = %s, want no results", a.Body)
 	}
 	missing := n.Want(http.StatusOK, "DELETE", cmpxchgPath+"?key=nope&index=0", "")
 	missing.WantField(t, false, "Successful")
 	if i, _ := missing.Get(t, "Index").(float64); i <= index {
-		t.Errorf("index of an attempt = %v", i)
+		t.Errorf("index of a failed delete = %v, want more than the index of the first put", i)
 	}
 	missing.WantField(t, nil, "Value", "Object")
 	n.Want(http.StatusOK, "DELETE", cmpxchgPath+"?key=emails%2Fa+b&index=1", "").WantField(t, false, "Successful")
@@ -89,10 +89,10 @@ func TestCompareExchange_Lists(t *testing.T) {
 	f("?key=none", "")
 	const some = cmpxchgPath + "?key=c&key=none"
 	if a := n.Want(http.StatusOK, "GET", some, ""); !strings.HasSuffix(a.Body, `,{"Key":"none","Index":-1,"ChangeVector":null,"Value":null}]}`) {
-		t.Errorf("got %s", a.Body)
+		t.Errorf("response = %s, want the missing key with index -1", a.Body)
 	}
 	if old := n.Want(http.StatusOK, "GET", some, "", "Raven-Client-Version", "4.0.0"); strings.Contains(old.Body, "none") {
-		t.Errorf("clients of version 4 fail on %s", old.Body)
+		t.Errorf("response to a version 4 client = %s, want the missing key omitted", old.Body)
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats/detailed", "").WantField(t, 5.0, "CountOfCompareExchange")
 	n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"/databases/db1/cmpxchg","Query":"?&key=a"}]}`).
@@ -118,7 +118,7 @@ func TestCompareExchange_RejectsInvalidRequests(t *testing.T) {
 	f(400, "CompareExchangeKeyTooBigException", "512", "?key="+strings.Repeat("k", 513), `{"Object":1}`)
 	f(413, "BadRequestException", "16777216", "?key=k", `{"Object":"`+strings.Repeat("x", 16<<20)+`"}`)
 	if a := n.Want(http.StatusOK, "GET", cmpxchgPath, ""); a.Body != `{"Results":[]}` {
-		t.Errorf("something was stored: %s", a.Body)
+		t.Errorf("values after rejected puts = %s, want none", a.Body)
 	}
 }
 
@@ -132,7 +132,7 @@ func TestCompareExchange_IncludedWithDocuments(t *testing.T) {
 	a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=u&cmpxchg=email&cmpxchg=all[]", "")
 	values, _ := a.Get(t, "CompareExchangeValueIncludes").(map[string]any)
 	if len(values) != 3 {
-		t.Errorf("included: %s", a.Body)
+		t.Errorf("response = %s, want 3 included values", a.Body)
 	}
 	a.WantField(t, -1.0, "CompareExchangeValueIncludes", "nope", "Index")
 	a.WantField(t, "emails/b", "CompareExchangeValueIncludes", "emails/b", "Key")
@@ -151,7 +151,7 @@ func TestIdentities_NextSeedList(t *testing.T) {
 	n.Want(http.StatusOK, "POST", identityPath+"seed?name=users%7C&value=5", "").WantField(t, 1990.0, "NewSeedValue")
 	n.Want(http.StatusOK, "POST", identityPath+"seed?name=users%7C&value=5&force=true", "").WantField(t, 5.0, "NewSeedValue")
 	if a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/identities", ""); a.Body != `{"users|":5}` {
-		t.Errorf("identities: %s", a.Body)
+		t.Errorf("identities = %s, want only users| with 5", a.Body)
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats/detailed", "").WantField(t, 1.0, "CountOfIdentities")
 	n.Want(http.StatusBadRequest, "POST", identityPath+"next", "").WantError(t, "BadRequestException", "name")
@@ -178,7 +178,7 @@ func TestIdentities_CompleteIDs(t *testing.T) {
 	before := n.Server.Cluster().State().Index
 	if got := ids(user + `,{"Type":"PUT","Id":"x","Document":{}},` + user +
 		`,{"Type":"PUT","Id":"Orders|","Document":{}}`); got != "users/1 x users/2 Orders/1" {
-		t.Errorf("ids: %s", got)
+		t.Errorf("IDs = %s, want users/1 x users/2 Orders/1", got)
 	}
 	if after := n.Server.Cluster().State().Index; after != before+1 {
 		t.Errorf("the batch took %d Raft commands, want 1", after-before)
@@ -187,23 +187,23 @@ func TestIdentities_CompleteIDs(t *testing.T) {
 	// A document that already has the next ID is not overwritten; that number is skipped.
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/3", `{"kept":true,"@metadata":{"@collection":"Users"}}`)
 	if got := ids(user); got != "users/4" {
-		t.Errorf("id: %s", got)
+		t.Errorf("ID = %s, want users/4", got)
 	}
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/3", "").WantField(t, true, "Results", 0, "kept")
 
 	// A failed batch leaves a gap in the numbers.
 	n.Want(http.StatusConflict, "POST", "/databases/db1/bulk_docs", `{"Commands":[`+user+`,{"Type":"PUT","Id":"x","ChangeVector":"","Document":{}}]}`)
 	if got := ids(user); got != "users/6" {
-		t.Errorf("id after a gap: %s", got)
+		t.Errorf("ID after a failed batch = %s, want users/6", got)
 	}
 
 	// IDs use the separator from the client configuration.
 	n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/client", `{"IdentityPartsSeparator":":"}`)
 	if got := ids(user + `,{"Type":"PUT","Id":"a/","Document":{}}`); got != "users:7 a/" {
-		t.Errorf("with another separator: %s", got)
+		t.Errorf("IDs = %s, want them completed with the separator ':'", got)
 	}
 	if got := ids(`{"Type":"PUT","Id":"a:","Document":{}}`); !strings.HasPrefix(got, "a:000000000000000") {
-		t.Errorf("with another separator: %s", got)
+		t.Errorf("IDs = %s, want them completed with the separator ':'", got)
 	}
 	n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/client", `{"IdentityPartsSeparator":":","Disabled":true}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users%7C", `{"@metadata":{"@collection":"Users"}}`).WantField(t, "users/8", "Id")

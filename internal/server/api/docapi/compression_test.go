@@ -13,7 +13,7 @@ func TestCompression_AppliesToSubsequentWrites(t *testing.T) {
 	n := apitest.Start(t)
 	const config = "/databases/db1/documents-compression/config"
 	if none := n.Want(http.StatusOK, "GET", config, ""); none.Body != "null" {
-		t.Errorf("got %s", none.Body)
+		t.Errorf("unexpected compression configuration response: %s", none.Body)
 	}
 	body := `{"text":"` + strings.Repeat("again and ", 60) + `","@metadata":{"@collection":"Users"}}`
 	sizes := func() (stored, before float64) {
@@ -25,16 +25,16 @@ func TestCompression_AppliesToSubsequentWrites(t *testing.T) {
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", body)
 	if stored, before := sizes(); stored != before || stored == 0 {
-		t.Errorf("%v bytes stored of %v before anything was configured", stored, before)
+		t.Errorf("without compression, stored size = %v, want the uncompressed size %v", stored, before)
 	}
 	set := n.Want(http.StatusOK, "POST", "/databases/db1/admin/documents-compression/config", `{"Collections":["uSErs"],"CompressRevisions":false}`)
 	if index, _ := set.Get(t, "RaftCommandIndex").(float64); index < 1 {
-		t.Errorf("got %s", set.Body)
+		t.Errorf("unexpected compression configuration response: %s", set.Body)
 	}
 	n.Want(http.StatusOK, "GET", config, "").WantField(t, "uSErs", "Collections", 0)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", body)
 	if stored, before := sizes(); stored >= before/2 {
-		t.Errorf("%v bytes stored of %v", stored, before)
+		t.Errorf("with compression, stored size = %v, want less than half of %v", stored, before)
 	}
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/1", "").WantField(t, strings.Repeat("again and ", 60), "Results", 0, "text")
 

@@ -21,7 +21,7 @@ func TestConfigurations_RoundTrip(t *testing.T) {
 		},
 	} {
 		if got := n.Want(http.StatusOK, "GET", db+x.get, "").Body; got != "null" {
-			t.Errorf("%s = %s before it was put", x.get, got)
+			t.Errorf("%s = %s before it was stored, want null", x.get, got)
 		}
 		n.Want(http.StatusOK, "POST", db+x.post, x.body)
 		if got := n.Want(http.StatusOK, "GET", db+x.get, "").Get(t, x.property); got == nil {
@@ -44,7 +44,7 @@ func TestAttachments_ReadByPostAndDelete(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
 	n.Want(http.StatusCreated, "PUT", path, "content")
 	if got := n.Want(http.StatusOK, "POST", path, `{"Type":"Document","ChangeVector":null}`).Body; got != "content" {
-		t.Errorf("attachment = %q", got)
+		t.Errorf("attachment = %q, want \"content\"", got)
 	}
 	n.Want(http.StatusNoContent, "DELETE", path, "")
 	n.Want(http.StatusNotFound, "GET", path, "")

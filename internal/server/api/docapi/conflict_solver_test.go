@@ -39,8 +39,8 @@ func awaitResolved(n *apitest.Node, id string) {
 	}
 }
 
-// TestConflictSolver checks that the configuration applies to existing and future conflicts. They
-// are resolved by the script of their collection, or else to the latest version.
+// The configuration applies to existing and future conflicts. They are resolved by the script of
+// their collection, or else to the latest version.
 func TestConflictSolver(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -71,10 +71,10 @@ func TestConflictSolver(t *testing.T) {
 		return list
 	}
 	if got := items("carts/1"); len(got) != 2 || got[0] != "a" || got[1] != "b" {
-		t.Errorf("the script produced %v", got)
+		t.Errorf("items merged by the script = %v, want [a b]", got)
 	}
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=carts/2", "")
-	// The script fails for the first, and the second has no script.
+	// The script fails for carts/3, and the collection of others/1 has no script.
 	for _, id := range []string{"carts/3", "others/1"} {
 		if got := items(id); len(got) != 1 || got[0] != "a" {
 			t.Errorf("%s has %v, want its latest version", id, got)

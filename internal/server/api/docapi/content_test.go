@@ -24,16 +24,16 @@ func TestPutDocument_KeepsContent(t *testing.T) {
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{`+content+`}`)
 		got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
 		if !strings.HasPrefix(got.Body, `{"Results":[{`+content+`,"@metadata":{`) {
-			t.Errorf("%.100s came back as %.200s", content, got.Body)
+			t.Errorf("%.100s came back as %.200s, want it unchanged", content, got.Body)
 		}
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", "\r\n\t { \"a\" : [ 1 ,\n2 ] } \n")
 	if got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").Body; !strings.HasPrefix(got, `{"Results":[{"a":[1,2],`) {
-		t.Errorf("pretty text came back as %s", got)
+		t.Errorf("indented JSON came back as %s, want it without white space", got)
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"s":"\u00e9\/\ud83d\ude00"}`)
 	if got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").Body; !strings.Contains(got, `"s":"é/😀"`) {
-		t.Errorf("escapes came back as %s", got)
+		t.Errorf("escapes came back as %s, want the unescaped characters", got)
 	}
 	n.CheckStorage()
 }
@@ -90,7 +90,7 @@ func TestPutDocument_Metadata(t *testing.T) {
 	a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
 	if !strings.Contains(a.Body, `"@metadata":{"@collection":"Users","Raven-Node-Type":null,"@nested-object-types":{"a.0":"date"},`+
 		`"@expires":"2030-01-01","@odd":1,"text":"","no":false,"l":[0,{}],"@change-vector":"A:1-`) {
-		t.Errorf("metadata came back as %s", a.Body)
+		t.Errorf("metadata came back as %s, want the client's properties unchanged", a.Body)
 	}
 	a.WantField(t, "a", "Results", 0, "@metadata", "@id")
 	for _, dropped := range []string{"@flags", "@attachments", "@counters", "@timeseries", "@index-score", "@projection"} {
@@ -105,7 +105,7 @@ func TestPutDocument_Metadata(t *testing.T) {
 		}
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=c", `{"@metadata":{"@collection":"USERS"}}`)
-	// the first casing wins
+	// A collection keeps the casing with which it was first written.
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=c", "").WantField(t, "Users", "Results", 0, "@metadata", "@collection")
 	n.Want(http.StatusBadRequest, "PUT", apitest.DocsPath+"?id=c", `{"@metadata":{"@collection":"Orders"}}`).
 		WantError(t, "DocumentCollectionMismatchException", `"Users"`)

@@ -162,10 +162,11 @@ func decodeCounterOp(v jsondoc.Value) (op counter.Op, err error) {
 // counterList appends counters to a JSON array in the response.
 type counterList struct {
 	*web.Response
-	full     bool // include the value of each replica
-	nonEmpty bool // the array already has an element
+	full     bool // whether to include the value of each replica
+	nonEmpty bool // whether the array already has an element
 }
 
+// beginElement writes the comma that precedes every element but the first.
 func (l *counterList) comma() {
 	if l.nonEmpty {
 		l.Str(`,`)

@@ -16,7 +16,7 @@ func TestCounters_ResultsFollowRequestOrder(t *testing.T) {
 		{"Type":"increment","CounterName":"likes"},{"Type":"Delete","CounterName":"none"},{"Type":"Get","CounterName":"none"},{"Type":"Put","CounterName":"b","Delta":-7}`))
 	a.WantField(t, 3.0, "Counters", 0, "TotalValue")
 	a.WantField(t, 4.0, "Counters", 1, "TotalValue")
-	// spelled as requested, because clients look it up that way
+	// The name is spelled as in the request, because clients look it up that way.
 	a.WantField(t, "likes", "Counters", 1, "CounterName")
 	a.WantField(t, nil, "Counters", 2)
 	a.WantField(t, -7.0, "Counters", 3, "TotalValue")
@@ -26,15 +26,15 @@ func TestCounters_ResultsFollowRequestOrder(t *testing.T) {
 	some.WantField(t, "likes", "Counters", 0, "CounterName")
 	n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=users/1", "").WantField(t, "Likes", "Counters", 1, "CounterName")
 	if !strings.Contains(some.Body, `"CounterValues":{"A-`) || !strings.HasSuffix(some.Body, `},null,null]}`) {
-		t.Errorf("got %s", some.Body)
+		t.Errorf("unexpected counters in the response: %s", some.Body)
 	}
 	if none := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=users/9", ""); none.Body != `{"Counters":[]}` {
-		t.Errorf("got %s", none.Body)
+		t.Errorf("unexpected counters in the response: %s", none.Body)
 	}
 	// A POST that only reads is not a write, and does not require the document to exist.
 	posted := n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("users/9", `{"Type":"Get","CounterName":"likes"}`))
 	if posted.Body != `{"Counters":[null]}` {
-		t.Errorf("got %s", posted.Body)
+		t.Errorf("unexpected counters in the response: %s", posted.Body)
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 1.0, "CountOfCounterEntries")
 }
@@ -77,7 +77,7 @@ func TestBulkDocs_ChangesCounters(t *testing.T) {
 			{"Type":"Increment","CounterName":"X","Delta":3},{"Type":"Delete","CounterName":"gone"},{"Type":"Get","CounterName":"none"}]}}]}`)
 	a.WantField(t, 5.0, "Results", 1, "CountersDetail", "Counters", 0, "TotalValue")
 	if strings.Count(a.Body, "TotalValue") != 1 || strings.Contains(a.Body, "null,") || strings.Contains(a.Body, ",null") {
-		t.Errorf("got %s", a.Body)
+		t.Errorf("unexpected counters in the response: %s", a.Body)
 	}
 	vector := a.Get(t, "Results", 1, "DocumentChangeVector")
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, vector, "Results", 0, "@metadata", "@change-vector")
@@ -100,10 +100,10 @@ func TestGetDocuments_IncludesCounters(t *testing.T) {
 		etags[a.Header.Get("ETag")] = true
 	}
 	if len(etags) != 3 {
-		t.Errorf("got etags %v", etags)
+		t.Errorf("ETags = %v, want 3 different values", etags)
 	}
 	all := n.Want(http.StatusOK, "POST", apitest.DocsPath+"?counter=@all_counters", `{"Ids":["a","b"]}`)
 	if !strings.Contains(all.Body, `"b":[]}`) {
-		t.Errorf("got %s", all.Body)
+		t.Errorf("unexpected counters in the response: %s", all.Body)
 	}
 }

@@ -284,7 +284,7 @@ func requiredID(r *web.Request) (string, error) {
 	return id, nil
 }
 
-// readExpected converts the conditional headers of r into the precondition of a write. If-Match
+// readPrecondition converts the conditional headers of r into the precondition of a write. If-Match
 // normally holds a change vector. As in standard HTTP, "If-Match: *" requires that the document
 // exists, and "If-None-Match: *" that it does not.
 func readExpected(r *web.Request) docstore.Expected {
@@ -299,7 +299,7 @@ func readExpected(r *web.Request) docstore.Expected {
 }
 
 // expectedFromChangeVector returns the precondition that clients mean by cv. If no change vector is
-// present, there is no check; an empty one requires that the document does not exist.
+// present, there is no check. An empty change vector requires that the document does not exist.
 func expectedFromChangeVector(cv string, present bool) docstore.Expected {
 	switch {
 	case !present:

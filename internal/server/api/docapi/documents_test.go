@@ -27,7 +27,7 @@ func TestPutDocument_RoundTrips(t *testing.T) {
 		t.Errorf("ETag = %s, want the quoted change vector %s", etag, cv)
 	}
 	if v := got.Header.Get("Raven-Server-Version"); v == "" {
-		t.Error("no Raven-Server-Version")
+		t.Error("the response has no Raven-Server-Version header")
 	}
 }
 
@@ -105,7 +105,7 @@ func TestHeadDocument(t *testing.T) {
 	a := n.Want(http.StatusOK, "HEAD", apitest.DocsPath+"?id=a", "")
 	cv := strings.Trim(a.Header.Get("ETag"), `"`)
 	if cv == "" {
-		t.Fatal("no ETag")
+		t.Fatal("the HEAD response has no ETag")
 	}
 	n.Want(http.StatusNotModified, "HEAD", apitest.DocsPath+"?id=a", "", "If-None-Match", cv)
 	n.Want(http.StatusNotFound, "HEAD", apitest.DocsPath+"?id=b", "")

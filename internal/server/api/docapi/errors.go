@@ -20,7 +20,7 @@ func (e *IncompleteIDError) Error() string {
 	return fmt.Sprintf("Document id %s cannot end with '|' or '%c' as part of cluster transaction", e.id, e.separator)
 }
 
-// tooFewReplicasError reports a write that is required to reach more nodes than host the database.
+// tooFewReplicasError reports a write that must reach more nodes than the database has replicas on.
 type tooFewReplicasError struct{ wanted, others int }
 
 func (e *tooFewReplicasError) Kind() fault.Kind { return fault.Timeout }
@@ -55,8 +55,8 @@ func otherNodes(n int) string {
 	return fmt.Sprintf("%d other nodes", n)
 }
 
-// noAttachmentError reports a request for an attachment that does not exist. Clients turn it into
-// null.
+// attachmentNotFoundError reports a request for an attachment that does not exist. Clients turn it
+// into null.
 type noAttachmentError struct{ id, name string }
 
 func (e *noAttachmentError) Kind() fault.Kind { return fault.NotFound }

@@ -26,8 +26,8 @@ func (h *handler) getNextHiLo(r *web.Request) error {
 		separator = "/"
 	}
 	lastRangeAt, _ := timestamp.Parse(r.Params.Get("lastRangeAt")) // zero if absent or invalid
-	// Get the tag before taking the range, because HiLoTag may wait for the HiLo documents of other
-	// replicas.
+	// Get the server's tag before reserving the range, because HiLoTag may wait for the HiLo
+	// documents of other replicas.
 	serverTag, err := h.server.HiLoTag(r.HTTP.Context(), r.DB.Name())
 	if err != nil {
 		return err
@@ -71,8 +71,8 @@ func (h *handler) putReturnHiLo(r *web.Request) error {
 		return &web.InvalidError{What: "parameter tag", Want: "the ID prefix of a collection, such as users"}
 	}
 	if len(h.server.Cluster().State().Nodes) > 1 {
-		// Ignore the request: another node may have issued the range, even one whose replica has
-		// since been removed.
+		// In a cluster, ignore the request: the range may have been issued by another node, even by
+		// a node whose replica has since been removed.
 		r.NoContent()
 		return nil
 	}

@@ -54,8 +54,8 @@ func (h *handler) postSeedIdentity(r *web.Request) error {
 	return nil
 }
 
-// firstNumber returns the single number in result. It returns 0 if there is none, which happens
-// when the request ID was already used for a different kind of request.
+// identityValue returns the single identity value in result. It returns 0 if there is none, which
+// happens when the request ID was already used for a different kind of request.
 func firstNumber(result cluster.Result) int64 {
 	if len(result.Numbers) == 0 {
 		return 0

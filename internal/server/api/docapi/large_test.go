@@ -47,12 +47,12 @@ func TestLargeDocuments_AreNotBufferedForSlowClients(t *testing.T) {
 			current = heap()
 		}
 		if current > before+size {
-			t.Errorf("%s: %d slow clients hold %d bytes, the document has %d", path, clients, current-before, size)
+			t.Errorf("%s: the heap grew for %d slow clients by %d bytes, want at most the document size %d", path, clients, current-before, size)
 		}
 		for _, resp := range responses {
 			got, err := io.ReadAll(resp.Body)
 			if err != nil || !strings.Contains(string(got), `{"Text":"`+text+`","@metadata":{"Mine":1,`) || !strings.HasSuffix(string(got), "}") {
-				t.Errorf("%s: %d bytes, which are not the document: %v", path, len(got), err)
+				t.Errorf("%s: read %d bytes with error %v, want the complete document", path, len(got), err)
 			}
 			if length := resp.Header.Get("Content-Length"); strings.Contains(path, "?id=") && length != fmt.Sprint(len(got)) {
 				t.Errorf("Content-Length is %q, the body has %d bytes", length, len(got))

@@ -8,14 +8,14 @@ const (
 	// save, in about the time that a user is willing to wait. The snapshot of a crashed client is
 	// held for this long.
 	leaseSecondsDefault = 10
-	// attachmentsCountMax is the maximum number of attachments in one response. Their metadata is
-	// collected in memory before the first one is sent.
+	// attachmentsCountMax is the maximum number of attachments in one response. The metadata of all
+	// of them is collected in memory before the first attachment is sent.
 	attachmentsCountMax = 4096
 	// replicasWaitDefault is how long a batch waits for replication if the client sets no timeout.
 	replicasWaitDefault = 15 * time.Second
 	// insertBytesMax and insertCountMax limit the size of one batch of a bulk insert, which keeps
-	// three batches in memory. Larger batches would produce larger journal records without being
-	// faster.
+	// up to four batches in memory. Larger batches would produce larger journal records without
+	// being faster.
 	insertBytesMax = 2 << 20
 	insertCountMax = 4096
 	// insertWaitMax is roughly how long the received commands of a bulk insert wait to be stored
@@ -40,8 +40,8 @@ const (
 	// revertDocumentsMax is the maximum number of documents that one request can revert, or whose
 	// revisions it can delete.
 	revertDocumentsMax = 1024
-	// revertWindowDefault is the default for how far before its target time a revert keeps scanning
-	// revisions.
+	// revertWindowDefault is the default window of a revert: how far before the target time the
+	// revert keeps scanning revisions.
 	revertWindowDefault = 96 * time.Hour
 	// revertWindowSecondsMax caps the window that a request can set, at 100 years.
 	revertWindowSecondsMax = 100 * 366 * 24 * 60 * 60

@@ -31,8 +31,8 @@ func TestPatch_HostileScriptsDoNotBlockOtherClients(t *testing.T) {
 	for i, script := range hostile {
 		attackers.Go(func() {
 			for range rounds {
-				// A lone patch runs before it enters the write queue. After a put in the same
-				// batch, the writer itself has to run it.
+				// A single patch runs before it enters the write queue. A patch that follows a put
+				// in the same batch must be run by the writer itself.
 				n.Want(http.StatusInternalServerError, "PATCH", apitest.DocsPath+"?id=victim", `{"Patch":{"Script":"`+script+`"}}`)
 				n.Want(http.StatusInternalServerError, "POST", bulkDocsPath, fmt.Sprintf(
 					`{"Commands":[{"Type":"PUT","Id":"new/%d","Document":{}},{"Type":"PATCH","Id":"new/%d","Patch":{"Script":"%s"}}]}`, i, i, script))
@@ -64,12 +64,12 @@ func TestPatch_HostileScriptsDoNotBlockOtherClients(t *testing.T) {
 	clients.Wait()
 	for i, d := range longest {
 		if d > latencyMax {
-			t.Errorf("client %d waited %s for a write and a read", i, d)
+			t.Errorf("client %d waited %s for a write and a read, want at most latencyMax", i, d)
 		}
 	}
 	t.Logf("longest waits: %v", longest)
 	if a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=victim", ""); !strings.Contains(a.Body, `{"v":0,`) {
-		t.Errorf("the victim is %s", a.Body)
+		t.Errorf("document after the failed patches = %s, want it unchanged", a.Body)
 	}
 	n.CheckStorage()
 }

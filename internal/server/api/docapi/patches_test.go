@@ -202,7 +202,7 @@ func TestPatch_ChangesDocumentExtensions(t *testing.T) {
 	n.CheckStorage()
 }
 
-// This uses the method that RavenDB documents: delete the document, and put it again.
+// The script uses the method that RavenDB documents: delete the document, and put it again.
 func TestPatch_MovesADocumentToAnotherCollection(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -68,7 +68,7 @@ func TestPreview_IsATableOfDocuments(t *testing.T) {
 	}
 	for _, beyond := range []string{"collection=Users&start=31", "collection=None", "start=9223372036854775807", "pageSize=0"} {
 		if a := n.Want(http.StatusOK, "GET", studioPath+"preview?"+beyond, ""); len(a.Get(t, "Results").([]any)) != 0 {
-			t.Errorf("%s: %s", beyond, a.Body)
+			t.Errorf("%s: got %s, want no results", beyond, a.Body)
 		}
 	}
 	n.Want(http.StatusBadRequest, "GET", studioPath+"preview?"+strings.Repeat("column=a&", 129), "").WantError(t, "BadRequestException", "at most 128")
@@ -78,9 +78,9 @@ func TestFields_ListsSampledFields(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	if got := n.Want(http.StatusOK, "GET", studioPath+"fields", "").Body; got != `{"DocumentsSampled":0,"Fields":[],"IsCut":false}` {
-		t.Errorf("fields of an empty database: %s", got)
+		t.Errorf("fields of an empty database = %s, want none", got)
 	}
-	for i := range 200 { // The oldest and the newest document each have fields that no other has.
+	for i := range 200 { // The oldest and the newest document each have fields that no other document has.
 		text := `{"Name":"a","@metadata":{"@collection":"Users"}}`
 		switch i {
 		case 0:
@@ -123,6 +123,6 @@ func TestFields_TruncatesLongList(t *testing.T) {
 	a := n.Want(http.StatusOK, "GET", studioPath+"fields", "")
 	a.WantField(t, true, "IsCut")
 	if fields := len(a.Get(t, "Fields").([]any)); fields < 128 || fields > 2048 {
-		t.Errorf("%d fields", fields)
+		t.Errorf("got %d fields, want 128 to 2048", fields)
 	}
 }

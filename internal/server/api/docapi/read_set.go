@@ -41,8 +41,9 @@ func decodeReadSet(r *web.Request, body jsondoc.Value) (reads database.ReadSet, 
 	return reads, true, err
 }
 
-// checkSnapshotWrite rejects a write that names a snapshot but has no read set, because it would
-// look safe while checking nothing. It also checks that the snapshot is still open.
+// checkSnapshotWrite rejects a write that names a snapshot but has no read set: the client would
+// expect conflict detection, but nothing would be checked. It also checks that the snapshot is
+// still open.
 func checkSnapshotWrite(r *web.Request, hasReadSet bool) error {
 	switch {
 	case r.SnapshotToken == "":
@@ -83,8 +84,8 @@ func decodeReadSetDocuments(v jsondoc.Value) ([]database.ReadDocument, error) {
 	return documents, nil
 }
 
-// decodeStateEtag returns the etag in the property State of a read set. Etags of another replica
-// are meaningless here, so such a state is reported as a snapshot that has ended.
+// decodeStateEtag returns the etag in the property State of a read set. Etags are local to a
+// replica, so a state from another replica is reported as an expired snapshot.
 func decodeStateEtag(r *web.Request, v jsondoc.Value) (etag int64, err error) {
 	name, err := web.StringField(v, "State")
 	if err != nil {

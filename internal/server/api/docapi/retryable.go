@@ -34,9 +34,9 @@ func readIdempotency(r *web.Request, respond func(*web.Response)) (*database.Ide
 		ID:    receipt.ID{Writer: writer, Number: number},
 		Tried: strings.FieldsFunc(strings.ToUpper(strings.Join(r.Header[web.TriedHeader], ",")), func(c rune) bool { return c == ',' || c == ' ' }),
 		Respond: func() ([]byte, error) {
-			// The write has been timestamped by now. If the client is still waiting, it has not
-			// retried yet, so this timestamp is earlier than that of any retry. Otherwise, roll the
-			// write back.
+			// The write has its timestamp by now. If the client is still waiting, it has not
+			// retried yet, so this timestamp is earlier than the timestamp of any retry. If the
+			// client has disconnected, roll the write back.
 			if ctx.Err() != nil || web.PeerClosed(conn) {
 				return nil, &abandonedError{}
 			}

@@ -69,8 +69,8 @@ func TestWriteID_Errors(t *testing.T) {
 	n.Want(http.StatusRequestEntityTooLarge, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/1").WantError(t, "BadRequestException", "was applied earlier")
 }
 
-// This simulates a node that resumes after a pause, and reads a request whose client has long since
-// failed over.
+// The test simulates a node that resumes after a pause, and reads a request whose client has long
+// since failed over.
 func TestWriteID_AnAbandonedWriteIsRolledBack(t *testing.T) {
 	t.Parallel()
 	if runtime.GOOS != "linux" {

@@ -56,14 +56,14 @@ func TestRevisions_KeepTheStateBeforeTheFirstChange(t *testing.T) {
 			list.WantField(t, nil, "Results", 1, "@metadata", "@timeseries-snapshot", "BP")
 			vector, _ := before.Get(t, "Results", 0, "@metadata", "@change-vector").(string)
 			if x := n.Want(http.StatusOK, "POST", attachmentsPath+"?id=a&name=x", `{"Type":"Revision","ChangeVector":"`+vector+`"}`); x.Body != "old" {
-				t.Errorf("the attachment was %q", x.Body)
+				t.Errorf("attachment of the revision = %q, want \"old\"", x.Body)
 			}
 		})
 	}
 }
 
-// The same applies after revisions were disabled for a while. A version that already has a revision
-// does not get a second one.
+// When revisions are enabled again after a pause, the last version written in the pause is saved as
+// a revision. A version that already has a revision does not get a second revision.
 func TestRevisions_KeepLastVersionWrittenWhileDisabled(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -17,12 +17,12 @@ func TestRevisions_ConfigurationAppliesToSubsequentWrites(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	if none := n.Want(http.StatusOK, "GET", revisionsPath+"/config", ""); none.Body != "null" {
-		t.Errorf("got %s", none.Body)
+		t.Errorf("unexpected revisions response: %s", none.Body)
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":0,"@metadata":{"@collection":"Users"}}`)
 	set := n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Collections":{"uSErs":{"MinimumRevisionsToKeep":3}}}`)
 	if index, _ := set.Get(t, "RaftCommandIndex").(float64); index < 1 {
-		t.Errorf("got %s", set.Body)
+		t.Errorf("unexpected revisions response: %s", set.Body)
 	}
 	n.Want(http.StatusOK, "GET", revisionsPath+"/config", "").WantField(t, 3.0, "Collections", "uSErs", "MinimumRevisionsToKeep")
 	var vectors []string
@@ -54,7 +54,7 @@ func TestRevisions_ConfigurationAppliesToSubsequentWrites(t *testing.T) {
 	n.Want(http.StatusNotFound, "GET", revisionsPath+"?changeVector=invalid", "")
 	for _, some := range []string{"?id=users/1", "?changeVector=" + escapeAll(vectors[3])} {
 		if a := n.Want(http.StatusNotImplemented, "GET", revisionsPath+some+"&include=Company", ""); !strings.Contains(a.Body, "include with revisions") {
-			t.Errorf("%s", a.Body)
+			t.Errorf("response = %s, want an error about include with revisions", a.Body)
 		}
 	}
 
@@ -73,7 +73,7 @@ func TestRevisions_ByDateAndInBin(t *testing.T) {
 	at.WantField(t, 1.0, "Results", 0, "v")
 	none := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a&before=2001-01-01T00:00:00", "")
 	if none.Body != `{"Results":[]}` {
-		t.Errorf("got %s", none.Body)
+		t.Errorf("unexpected revisions response: %s", none.Body)
 	}
 	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=a", "")
 	bin := n.Want(http.StatusOK, "GET", revisionsPath+"/bin?pageSize=5", "")
@@ -155,7 +155,7 @@ func TestGetDocuments_IncludesRevisions(t *testing.T) {
 	a.WantField(t, first, "RevisionIncludes", 0, "ChangeVector")
 	a.WantField(t, "a", "RevisionIncludes", 0, "Id")
 	if list, _ := a.Get(t, "RevisionIncludes").([]any); len(list) != 1 {
-		t.Errorf("got %s", a.Body)
+		t.Errorf("unexpected revisions response: %s", a.Body)
 	}
 	n.Want(http.StatusNotModified, "GET", apitest.DocsPath+"?id=b&revisions=old.cv", "", "If-None-Match", a.Header.Get("ETag"))
 	const later = "2100-01-01T00:00:00.0000000Z"
@@ -163,7 +163,7 @@ func TestGetDocuments_IncludesRevisions(t *testing.T) {
 	dated.WantField(t, later, "RevisionIncludes", 0, "Before")
 	dated.WantField(t, 2.0, "RevisionIncludes", 0, "Revision", "v")
 	if none := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a&revisionsBefore=2001-01-01T00:00:00Z", ""); !strings.HasSuffix(none.Body, `"RevisionIncludes":[]}`) {
-		t.Errorf("got %s", none.Body)
+		t.Errorf("unexpected revisions response: %s", none.Body)
 	}
 	n.Want(http.StatusBadRequest, "GET", apitest.DocsPath+"?id=a&revisionsBefore=soon", "").WantError(t, "BadRequestException", "revisionsBefore")
 }
@@ -183,7 +183,7 @@ func TestQueries_IncludeRevisionsByPath(t *testing.T) {
 		text := "from Us group by v include " + include + " select key()"
 		if a := n.Want(http.StatusBadRequest, "POST", apitest.QueriesPath, `{"Query":"`+text+`"}`); !strings.Contains(a.Body, "cannot be included") &&
 			!strings.Contains(a.Body, "neither a date") {
-			t.Errorf("%s: got %s", text, a.Body)
+			t.Errorf("%s: got %s, want an error about the include", text, a.Body)
 		}
 	}
 }

@@ -88,7 +88,7 @@ func TestSnapshot_ExpiredTokenIsAnError(t *testing.T) {
 	n.Want(http.StatusOK, "PUT", apitest.SnapshotsPath+"?seconds=30", "", expired...)
 	n.ClockOffset.Add(int64(20 * time.Second))
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "", expired...)
-	// capped at 30 s after the snapshot was opened
+	// The extension is capped at 30 s after the snapshot was opened.
 	n.Want(http.StatusOK, "PUT", apitest.SnapshotsPath+"?seconds=30", "", expired...)
 	n.ClockOffset.Add(int64(time.Second))
 	wantSnapshotOver(expired)
@@ -128,7 +128,7 @@ func TestSnapshot_RejectedOnUnsupportedRoutes(t *testing.T) {
 }
 
 // A batch commits only if nothing in its read set has changed. Otherwise, the error lists
-// everything that has.
+// everything that has changed.
 func TestBulkDocs_ReadSet(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -172,7 +172,8 @@ func TestBulkDocs_ReadSet(t *testing.T) {
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=out", "")
 
 	_, databaseID, _ := strings.Cut(state, "-")
-	// as if the replica's files had been replaced by an older copy since the read
+	// The state is ahead of the database, as if the replica's files had been replaced by an older
+	// copy since the read.
 	a = save(http.StatusConflict, `{"State":"999-`+databaseID+`","Prefixes":["y/"],"Collections":["none"]}`)
 	a.WantField(t, "y/", "Moved", "Prefixes", 0)
 	a.WantField(t, "none", "Moved", "Collections", 0)

@@ -139,7 +139,7 @@ type seriesQuery struct {
 	id                     string
 	start, remaining       int // entries still to skip and still to return; reduced as ranges are written
 	paged                  bool
-	full                   bool // include each node's contribution to an incremental series
+	full                   bool // whether to include each node's contribution to an incremental series
 	withDocument, withTags bool
 }
 

@@ -32,7 +32,7 @@ func (h *handler) postTimeSeriesConfiguration(r *web.Request) error {
 	return h.putSeriesConfiguration(r, c)
 }
 
-// putTimeSeriesPolicy adds a policy, or replaces the one with the same name. The raw policy is
+// putTimeSeriesPolicy adds a policy, or replaces the policy with the same name. The raw policy is
 // recognized by its reserved name.
 func (h *handler) putTimeSeriesPolicy(r *web.Request) error {
 	text, err := r.ReadRawObject()

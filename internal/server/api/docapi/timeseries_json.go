@@ -80,8 +80,8 @@ func writeSeriesRange(r *web.Request, tx *storage.ReadTx, q *seriesQuery, rng re
 }
 
 // coveredRange returns the part of rng for which the written entries are complete. Clients cache
-// the entries and do not request that part again, so it must exclude any entry that paging left
-// out. For an empty page, it is the gap between the neighboring entries.
+// the entries and do not request that part again, so it must exclude any entry that paging skipped.
+// For an empty page, it is the gap between the neighboring entries.
 func (w *seriesWriter) coveredRange(view timeseries.View, rng requestedRange, skipped, total int) (requestedRange, error) {
 	covered := rng
 	var err error
@@ -111,11 +111,13 @@ func timeOfEntry(view timeseries.View, rng requestedRange, offset int) (at times
 // seriesWriter appends the entries of one range.
 type seriesWriter struct {
 	*web.Request
-	q           *seriesQuery
-	isRollup    bool
+	q        *seriesQuery
+	isRollup bool
+	// number of entries written
 	count       int
 	first, last timeseries.Instant
-	tags        map[string]bool
+	// tags of the written entries, if the query includes tagged documents
+	tags map[string]bool
 }
 
 func (w *seriesWriter) writeEntries(view timeseries.View, rng requestedRange) error {
@@ -244,7 +246,8 @@ func decodeSeriesChange(id string, v jsondoc.Value) (in bundle.SeriesChange, err
 	return in, nil
 }
 
-// decodeSeriesRange decodes the properties From and To. A null or absent one leaves that end open.
+// decodeSeriesRange decodes the properties From and To. A null or absent property leaves that end
+// of the range open.
 func decodeSeriesRange(v jsondoc.Value) (r bundle.SeriesRange, err error) {
 	from, err := web.StringField(v, "From")
 	if err != nil {

@@ -14,11 +14,11 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// infoFile describes a file in a debug package: its name, a description of its contents, and the
+// debugFile describes a file in a debug package: its name, a description of its contents, and the
 // route whose response it holds.
 type infoFile struct{ name, description, route string }
 
-// nodeInfoFiles and databaseInfoFiles must expose no documents and no secrets. That is why the
+// nodeDebugFiles and databaseDebugFiles must expose no documents and no secrets. That is why the
 // database record, which may hold passwords, is not included.
 var nodeInfoFiles = []infoFile{
 	{"version.json", "server version", "/build/version"},
@@ -54,8 +54,9 @@ var databaseInfoFiles = []infoFile{
 	{"time-series.json", "time series configuration", "/timeseries/config"},
 }
 
-// getInfoPackage returns the debug package, a ZIP archive for remote troubleshooting. It covers the
-// node and all open databases, or the databases named in the request.
+// getInfoPackage serves the route info-package. It returns the debug package, a ZIP archive for
+// remote troubleshooting, which covers the node and all open databases, or the databases named in
+// the request.
 func (h *handler) getInfoPackage(r *web.Request) error {
 	names := r.Params.All("database")
 	if len(names) == 0 {
@@ -93,7 +94,7 @@ func (h *handler) queriesWithoutValues() []render.DatabaseQueries {
 	return list
 }
 
-// serveInfoPackage responds with the archive that fill builds, or with only a list of its files if
+// serveDebugPackage responds with the archive that fill builds, or with only a list of its files if
 // the parameter list is set. subject becomes part of the file name.
 func (h *handler) serveInfoPackage(r *web.Request, subject string, fill func(*infoPackage)) error {
 	p := infoPackage{handler: h, outer: r}
@@ -115,7 +116,7 @@ func (h *handler) serveInfoPackage(r *web.Request, subject string, fill func(*in
 	return p.archive.Close()
 }
 
-// infoPackage is a debug package that is being written. If a file cannot be produced, its error is
+// debugPackage is a debug package that is being written. If a file cannot be produced, its error is
 // written in place of the contents. Only a client disconnect aborts the archive.
 type infoPackage struct {
 	handler *handler
@@ -125,6 +126,7 @@ type infoPackage struct {
 	err     error
 }
 
+// listedFile is an entry in the list of a debug package's files. Holds describes the contents.
 type listedFile struct{ Name, Holds string }
 
 // addRoutes adds a file below dir for each entry of list, with the response of the route at

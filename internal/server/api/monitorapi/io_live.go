@@ -7,10 +7,10 @@ import (
 )
 
 // getLiveIOMetrics streams the I/O events of a database's environments over a WebSocket: first the
-// buffered events, then new ones as they occur.
+// buffered events, then new events as they occur.
 //
-// The feed polls the recorders, which do not know about it. If the client is too slow, a message
-// reports how many events it missed.
+// The feed polls the recorders, so they need no list of subscribers. If the client is too slow, a
+// message reports how many events it missed.
 func (h *handler) getLiveIOMetrics(r *web.Request) error {
 	f := ioFeed{db: r.DB, seen: map[*iometrics.Recorder]uint64{}}
 	return h.env.ServeFeed(r, &web.Feed{Poll: f.sendNew, KeepAlive: f.keepAlive, Done: r.DB.Closing(), CloseReason: web.DatabaseClosing})
@@ -34,9 +34,9 @@ func (f *ioFeed) sendNew(send web.SendFunc) error {
 	return nil
 }
 
-// collect builds a message from the next events, and reports whether there were any. If includeIdle
-// is set, it also lists environments without new events, because an operation that hangs produces
-// no event.
+// buildMessage builds a message from the next events, and reports whether there were any. If
+// includeIdle is set, it also lists environments without new events, because an operation that
+// hangs produces no event.
 func (f *ioFeed) collect(includeIdle bool) (hasEvents bool) {
 	// A new map drops the environments that no longer exist.
 	seen := make(map[*iometrics.Recorder]uint64, len(f.seen))

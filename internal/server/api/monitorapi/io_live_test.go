@@ -59,7 +59,7 @@ func dialLive(n *apitest.Node) *liveClient {
 	return &liveClient{conn: conn}
 }
 
-// next reads one message.
+// readMessage reads one message.
 func (c *liveClient) next(ctx context.Context) error {
 	_, text, err := c.conn.Read(ctx)
 	if err != nil {
@@ -90,9 +90,9 @@ func (c *liveClient) next(ctx context.Context) error {
 	return nil
 }
 
-// watch reads in a goroutine until it has seen the event with sequence number last. The test may
-// set last later; 0 means not set yet. Keep-alive messages make the goroutine check last again when
-// no more events arrive.
+// readInBackground reads in a goroutine until it has seen the event with sequence number last. The
+// test may set last later; 0 means not set yet. Keep-alive messages make the goroutine check last
+// again when no more events arrive.
 func (c *liveClient) watch(ctx context.Context, last *atomic.Uint64) <-chan error {
 	done := make(chan error, 1)
 	go func() {
@@ -185,7 +185,7 @@ func TestLive_EndsWhenDatabaseCloses(t *testing.T) {
 		err = v.next(t.Context())
 	}
 	if websocket.CloseStatus(err) != websocket.StatusGoingAway {
-		t.Errorf("the feed ended with %v", err)
+		t.Errorf("the feed ended with %v, which is not the expected close status", err)
 	}
 	n.WantSockets(0)
 }
@@ -204,7 +204,7 @@ func TestLive_RejectsClientMessages(t *testing.T) {
 		err = v.next(t.Context())
 	}
 	if websocket.CloseStatus(err) != websocket.StatusPolicyViolation {
-		t.Errorf("the feed ended with %v", err)
+		t.Errorf("the feed ended with %v, which is not the expected close status", err)
 	}
 	n.WantSockets(0)
 }
@@ -227,7 +227,7 @@ func TestLive_RejectsInvalidHandshakes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := resp.Header.Get("Raven-Server-Version"); got != web.CompatibleVersion {
-		t.Errorf("Raven-Server-Version: %q", got)
+		t.Errorf("Raven-Server-Version = %q, want web.CompatibleVersion", got)
 	}
 	if resp.Body != nil {
 		_ = resp.Body.Close()

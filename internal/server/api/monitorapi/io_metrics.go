@@ -207,13 +207,13 @@ func (h *handler) exportIOMetrics(r *web.Request) error {
 	return nil
 }
 
-// writeDuration appends name, which includes its JSON punctuation, followed by d in milliseconds.
+// writeDuration appends prefix, which is literal JSON such as `,"Age":`, and d in milliseconds.
 func writeDuration(r *web.Response, name string, d time.Duration) {
 	r.Str(name)
 	r.Buf = iometrics.AppendMilliseconds(r.Buf, d)
 }
 
-// writeTime appends name, which includes its JSON punctuation, followed by t in UTC.
+// writeTime appends prefix, which is literal JSON such as `,"Start":`, and t in UTC.
 func writeTime(r *web.Response, name string, t time.Time) {
 	r.Str(name)
 	r.Buf = iometrics.AppendTime(r.Buf, t)

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// recorder returns the I/O recorder of db1's documents environment.
+// ioRecorder returns the I/O recorder of db1's documents environment.
 func recorder(n *apitest.Node) *iometrics.Recorder {
 	n.T.Helper()
 	db, err := n.Server.Database(n.T.Context(), "db1")
@@ -53,7 +53,7 @@ func TestIOMetrics_MatchRecorder(t *testing.T) {
 		}
 	}
 	if listed < int(last) || last < 20 || journal != "JournalWrite" {
-		t.Errorf("%d of %v events are listed, the journal's event has type %v: %s", listed, last, journal, a.Body)
+		t.Errorf("%d of %v events are listed and the journal's event has type %v, want all of at least 20 events and JournalWrite: %s", listed, last, journal, a.Body)
 	}
 	firstPage := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics?pageSize=1", "")
 	if got, _ := firstPage.Get(t, "Environments", 0, "Files", 0, "Recent", 0, "Sequence").(float64); got < last || len(firstPage.Body) > len(a.Body)-1000 {
@@ -74,7 +74,7 @@ func TestIOMetrics_ExportRoundTrips(t *testing.T) {
 	}
 	a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics?format=file", "")
 	if d := a.Header.Get("Content-Disposition"); !strings.HasPrefix(d, `attachment; filename="io-metrics-20`) {
-		t.Errorf("Content-Disposition: %s", d)
+		t.Errorf("Content-Disposition = %s, want an attachment named io-metrics-<time>", d)
 	}
 	got, err := iometrics.ReadExport(strings.NewReader(a.Body))
 	if err != nil {
@@ -86,7 +86,7 @@ func TestIOMetrics_ExportRoundTrips(t *testing.T) {
 	}
 	want := []iometrics.Environment{{Name: "documents", Type: "Documents", Path: "data/Databases/db1", Lost: lost, Events: events}}
 	if diff := cmp.Diff(want, got.Environments); diff != "" || got.Database != "db1" || got.Node != "A" {
-		t.Errorf("database %s on %s: %s", got.Database, got.Node, diff)
+		t.Errorf("export of database %s on node %s, want db1 on A; environments (-want +got): %s", got.Database, got.Node, diff)
 	}
 }
 
@@ -126,10 +126,10 @@ func TestTransactionInfo_ListsOpenTransactions(t *testing.T) {
 		a.WantField(t, float64(tx.ID()), "Environments", 0, "Transactions", 0, "Id")
 		// Background work of the new database may read the same snapshot.
 		if count, _ := a.Get(t, "Environments", 0, "Transactions", 0, "Count").(float64); count < 1 {
-			t.Errorf("count %v", count)
+			t.Errorf("Count of the read transaction = %v, want at least 1", count)
 		}
 		if age, _ := a.Get(t, "Environments", 0, "Transactions", 0, "Age").(float64); age <= 0 {
-			t.Errorf("age %v", age)
+			t.Errorf("Age of the read transaction = %v, want more than 0", age)
 		}
 		return nil
 	})

@@ -6,14 +6,14 @@ const (
 	// KB.
 	feedEventsMax = 2048
 
-	// watchedRequestsMax is the number of requests buffered for traffic watchers. watchedTextBytes
-	// is the length at which their URLs and queries are truncated. watchedBatch is the maximum
-	// number of requests or log lines in one message.
+	// watchedRequestsMax is the number of requests buffered for traffic watchers.
+	// watchedTextBytesMax is the length at which their URLs and queries are truncated.
+	// watchedBatchMax is the maximum number of requests or log lines in one message.
 	watchedRequestsMax = 4096
 	watchedTextBytes   = 2048
 	watchedBatch       = 512
 	// requestHistorySeconds is how far back the traffic history reaches. requestSumsMax is the
-	// number of aggregates that it keeps: 27 for each of those seconds, in 600 KB.
+	// number of requestSum values that the history keeps: about 27 per second, 600 KB in total.
 	requestHistorySeconds = 300
 	requestSumsMax        = 8192
 )

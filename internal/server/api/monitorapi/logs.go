@@ -77,7 +77,7 @@ type logLine struct {
 	Text  string
 }
 
-// getLogWatch streams log lines over a WebSocket, starting with the buffered ones, regardless of
+// getLogWatch streams log lines over a WebSocket, starting with the buffered lines, regardless of
 // the log level.
 func (h *handler) getLogWatch(r *web.Request) error {
 	_, seen := h.logs.Lines().Since(0, 0, nil) // Start at the oldest buffered line.

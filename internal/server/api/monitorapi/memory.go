@@ -13,7 +13,7 @@ import (
 type memoryPart struct {
 	name     string
 	bytes    int64
-	inMemory bool // counts as resident, except for untouched pages
+	inMemory bool // whether the part counts as resident memory, except for its untouched pages
 }
 
 func memoryParts(m memory.Report) []memoryPart {

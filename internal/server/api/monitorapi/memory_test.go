@@ -22,7 +22,7 @@ func TestMemoryStats_ReportBreakdown(t *testing.T) {
 	a.WantField(t, "db1", "Databases", 0, "Name")
 	a.WantField(t, false, "AddressSpace", "Warning")
 	if heap, _ := a.Get(t, "Parts", 0, "Bytes").(float64); heap < 1 {
-		t.Errorf("HeapInUse = %v", heap)
+		t.Errorf("HeapInUse = %v, want more than 0", heap)
 	}
 	parts, _ := a.Get(t, "Parts").([]any)
 	sum := 0.0
@@ -34,13 +34,13 @@ func TestMemoryStats_ReportBreakdown(t *testing.T) {
 	}
 	untouched, _ := a.Get(t, "Untouched").(float64)
 	if explained, _ := a.Get(t, "Explained").(float64); explained != sum-untouched || len(parts) != 10 {
-		t.Errorf("%d parts in memory have %v bytes, Explained = %v", len(parts), sum, explained)
+		t.Errorf("%d parts with %v bytes in memory, Explained = %v; want 10 parts, and Explained to be their sum minus Untouched", len(parts), sum, explained)
 	}
 	if batch, _ := a.Get(t, "Profile", "Batch").(float64); batch != 16<<20 {
-		t.Errorf("Profile.Batch = %v", batch)
+		t.Errorf("Profile.Batch = %v, want 16 MiB", batch)
 	}
 	if list, ok := a.Get(t, "Changes").([]any); !ok || len(list) != 0 {
-		t.Errorf("Changes = %v", list)
+		t.Errorf("Changes = %v, want an empty array", list)
 	}
 }
 
@@ -57,6 +57,6 @@ func TestStatsHistory_ReportsProcessSamples(t *testing.T) {
 	heap, _ := a.Get(t, "Results", 0, "Heap").(float64)
 	goroutines, _ := a.Get(t, "Results", 0, "Goroutines").(float64)
 	if heap < 1<<16 || goroutines < 2 {
-		t.Errorf("implausible first sample: %s", a.Body)
+		t.Errorf("first sample = %s, want a heap of at least 64 KiB and at least 2 goroutines", a.Body)
 	}
 }

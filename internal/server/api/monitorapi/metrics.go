@@ -83,11 +83,12 @@ type databaseMetrics struct {
 	Queries      int // number of running queries
 
 	LastProvenRestore *time.Time // when a restore drill last passed
-	UnprotectedSec    *float64   // nil without a continuous backup
+	// age of the oldest write that is not yet backed up; nil without a continuous backup
+	UnprotectedSec *float64
 }
 
-// metricsCache holds the latest sample of nodeMetrics. All clients share it, so many watchers cost
-// no more than one.
+// metricsCache holds the latest sample of nodeMetrics. All clients share it, so the cost of
+// sampling does not grow with the number of watchers.
 type metricsCache struct {
 	mu           sync.Mutex // guards the fields below, and is held while a sample is taken
 	sampledAt    time.Time
@@ -119,7 +120,7 @@ func (h *handler) getLiveNodeMetrics(r *web.Request) error {
 }
 
 // readMetrics returns the latest sample as JSON, with its sequence number. It takes a new sample if
-// the cached one is older than the feeds' batch interval. The caller must not modify text.
+// the cached sample is older than the feeds' batch interval. The caller must not modify text.
 func (h *handler) readMetrics() (text []byte, seq uint64, err error) {
 	f := &h.metrics
 	f.mu.Lock()
@@ -162,7 +163,7 @@ func newRuntimeMetrics(r memory.Reading) runtimeMetrics {
 	return runtimeMetrics{Goroutines: r.Goroutines, Heap: r.HeapBytes, Collections: r.Collections, Paused: web.Milliseconds(r.Paused)}
 }
 
-// sampleMetrics is one entry in the history of process samples.
+// processSampleMetrics is one entry in the history of process samples.
 type sampleMetrics struct {
 	Time                time.Time
 	Resident, Available int64

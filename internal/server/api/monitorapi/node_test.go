@@ -26,7 +26,7 @@ func TestTrafficWatch_ReportsEveryRequest(t *testing.T) {
 		`"HttpMethod":"PUT"`, `"ResponseStatusCode":201`, `"DatabaseName":"db1"`, `"RequestSizeInBytes":7`, `"ClientIP":"127.0.0.1"`,
 	} {
 		if !strings.Contains(text, part) {
-			t.Errorf("no %s in %s", part, text)
+			t.Errorf("%s is missing from the traffic message %s", part, text)
 		}
 	}
 	if !strings.Contains(text, `"CustomInfo":"from Users"`) {
@@ -36,12 +36,12 @@ func TestTrafficWatch_ReportsEveryRequest(t *testing.T) {
 	apitest.ReadUntil(next, `"CustomInfo":"from Users where"`)
 	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users where id() = 'x`+strings.Repeat("y", 3000)+`'"}`)
 	if got := apitest.ReadUntil(next, "xyyy"); strings.Count(got, `"IsCut":true`) != 1 || strings.Contains(got, strings.Repeat("y", 2048)) {
-		t.Errorf("a long query: %s", got)
+		t.Errorf("record of a long query = %s, want it truncated and marked with IsCut", got)
 	}
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=other", `{"DatabaseName":"other"}`)
 	n.Want(http.StatusOK, "GET", "/databases/other/docs", "")
 	if got := apitest.ReadUntil(other, "Requests"); strings.Contains(got, "db1") || !strings.Contains(got, "/databases/other/docs") {
-		t.Errorf("traffic of the other database: %s", got)
+		t.Errorf("traffic of the database other = %s, want only its own requests", got)
 	}
 }
 
@@ -75,7 +75,7 @@ func TestLogs_AreWatchedAndConfigured(t *testing.T) {
 	apitest.ReadUntil(next, `msg=\"something happens\" db=db1`)
 	files := n.GetArchive("/admin/logs/download")
 	if !strings.Contains(files["log.txt"], "something happens") {
-		t.Errorf("downloaded: %v", files)
+		t.Errorf("downloaded files = %v, want log.txt with the logged message", files)
 	}
 	if files = n.GetArchive("/admin/logs/download?to=2000-01-01T00:00:00Z"); files["log.txt"] != "" {
 		t.Errorf("got log lines outside the time range: %v", files)
@@ -100,7 +100,7 @@ func TestMetrics_ReportNodeActivity(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(got.Memory.Parts) == 0 || got.Requests.Total < 2 || len(got.Databases) != 1 || got.Databases[0].Name != "db1" {
-		t.Errorf("got %s", text)
+		t.Errorf("metrics = %s, want memory parts, at least 2 requests and the database db1", text)
 	}
 	n.Want(http.StatusOK, "GET", "/admin/stats", "").WantField(t, "db1", "Databases", 0, "Name")
 }
@@ -110,7 +110,7 @@ func TestLiveStats_FollowIndexes(t *testing.T) {
 	n := apitest.StartWithFastFeeds(t)
 	next := n.OpenSocket("/databases/db1/stats/live")
 	if got := next(); got != `{"CountOfDocuments":0,"LastEtag":0,"Indexed":0,"WritesQueued":0,"Indexes":[]}` {
-		t.Errorf("statistics of an empty database: %s", got)
+		t.Errorf("statistics of an empty database = %s, want all zero", got)
 	}
 	response := n.HoldQuery()
 	apitest.ReadUntil(next, `"Name":"Auto/Users/ByName","State":"Normal","Paused":true,"Stale":true,"Entries":1,"Errors":0`)
@@ -150,7 +150,7 @@ func TestSettings_ReportSource(t *testing.T) {
 	f(databasePath, "Cluster.OperationTimeoutInSec", "7 15 CommandLine")
 	f(databasePath, "Etl.Sql.Password", "***  DatabaseRecord")
 	if got := find(databasePath, "Indexing.MapTimeoutInSec"); !strings.HasPrefix(got, "9 ") || !strings.HasSuffix(got, "DatabaseRecord") {
-		t.Errorf("setting from the database record: %q", got)
+		t.Errorf("overridden setting = %q, want the value 9 from DatabaseRecord", got)
 	}
 }
 
@@ -209,7 +209,7 @@ func TestInfoPackage_OmitsDocumentsAndSecrets(t *testing.T) {
 		}
 		for name, text := range files {
 			if failed := strings.HasPrefix(text, "error:"); failed != strings.HasPrefix(name, "databases/none/") {
-				t.Errorf("%s: %s is %.200s", path, name, text)
+				t.Errorf("%s: %s is %.200s, want an error exactly in the files of the missing database", path, name, text)
 			}
 			if name != "heap.pprof" && slices.ContainsFunc([]string{"Confidential", "hidden"}, func(s string) bool { return strings.Contains(text, s) }) {
 				t.Errorf("%s: %s leaks a document or secret: %s", path, name, text)

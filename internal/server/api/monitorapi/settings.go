@@ -18,8 +18,8 @@ type effectiveSetting struct {
 	Name        string // name of the environment variable or file; empty for other sources
 	Description string
 	Acts        bool   // false if the setting is accepted but has no effect in this version
-	OfDatabases bool   // a database can override the setting
-	Class       string // Local, Loud or Silent: the consequence of a wrong value on one node
+	OfDatabases bool   // whether a database can override the setting
+	Class       string // what a wrong value on one node causes: Local, Loud or Silent; see config.Class
 }
 
 // getNodeSettings returns the settings of the node.
@@ -47,7 +47,7 @@ func (h *handler) getDatabaseSettings(r *web.Request) error {
 			list = append(list, effectiveSetting{Key: key, Class: config.Local.String()})
 		}
 		if list[i].Source != sourceRecord {
-			// the node's value applies instead
+			// The override has no effect; the node's value applies.
 			list[i].Value, list[i].Source, list[i].Name, list[i].Acts = config.Redact(key, value), sourceRecord, "", false
 		}
 	}

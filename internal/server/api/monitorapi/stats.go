@@ -21,8 +21,8 @@ func (h *handler) getStats(r *web.Request) error {
 	return nil
 }
 
-// getDetailedStats is like getStats, but adds the counts that are more expensive to compute in
-// other systems.
+// getDetailedStats is like getStats, but adds the counts of identities, compare-exchange values and
+// deleted time series ranges.
 func (h *handler) getDetailedStats(r *web.Request) error {
 	s, err := writeStats(r)
 	if err != nil {

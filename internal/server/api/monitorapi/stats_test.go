@@ -22,7 +22,7 @@ func TestStatsAndCollections(t *testing.T) {
 	id, _ := s.Get(t, "DatabaseId").(string)
 	cv, _ := s.Get(t, "DatabaseChangeVector").(string)
 	if len(id) != 22 || cv != "A:4-"+id {
-		t.Errorf("DatabaseId %q, DatabaseChangeVector %q", id, cv)
+		t.Errorf("DatabaseId = %q, DatabaseChangeVector = %q; want 22 characters and A:4-<ID>", id, cv)
 	}
 	c := n.Want(http.StatusOK, "GET", "/databases/db1/collections/stats", "")
 	c.WantField(t, 1.0, "Collections", "Users")

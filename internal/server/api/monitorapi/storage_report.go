@@ -54,6 +54,8 @@ type structureReport struct {
 	Rows             *rowsReport `json:",omitempty"`
 }
 
+// rowsReport is the JSON form of storage.StructureReport.Rows: how the bytes of a table's section
+// pages are used.
 type rowsReport struct {
 	RowBytes, DeadBytes, FreeBytes, UnmadeBytes, OtherBytes uint64
 }

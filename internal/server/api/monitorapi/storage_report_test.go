@@ -26,7 +26,7 @@ func TestStorageReport(t *testing.T) {
 		}
 		parts := number("UsedSpaceInBytes") + number("FreeSpaceInBytes") + number("PreallocatedSpaceInBytes")
 		if total := number("AllocatedSpaceInBytes") + number("BeyondFileInBytes"); parts != total || total == 0 {
-			t.Errorf("the parts have %v bytes of %v: %s", parts, total, a.Body)
+			t.Errorf("used, free and preallocated space = %v bytes, want the nonzero total %v: %s", parts, total, a.Body)
 		}
 		if strings.Contains(a.Body, "Density") {
 			t.Errorf("got details without requesting them: %s", a.Body)
@@ -34,7 +34,7 @@ func TestStorageReport(t *testing.T) {
 		d := n.Want(http.StatusOK, "GET", path+"?details=true", "")
 		for _, want := range []string{`"Density":`, `"RowBytes":`, `"documents.etag"`} {
 			if !strings.Contains(d.Body, want) {
-				t.Errorf("no %s in %s", want, d.Body)
+				t.Errorf("%s is missing from the detailed report %s", want, d.Body)
 			}
 		}
 	}
@@ -62,14 +62,14 @@ func TestEnvironments_IncludeIndexes(t *testing.T) {
 		return v
 	}
 	if total, documents := stat("SizeOnDisk", "SizeInBytes"), stat("Storage", "DataFileBytes")+stat("Storage", "JournalFileBytes"); total <= documents || documents == 0 {
-		t.Errorf("%v bytes on disk with the index, %v without", total, documents)
+		t.Errorf("size on disk = %v, want more than the %v bytes of the documents environment", total, documents)
 	}
 	one := n.Want(http.StatusOK, "GET", report+"?name=users/byname&details=true", "")
 	one.WantField(t, "Users/ByName", "Results", 0, "Name")
 	if !strings.Contains(one.Body, `"Density":`) || strings.Contains(one.Body, "documents.etag") {
-		t.Errorf("report of only the index: %s", one.Body)
+		t.Errorf("report of the index = %s, want details and no structures of documents", one.Body)
 	}
 	if got := n.Want(http.StatusOK, "GET", report+"?name=none", "").Body; got != `{"Results":[]}` {
-		t.Errorf("report of an unknown environment: %s", got)
+		t.Errorf("report of an unknown environment = %s, want no results", got)
 	}
 }

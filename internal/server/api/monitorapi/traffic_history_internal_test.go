@@ -18,7 +18,7 @@ func TestRequestHistory_ReportsDroppedSums(t *testing.T) {
 	add(100, 200, 200)
 	add(99, 200) // a request that acquired the lock late
 	if list, completeFrom := h.sums(); len(list) != 1 || list[0].count != 3 || list[0].second != 100 || completeFrom != 0 {
-		t.Errorf("one second: %+v, complete from %d", list, completeFrom)
+		t.Errorf("sums() = %+v, %d; want one sum of 3 requests in second 100, and 0", list, completeFrom)
 	}
 	const last = 100 + requestSumsMax
 	for second := int64(101); second <= last; second++ {

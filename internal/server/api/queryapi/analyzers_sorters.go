@@ -31,7 +31,7 @@ func (h *handler) putSorters(r *web.Request) error {
 }
 
 // getCode lists the analyzers or sorters that the database can use, including the server-wide ones.
-// On a server-wide route it lists only those.
+// On a server-wide route it lists only the server-wide ones.
 func (h *handler) getCode(r *web.Request, kind state.CodeKind) error {
 	list, err := h.executor.Code(r.DBName, kind)
 	if err != nil {

@@ -46,7 +46,7 @@ func TestSorters(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db1/sorters", "").WantField(t, "Sizes", "Sorters", 0, "Name")
 	n.Want(http.StatusNoContent, "DELETE", "/admin/sorters?name=SIZES", "")
 	if got := n.Want(http.StatusOK, "GET", "/admin/sorters", "").Body; got != `{"Sorters":[]}` {
-		t.Errorf("server-wide sorters after deleting the last one: %s", got)
+		t.Errorf("server-wide sorters after the delete = %s, want none", got)
 	}
 
 	wantRejected := func(code, part string) {
@@ -96,7 +96,7 @@ func TestAnalyzers(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db1/indexes/stats?name=I", "").WantField(t, "Error", "Results", 0, "State")
 	errors := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/errors?name=I", "")
 	if got, _ := errors.Get(t, "Results", 0, "Errors", 0, "Error").(string); got == "" {
-		t.Errorf("no error is listed: %s", errors.Body)
+		t.Errorf("index errors = %s, want an error for the missing analyzer", errors.Body)
 	}
 	// A server-wide analyzer with that name makes the index work again.
 	n.Want(http.StatusCreated, "PUT", "/admin/analyzers", `{"Analyzers":[{"Name":"Folded","Code":"`+class+`"}]}`)
@@ -105,7 +105,7 @@ func TestAnalyzers(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/admin/analyzers", "").WantField(t, "Folded", "Analyzers", 0, "Name")
 	n.Want(http.StatusNoContent, "DELETE", "/admin/analyzers?name=folded", "")
 	if remaining := n.Want(http.StatusOK, "GET", "/admin/analyzers", ""); !strings.Contains(remaining.Body, `"Analyzers":[]`) {
-		t.Errorf("analyzers remain: %s", remaining.Body)
+		t.Errorf("server-wide analyzers after the delete = %s, want none", remaining.Body)
 	}
 
 	wantRejected := func(code, part string) {

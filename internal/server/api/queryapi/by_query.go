@@ -58,7 +58,7 @@ func (h *handler) patchByQuery(r *web.Request) error {
 	return h.startByQuery(r, &u.Change, "UpdateByQuery")
 }
 
-// testByQuery is a dry run of patchByQuery. It returns the number of documents that would be
+// dryRunPatchByQuery is a dry run of patchByQuery. It returns the number of documents that would be
 // patched, and the effect of the script on one of them.
 func (h *handler) testByQuery(r *web.Request) error {
 	u, err := h.readUpdate(r)
@@ -101,8 +101,8 @@ func (h *handler) deleteByQuery(r *web.Request) error {
 	return h.startByQuery(r, c, "DeleteByQuery")
 }
 
-// startByQuery reads the options that patches and deletes by query share into c, and starts the
-// operation.
+// startByQuery reads the options that patches and deletes by query share into change, and starts
+// the operation.
 func (h *handler) startByQuery(r *web.Request, c *executor.Change, kind string) (err error) {
 	if c.AllowStale, err = r.BoolParam("allowStale"); err != nil {
 		return err

@@ -61,7 +61,7 @@ func TestHints_SuggestCorrections(t *testing.T) {
 	f("from Shops group by City where Total > 1 order by Count select City, sum(Size) as Total", "")
 
 	if got := hintsOf(t, runQuery(n, "from Shops where 'a.b' = 1").Body); len(got) != 1 || !strings.Contains(got[0].Message, "where d.'a.b'") {
-		t.Errorf("a name with a dot got the hints %v", got)
+		t.Errorf("hints for a name with a dot = %v, want one that suggests an alias", got)
 	}
 
 	const want = `"Hints":[{"Kind":"UnknownField","Name":"Sise","Suggestion":"Size","Message":"No document in Shops has the field \"Sise\". Did you mean \"Size\"?"}]`
@@ -75,7 +75,7 @@ func TestHints_SuggestCorrections(t *testing.T) {
 		n.AwaitStarted(n.Want(http.StatusAccepted, "DELETE", apitest.QueriesPath, `{"Query":"from Shops where Sise = 1"}`)),
 	} {
 		if !strings.Contains(a.Body, want) {
-			t.Errorf("no hint in %s", a.Body)
+			t.Errorf("response = %s, want the hint for the misspelled field", a.Body)
 		}
 	}
 

@@ -48,11 +48,11 @@ func TestQueries_HostileQueriesTerminateWithoutBlockingOthers(t *testing.T) {
 	}
 	ended.Store(true)
 	if answered := <-others; answered < 10 {
-		t.Errorf("only %d other queries were answered meanwhile", answered)
+		t.Errorf("%d other queries succeeded during the hostile queries, want at least 10", answered)
 	}
 }
 
-// fillWords stores documents with thousands of distinct strings.
+// storeWordDocuments stores documents with thousands of distinct strings.
 func fillWords(t *testing.T, n *apitest.Node) {
 	t.Helper()
 	const documents, batch = 4000, 1000

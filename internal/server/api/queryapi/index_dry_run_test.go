@@ -31,7 +31,7 @@ func TestIndexTest_ReturnsMapAndReduceResults(t *testing.T) {
 	a.WantField(t, nil, "ReduceResults")
 	a.WantField(t, "the document does not exist", "Errors", 0, "Error")
 	if n.Want(http.StatusOK, "GET", "/databases/db1/indexes", "").Body != `{"Results":[]}` {
-		t.Error("something was stored")
+		t.Error("the dry run stored an index")
 	}
 
 	f := func(class, part, body string) {

@@ -17,7 +17,8 @@ type indexPerformance struct {
 	Performance []batchPerformance
 }
 
-// batchPerformance holds the statistics of one indexing batch, or of several small ones combined.
+// batchPerformance holds the statistics of one indexing batch, or of several small batches
+// combined.
 type batchPerformance struct {
 	ID                                              uint64 `json:"Id"`
 	Batches                                         int
@@ -36,8 +37,8 @@ type stepPerformance struct {
 	Operations   []stepPerformance
 }
 
-// performanceAfter returns at most limit entries of an index's batch history, starting after the
-// entry with sequence number after.
+// readIndexPerformance returns at most limit entries of an index's batch history, starting after
+// the entry with sequence number after.
 func performanceAfter(x index.Listed, after uint64, limit int) indexPerformance {
 	list, lost := x.Batches(after, limit, nil)
 	perf := indexPerformance{Name: x.Definition().Name, Lost: lost, Performance: []batchPerformance{}}

@@ -31,7 +31,7 @@ func TestIndexPerformance_IsReportedAndStreamed(t *testing.T) {
 			rows += b.OutputCount
 		}
 		if len(msg.Results) != 1 || msg.Results[0].Name != "Users/ByName" || rows > 2 {
-			t.Fatalf("got %+v", msg)
+			t.Fatalf("message = %+v, want only Users/ByName, with at most 2 entries in total", msg)
 		}
 	}
 	a := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/performance?name=Users/ByName", "")

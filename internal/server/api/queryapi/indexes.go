@@ -11,8 +11,8 @@ import (
 )
 
 // putIndexes creates or updates index definitions. A definition that is equivalent to the existing
-// one changes nothing. A changed index is built side by side with the old one, which serves queries
-// until it is replaced.
+// definition changes nothing. A changed index is built side by side with the old index, which
+// serves queries until it is replaced.
 func (h *handler) putIndexes(r *web.Request) error {
 	list, err := readDefinitions(r)
 	if err != nil {

@@ -24,7 +24,8 @@ func (h *handler) postIndexLock(r *web.Request) error {
 	})
 }
 
-// postIndexPriority sets the priority of indexes, which determines how they share the machine.
+// postIndexPriority sets the priority of indexes, which determines how they share the machine's
+// resources.
 func (h *handler) postIndexPriority(r *web.Request) error {
 	var in struct {
 		IndexNames []string
@@ -118,8 +119,8 @@ func (h *handler) postStartIndexes(r *web.Request) error {
 	return applyToIndexes(r, (*index.Index).Resume, (*index.Set).Resume)
 }
 
-// applyToIndexes calls one with the index in the parameter "name", or all with the database's index
-// set if the parameter is absent.
+// applyToIndexes calls applyToOne with the index in the parameter "name". If the parameter is
+// absent, it calls applyToAll with the database's index set.
 func applyToIndexes(r *web.Request, one func(*index.Index), all func(*index.Set)) error {
 	name := r.Params.Get("name")
 	if name == "" {

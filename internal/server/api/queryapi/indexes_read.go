@@ -32,12 +32,12 @@ func (h *handler) getIndexStatus(r *web.Request) error {
 	return nil
 }
 
-// namedIndexes returns the indexes in the "name" parameters, or all indexes if there are none.
+// requestedIndexes returns the indexes in the "name" parameters, or all indexes if there are none.
 func namedIndexes(r *web.Request) ([]index.Listed, error) {
 	return r.DB.Indexes().ByNames(slices.DeleteFunc(r.Params.All("name"), func(name string) bool { return name == "" }))
 }
 
-// getIndexStats returns the statistics of the requested indexes, by default of all.
+// getIndexStats returns the statistics of the requested indexes, or of all indexes by default.
 func (h *handler) getIndexStats(r *web.Request) error {
 	list, err := namedIndexes(r)
 	if err != nil {
@@ -105,8 +105,8 @@ func writeIndexStats(r *web.Response, s *index.Stats, status string) {
 	r.Str(`}`)
 }
 
-// writeStringOrNull appends name, which includes its JSON punctuation, and value. It appends null
-// for an empty value.
+// writeStringOrNull appends prefix, which is literal JSON such as `,"Name":`, and the quoted value.
+// It appends null for an empty value.
 func writeStringOrNull(r *web.Response, name, value string) {
 	r.Str(name)
 	if value == "" {

@@ -120,7 +120,7 @@ func TestIndexes_States(t *testing.T) {
 	}
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/indexes/set-lock", `{"IndexNames":["Users/ByName"],"Mode":"LockedError"}`)
 	n.Want(http.StatusConflict, "PUT", "/databases/db1/indexes", changed)
-	// the definition is unchanged
+	// A locked index accepts a put of the unchanged definition.
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`]}`)
 	n.Want(http.StatusBadRequest, "POST", "/databases/db1/indexes/set-lock", `{"IndexNames":["None"],"Mode":"Unlock"}`).
 		WantField(t, "Raven.Client.Exceptions.Documents.Indexes.IndexDoesNotExistException", "Type")
@@ -133,7 +133,7 @@ func TestIndexes_ChangedDefinitionReplacesOldIndex(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`]}`)
 	apitest.WaitForIndex(n, "Users/ByName")
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+strings.Replace(apitest.UsersByName, "* 2", "* 3", 1)+`]}`)
-	// The old index exists until the new one has caught up.
+	// The old index exists until the new index has caught up.
 	for n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").Get(t, "CountOfIndexes") != 1.0 {
 	}
 	apitest.WaitForIndex(n, "Users/ByName")
@@ -159,7 +159,7 @@ func TestIndexes_BatchWaitsForIndexing(t *testing.T) {
 	n.Want(http.StatusCreated, "POST", short+"&waitForIndexThrow=false", put(100))
 	n.Want(http.StatusInternalServerError, "POST", short+"&waitForIndexThrow=true", put(101)).
 		WantError(t, "RavenTimeoutException", "was written, but could not verify that all indexes were updated within 1ms; stale indexes: Users/ByName")
-	// no collection that the index covers
+	// The batch does not wait, because it writes to no collection that the index covers.
 	n.Want(http.StatusCreated, "POST", short, `{"Commands":[{"Type":"PUT","Id":"x","Document":{}}]}`)
 	n.Want(http.StatusBadRequest, "POST", batch+"&waitForSpecificIndex=None", put(102)).WantError(t, "IndexDoesNotExistException", "None")
 	n.Want(http.StatusNotFound, "GET", "/databases/db1/docs?id=users/102", "")

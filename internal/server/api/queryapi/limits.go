@@ -9,7 +9,7 @@ const (
 )
 
 // dryRunDocumentsDefault is the number of documents on which an index definition is tested, unless
-// the request specifies one.
+// the request specifies a number.
 const dryRunDocumentsDefault = 100
 
 // mapReduceResultsMax limits the reduce results in one response, and mapReduceBytesMax limits the

@@ -130,8 +130,8 @@ func writeTreePath(r *web.Response, path *reduce.TreePath) {
 	r.Str(`]}`)
 }
 
-// writeValueOrNull appends name, which includes its JSON punctuation, and row. It appends null if
-// row is empty or longer than mapReduceBytesMax.
+// writeValueOrNull appends prefix, which is literal JSON such as `,"Value":`, and value. It appends
+// null if value is empty or longer than mapReduceBytesMax.
 func writeValueOrNull(r *web.Response, name string, row []byte) {
 	r.Str(name)
 	if len(row) == 0 || len(row) > mapReduceBytesMax {

@@ -205,7 +205,7 @@ func writeTimings(r *web.Request, t *queryTimes) {
 		r.Quote(name)
 		r.IntField(`:{"DurationInMs":`, to.Sub(from).Milliseconds())
 	}
-	// clients treat 0 as missing
+	// Report at least 1 ms, because clients treat 0 as missing.
 	r.IntField(`,"Timings":{"DurationInMs":`, max(1, t.ended.Sub(t.started).Milliseconds()))
 	r.Str(`,"Timings":{`)
 	writeStep("Optimizer", t.started, t.planned)
@@ -221,7 +221,7 @@ func writeTimings(r *web.Request, t *queryTimes) {
 }
 
 // writeExplanation writes which index would serve the query, and for each auto-index the reason why
-// it would or would not.
+// it can or cannot serve the query.
 func writeExplanation(r *web.Request, q *executor.Query) error {
 	indexName, list, err := q.Explain(r.HTTP.Context())
 	if err != nil {

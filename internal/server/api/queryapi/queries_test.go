@@ -62,7 +62,7 @@ func TestQueries_ExplainCreatesNoIndex(t *testing.T) {
 	wantNoCandidates := func(query, wantIndex string) {
 		t.Helper()
 		if got := n.Want(http.StatusOK, "POST", explain, `{"Query":"`+query+`"}`).Body; got != `{"Results":[],"IndexName":`+wantIndex+`}` {
-			t.Errorf("got %s", got)
+			t.Errorf("explanation = %s, want no candidate indexes", got)
 		}
 	}
 	wantNoCandidates("from Shops where City = 'x'", `null`)
@@ -152,7 +152,7 @@ func TestQueries_StaleIndex(t *testing.T) {
 	a.WantField(t, true, "IsStale")
 	a.WantField(t, 70.0, "Results", 0, "Size")
 	if list, _ := a.Get(t, "Results").([]any); len(list) != 1 {
-		t.Errorf("got %v, want shops/1 alone: shops/3 is gone, shops/4 is not indexed", list)
+		t.Errorf("results = %v, want only shops/1: shops/3 is deleted, shops/4 is not indexed", list)
 	}
 }
 

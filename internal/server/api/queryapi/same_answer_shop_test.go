@@ -40,13 +40,14 @@ func TestSameAnswer_Shops(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		databases++
 		s := createShop(t, n, fmt.Sprintf("shop%d", databases))
-		// otherwise each query may widen the index, which is slow
-		if rapid.IntRange(0, 4).Draw(t, "index by index") < 4 {
+		// Usually index all fields up front. Otherwise each query may widen the auto-index, which
+		// is slow.
+		if rapid.IntRange(0, 4).Draw(t, "widen index per query") < 4 {
 			s.runQuery(t, &shoptest.Query{Text: shoptest.AllFieldsQuery, Params: "{}", Size: 1})
 		}
 		for range rapid.IntRange(1, 4).Draw(t, "rounds") {
 			s.mutate(t)
-			switch rapid.IntRange(0, 15).Draw(t, "what happens") {
+			switch rapid.IntRange(0, 15).Draw(t, "event") {
 			case 13, 14:
 				s.reopen(t)
 			case 15:

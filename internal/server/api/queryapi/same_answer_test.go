@@ -17,10 +17,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// TestSameAnswer_WholeDatabases queries databases through the API, and compares the results with a
-// model that evaluates the query on each document. Along the way, auto-indexes are created and
-// widened, documents change, databases are reloaded, and results are read in pages. Queries on
-// fields that no document has are repeated after changes that may have added the fields.
+// TestSameAnswer_WholeDatabasesMatchModel queries databases through the API, and compares the
+// results with a model that evaluates the query on each document. During the test, auto-indexes are
+// created and widened, documents change, databases are reloaded, and results are read in pages.
+// Queries on fields that no document has are repeated after changes that may have added the fields.
 func TestSameAnswer_WholeDatabases(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	t.Parallel()
@@ -60,8 +60,8 @@ type modelDatabase struct {
 	hinted []querytest.Query
 }
 
-// want calls the node's handler directly and returns the response body. It fails the current run
-// unless the response has the given status.
+// mustRequest calls the node's handler directly and returns the response body. It fails the current
+// run unless the response has the given status.
 func (d *modelDatabase) want(t rapid.TB, status int, method, path, body string) string {
 	t.Helper()
 	recorder := httptest.NewRecorder()
@@ -105,8 +105,8 @@ func (d *modelDatabase) mutateDocuments(t *rapid.T) {
 // checkQuery reads all pages of a query's results and compares them with the model.
 //
 // It starts over if a page comes from a different index, which can happen after a query has widened
-// one: results that tie on all sort keys are ordered differently by each index. A replacement index
-// with the same name is recognized by its IndexTimestamp.
+// an auto-index: results that tie on all sort keys are ordered differently by each index. A
+// replacement index with the same name is recognized by its IndexTimestamp.
 func (d *modelDatabase) checkQuery(t *rapid.T, q querytest.Query) {
 	t.Helper()
 	size := rapid.SampledFrom([]int{1000, 1, 3}).Draw(t, "page size")
@@ -143,11 +143,11 @@ func (d *modelDatabase) checkQuery(t *rapid.T, q querytest.Query) {
 			ids = append(ids, strings.ToLower(r.Metadata.ID))
 		}
 		if page.IsStale || len(page.Results) > size {
-			t.Fatalf("%s: stale %v, %d rows on a page of %d", text, page.IsStale, len(page.Results), size)
+			t.Fatalf("%s: IsStale = %v with %d results, want false with at most %d", text, page.IsStale, len(page.Results), size)
 		}
 		if start += size + page.SkippedResults; start >= page.TotalResults {
 			if len(ids) != page.TotalResults {
-				t.Fatalf("%s: %d rows on all pages, and a total of %d", text, len(ids), page.TotalResults)
+				t.Fatalf("%s: %d results on all pages, want TotalResults = %d", text, len(ids), page.TotalResults)
 			}
 			d.checkHints(t, q, page.Hints, page.IndexName)
 			break
@@ -161,12 +161,12 @@ func (d *modelDatabase) checkQuery(t *rapid.T, q querytest.Query) {
 func (d *modelDatabase) checkHints(t *rapid.T, q querytest.Query, hints []schema.Hint, index string) {
 	t.Helper()
 	if strings.Contains(index, "Gone") {
-		t.Fatalf("%s: answered by %s", q.Text, index)
+		t.Fatalf("%s: served by index %s, which covers a field that no document has", q.Text, index)
 	}
 	for _, h := range hints {
 		for id, doc := range d.model {
 			if h.Kind == schema.UnknownCollection || doc.Root().Has(h.Name) {
-				t.Fatalf("%s: %s But there is %s: %s", q.Text, h.Message, id, doc.Text())
+				t.Fatalf("%s: got the hint %s which document %s contradicts: %s", q.Text, h.Message, id, doc.Text())
 			}
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // An index of counters or time series returns its own entries, because no document corresponds to
-// them. A patch by such a query still changes documents.
+// them. A patch by a query on such an index still changes documents.
 func TestQueries_CounterAndTimeSeriesIndexesReturnEntries(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -31,7 +31,7 @@ func TestQueries_CounterAndTimeSeriesIndexesReturnEntries(t *testing.T) {
 		a.WantField(t, float64(len(want)), "TotalResults")
 		rows, _ := a.Get(t, "Results").([]any)
 		if len(rows) != len(want) {
-			t.Fatalf("%s: got %s", query, a.Body)
+			t.Fatalf("%s: wrong number of results in %s", query, a.Body)
 		}
 		for i, row := range rows {
 			row, _ := row.(map[string]any)

@@ -42,11 +42,11 @@ func TestStreams_AbortWhenRetainingTooMuchDisk(t *testing.T) {
 	}
 	resp := n.Want(http.StatusOK, "GET", info, "")
 	if request, _ := resp.Get(t, "Readers", 0, "Request").(string); !strings.HasPrefix(request, "GET "+path) {
-		t.Errorf("the reader is listed as %q", request)
+		t.Errorf("the reader is listed as %q, want the stream request", request)
 	}
 	for _, jsonPath := range [][]any{{"Readers", 0, "HeldBytes"}, {"Environments", 0, "Transactions", 0, "HeldBytes"}} {
 		if held, _ := resp.Get(t, jsonPath...).(float64); held < 2<<20 || held > 8<<20 {
-			t.Errorf("%v is %v after 4 MiB were written", jsonPath, held)
+			t.Errorf("%v = %v after 4 MiB were written, want 2 to 8 MiB", jsonPath, held)
 		}
 	}
 	select {
@@ -66,9 +66,9 @@ func TestStreams_AbortWhenRetainingTooMuchDisk(t *testing.T) {
 		t.Errorf("the handler ended with %v, want ErrAbortHandler", abortErr)
 	}
 	if readers, _ := n.Want(http.StatusOK, "GET", info, "").Get(t, "Readers").([]any); len(readers) > 0 {
-		t.Errorf("still listed: %v", readers)
+		t.Errorf("readers after the abort = %v, want none", readers)
 	}
 	if logText := n.GetArchive("/admin/logs/download")["log.txt"]; !strings.Contains(logText, "Storage.MaxHeldBackInMb") {
-		t.Errorf("the log does not say why: %s", logText)
+		t.Errorf("log = %s, want a mention of Storage.MaxHeldBackInMb", logText)
 	}
 }

@@ -20,11 +20,12 @@ import (
 type streamFormat uint8
 
 const (
-	streamJSON      streamFormat = iota // one object, with the results last, in the property Results
-	streamLines                         // one object per line: the statistics, then each result as the property Item
-	streamCSV                           // CSV with a header row
-	streamArray                         // a bare array of results, for saving to a file
-	streamBareLines                     // one bare result per line, for saving to a file
+	streamJSON streamFormat = iota // one object, with the results last, in the property Results
+	// one object per line: the statistics, then each result as the property Item
+	streamLines
+	streamCSV       // CSV with a header row
+	streamArray     // a bare array of results, for saving to a file
+	streamBareLines // one bare result per line, for saving to a file
 )
 
 // readStreamFormat reads the parameter "format" and sets the matching content type.

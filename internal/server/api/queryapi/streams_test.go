@@ -44,7 +44,7 @@ func TestStreams_Documents(t *testing.T) {
 		t.Helper()
 		a := n.Want(http.StatusOK, "GET", streamsPath+"/docs?format=jsonl&"+query, "")
 		if diff := cmp.Diff(want, lineIDs(t, a, "")); diff != "" {
-			t.Errorf("%s: %s", query, diff)
+			t.Errorf("%s: streamed IDs (-want +got): %s", query, diff)
 		}
 	}
 	f("startsWith=USERS/", "users/1", "users/2", "users/3")
@@ -87,24 +87,24 @@ func TestStreams_CSV(t *testing.T) {
 	if got := n.Want(http.StatusOK, "GET",
 		streamsPath+"/queries?format=csv&field=Of.City&field=Name&query="+url.QueryEscape("from Users order by Name"),
 		"").Body; got != "Of.City,Name\nBern,\"Ann, the first\"\n,Bob\n" {
-		t.Errorf("chosen columns: got %q", got)
+		t.Errorf("CSV = %q, want only the columns Of.City and Name", got)
 	}
 	if got := n.Want(http.StatusOK, "GET",
 		streamsPath+"/queries?format=csv&spreadsheet=true&field=@id&field=Of&query="+url.QueryEscape("from Users order by Name limit 1"),
 		"").Body; !strings.HasPrefix(got, "\ufeff'@id,Of\r\nusers/a,\"{\"\"City") {
-		t.Errorf("for a spreadsheet: got %q", got)
+		t.Errorf("spreadsheet CSV = %q, want a byte order mark, an escaped @id and CRLF", got)
 	}
 	// Without quotes around the strings, 7 would be imported as a string, like the other cell of
 	// its column.
 	if got := n.Want(http.StatusOK, "GET",
 		streamsPath+"/queries?format=csv&field=V&query="+url.QueryEscape("from Users as u order by u.Name select { V: u.Name == 'Bob' ? 7 : 'x' }"),
 		"").Body; got != "\"V\"\n\"x\"\n7\n" {
-		t.Errorf("a column of two types: got %q", got)
+		t.Errorf("CSV with a column of two types = %q, want the strings quoted", got)
 	}
 	n.Want(http.StatusBadRequest, "GET", streamsPath+"/queries?format=csv&query="+url.QueryEscape("from Users where"), "")
 	withParameters := streamsPath + "/queries?format=csv&query=" + url.QueryEscape("from Users where Name in ($names) select Name") + "&parameters="
 	if got := n.Want(http.StatusOK, "GET", withParameters+url.QueryEscape(`{"names":["bob","Cy"]}`), "").Body; got != "@id,@collection,Name\nusers/b,Users,Bob\n" {
-		t.Errorf("with parameters: got %q", got)
+		t.Errorf("CSV of a query with parameters = %q, want only Bob", got)
 	}
 	n.Want(http.StatusBadRequest, "GET", withParameters+"[1]", "").WantError(t, "BadRequestException", `parameter parameters is "[1]": expected a JSON object`)
 }
@@ -120,7 +120,7 @@ func TestStreams_Queries(t *testing.T) {
 		t.Error(diff)
 	}
 	if !strings.HasPrefix(a.Body, `{"Stats":{"ResultEtag":`) {
-		t.Errorf("no stats: %s", a.Body)
+		t.Errorf("stream = %s, want the statistics on the first line", a.Body)
 	}
 	// The formats for files have no envelope around the results.
 	lines, array := n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=lines&query=from+Users", ""), n.Want(http.StatusOK,
@@ -141,7 +141,7 @@ func TestStreams_Queries(t *testing.T) {
 	a = n.Want(http.StatusOK, "POST", streamsPath+"/queries?format=jsonl", included)
 	rows := strings.Split(strings.TrimSpace(a.Body), "\n")
 	if last := rows[len(rows)-1]; !strings.HasPrefix(last, `{"Includes":{"users/1":{"@metadata":`) {
-		t.Errorf("the last line is %s", last)
+		t.Errorf("last line = %s, want the includes", last)
 	}
 	n.Want(http.StatusOK, "POST", streamsPath+"/queries", included).WantField(t, "users/1", "Includes", "users/1", "@metadata", "@id")
 }

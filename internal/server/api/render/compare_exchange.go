@@ -9,6 +9,7 @@ import (
 )
 
 // CompareExchange appends a compare-exchange value. A nil Value means that the key does not exist.
+// clusterTxID is the result of ClusterTransactionID.
 func CompareExchange(r *web.Response, value values.CompareExchange, vector string) {
 	r.Str(`{"Key":`)
 	r.Quote(value.Key)
@@ -24,8 +25,8 @@ func CompareExchange(r *web.Response, value values.CompareExchange, vector strin
 	r.Str(`}`)
 }
 
-// CompareExchangeVector returns the ID that follows the index in the change vectors of the
-// database's compare-exchange values.
+// ClusterTransactionID returns the ID that follows the Raft index in the change vectors of the
+// database's compare-exchange values and cluster-wide transactions.
 func CompareExchangeVector(env *web.Env, r *web.Request) string {
 	d, ok := env.Server.Cluster().State().Database(r.DBName)
 	if !ok {

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// GetDocument reads one document. The empty ID, which clients send for null, matches none.
+// GetDocument reads one document. The empty ID, which clients send for null, matches no document.
 func GetDocument(tx storage.Tx, store *docstore.Store, id string) (docstore.Document, bool, error) {
 	if id == "" {
 		return docstore.Document{}, false, nil
@@ -17,8 +17,8 @@ func GetDocument(tx storage.Tx, store *docstore.Store, id string) (docstore.Docu
 	return store.Get(tx, id)
 }
 
-// DocumentOrNull appends the document id of db, or null if it is missing or db is nil. It does not
-// flush, so no transaction waits for the client. It appends nothing if it fails.
+// DocumentOrNull appends the document with the given ID in db, or null if it is missing or db is
+// nil. It does not flush, so no transaction waits for the client. It appends nothing if it fails.
 func DocumentOrNull(r *web.Response, db *database.DB, id string, metadataOnly bool) (found bool, err error) {
 	if db != nil {
 		err = db.View(func(tx *storage.ReadTx) (err error) {
@@ -49,13 +49,13 @@ type LoadedDocument struct {
 	Conflicted bool
 }
 
-// Load looks up the document id.
+// Load looks up the document with the given ID.
 func (f *LoadedDocument) Load(tx storage.Tx, store *docstore.Store, id string) (err error) {
 	f.Doc, f.Found, err = GetDocument(tx, store, id)
 	return err
 }
 
-// Document appends f, or null if it was not found.
+// Document appends d, or null if it was not found.
 func Document(r *web.Response, f *LoadedDocument, metadataOnly bool) error {
 	switch {
 	case !f.Found:

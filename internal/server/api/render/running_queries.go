@@ -34,7 +34,7 @@ type queryInfo struct {
 }
 
 // ListRunningQueries returns the running queries of a database, or of all databases if the name is
-// empty. It omits databases without any.
+// empty. It omits databases without running queries.
 func ListRunningQueries(env *web.Env, database string) []DatabaseQueries {
 	all := []DatabaseQueries{}
 	indexByName := map[string]int{}

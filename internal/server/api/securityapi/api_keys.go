@@ -17,7 +17,7 @@ type apiKeyRequest struct {
 	ID, Account, Name, NotAfter string
 	SecurityClearance           access.Clearance
 	Permissions                 map[string]access.Level
-	Key                         string // decoded only to reject it
+	Key                         string // decoded only to reject a request that tries to choose the key
 }
 
 func (k *apiKeyRequest) grant() access.Grant {
@@ -80,7 +80,7 @@ func (h *handler) postAPIKey(r *web.Request) error {
 		return &security.RequestError{Reason: "anyone on the network could read the new API key: create it at the server's https address"}
 	}
 	notAfter, err := time.Parse(time.RFC3339, in.NotAfter)
-	// zero would mean no expiry; JSON cannot encode later years
+	// The zero time would mean that the key never expires, and JSON cannot encode years after 9999.
 	if in.NotAfter != "" && (err != nil || notAfter.IsZero() || notAfter.UTC().Year() > 9999) {
 		return &web.InvalidError{What: "property NotAfter", Value: web.Truncate(in.NotAfter), Want: "a time such as 2030-01-31T00:00:00Z"}
 	}

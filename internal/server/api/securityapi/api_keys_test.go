@@ -50,13 +50,13 @@ func testKeyLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // this 
 	lastUsed := func() any {
 		list := n.Want(200, "GET", apitest.APIKeysPath, "")
 		if strings.Contains(list.Body, strings.Split(key, "-")[2]) {
-			t.Error("the list has the secret")
+			t.Error("the list of API keys contains a key's secret")
 		}
 		all := list.Get(t, "Results").([]any)
 		return all[slices.IndexFunc(all, func(k any) bool { return k.(map[string]any)["Id"] == id })].(map[string]any)["LastUsed"]
 	}
 	if got := lastUsed(); got != nil {
-		t.Errorf("a new key was last used at %v", got)
+		t.Errorf("LastUsed of a new key = %v, want null", got)
 	}
 	client := n.NewRemoteClient(t)
 	app, other := client.WithToken(client.Token(key)), client.WithToken(client.Token(second))
@@ -78,7 +78,7 @@ func testKeyLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // this 
 		t.Error("the key's use was not recorded")
 	}
 	if record := string(n.Server.Cluster().State().Security("api-key").Records[id].Value); strings.Contains(record, strings.Split(key, "-")[2]) {
-		t.Error("the state has the secret")
+		t.Error("the cluster state contains the key's secret")
 	}
 	n.Want(204, "DELETE", apitest.APIKeysPath+"?id="+id, "")
 	app.WantUnauthenticated(errcode.BearerRefused)
@@ -102,7 +102,7 @@ func testKeyExpiry(t *testing.T, n *apitest.Node) { //nolint:thelper // this fun
 	n.AdvanceClock(16 * time.Minute)
 	second.WantUnauthenticated(errcode.KeyExpired)
 	client.WantLoginFailure(errcode.KeyExpired, key)
-	// only a caller with the real key learns that it has expired
+	// Only a caller with the real key learns that it has expired.
 	client.WantLoginFailure(errcode.KeyRefused, forgeKey(strings.Split(key, "-")[1]))
 
 	path, body, _ := client.LoginRequest(key)
@@ -121,7 +121,7 @@ func testUniformRejection(t *testing.T, n *apitest.Node) { //nolint:thelper // t
 		client.WantLoginFailure(errcode.KeyRefused, login.NewKey().Text()), client.Want(403, "POST", path, "short"),
 	} {
 		if a.Body != replayed.Body {
-			t.Errorf("refusals differ:\n%s\n%s", a.Body, replayed.Body)
+			t.Errorf("rejections differ, want identical responses:\n%s\n%s", a.Body, replayed.Body)
 		}
 	}
 	client = n.NewRemoteClient(t)
@@ -149,7 +149,7 @@ func testNoPrivilegeEscalation(t *testing.T, n *apitest.Node) { //nolint:thelper
 		client.Want(400, "DELETE", apitest.APIKeysPath+"?id="+id, "")
 	}
 	if a := client.Want(400, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+adminKey+`",`+apitest.ReaderGrant+`}`); strings.Contains(a.Body, admin) {
-		t.Error("the error repeats a key")
+		t.Error("the error message quotes an API key")
 	}
 	for _, bad := range []string{
 		`"Account":""`, `"Name":"a\nb"`, `"Key":"chosen"`, `"SecurityClearance":"ClusterNode"`, `"Permissions":{"db1":"All"}`, `"Permissions":1`,
@@ -166,10 +166,10 @@ func testStudioSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // thi
 	client := n.NewRemoteClient(t)
 	studio, cookie := client.SignIn(key)
 	if !cookie.Secure || !cookie.HttpOnly || cookie.SameSite != http.SameSiteStrictMode || !strings.HasPrefix(cookie.Name, "__Host-") || cookie.Path != "/" {
-		t.Errorf("the cookie is %s", cookie)
+		t.Errorf("cookie = %s, want Secure, HttpOnly, SameSite=Strict, Path=/ and the prefix __Host-", cookie)
 	}
 	if me := studio.Want(200, "GET", apitest.WhoAmIPath, ""); me.Get(t, "Via") != "session" || len(me.Get(t, "UnsecuredUrls").([]any)) > 0 {
-		t.Errorf("whoami: %s", me.Body)
+		t.Errorf("whoami = %s, want Via session and no unsecured URLs", me.Body)
 	}
 	studio.WithHeaders("Sec-Fetch-Site", "", "Origin", apitest.OwnOrigin).Want(200, "GET", apitest.WhoAmIPath, "")
 	for _, from := range [][2]string{{"same-site", apitest.OwnOrigin + ":1"}, {"cross-site", "https://other"}, {"", "http://node"}, {"", ""}} {
@@ -186,7 +186,7 @@ func testStudioSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // thi
 
 	colleague, _ := client.SignIn(key)
 	if got := studio.Want(204, "DELETE", "/studio-session", "").Header.Get("Set-Cookie"); !strings.Contains(got, "Max-Age=0") {
-		t.Errorf("signing out sets %q", got)
+		t.Errorf("Set-Cookie after signing out = %q, want Max-Age=0", got)
 	}
 	studio.WantUnauthenticated(errcode.SessionEnded)
 	colleague.Want(200, "GET", apitest.WhoAmIPath, "")
@@ -219,8 +219,8 @@ func testKeysRequireTLS(t *testing.T, n *apitest.Node) { //nolint:thelper // thi
 	plain.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "unsecured", "Via")
 }
 
-// A flood of requests fills the queue of delayed callers, so one of them gets 429. This shows that
-// failures are delayed without measuring time.
+// A flood of requests fills the queue of delayed callers, so one of them gets 429. The test can
+// thus show that failures are delayed, without measuring time.
 func testFailuresAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	_, key := n.CreateAPIKey(apitest.ReaderGrant)
 	unknownCert := nodetest.ForeignCertificate(t, time.Now()).Leaf
@@ -250,9 +250,9 @@ func testFailuresAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper 
 			}()
 		}
 		if got := <-statuses; got != http.StatusTooManyRequests {
-			t.Errorf("%s: the first response to a flood is %d", name, got)
+			t.Errorf("%s: the first response to a flood is %d, want 429", name, got)
 		}
-		// a valid key from the same address still works
+		// A valid key from the same address still works.
 		client.WithToken(client.Token(key)).Want(200, "GET", apitest.WhoAmIPath, "")
 		hangUp()
 		for range flood - 1 {
@@ -263,7 +263,7 @@ func testFailuresAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper 
 
 func testRevocationEndsStreams(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	if testing.Short() {
-		t.Skip("it waits for the server's checks")
+		t.Skip("waits for the server's periodic check of credentials")
 	}
 	listener := httptest.NewUnstartedServer(n.Handler)
 	listener.Config.ConnContext = web.WithConn
@@ -307,7 +307,7 @@ func testRevocationEndsStreams(t *testing.T, n *apitest.Node) { //nolint:thelper
 		_, text, err = feed.Read(ctx)
 	}
 	if err != nil {
-		t.Fatalf("the feed has ended with its token: %v", err)
+		t.Fatalf("the feed ended when its token expired, want it to stay open: %v", err)
 	}
 	n.Want(204, "DELETE", apitest.APIKeysPath+"?id="+id, "")
 	awaitEnd(feed, "its key")

@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/audit"
 )
 
+// auditPageSize is the default number of audit entries in a response.
 const auditPageSize = 100
 
 // auditResult is the JSON form of an audit entry. It always has all properties, and omits the hash

@@ -80,7 +80,8 @@ func readCertificateRequest(r *web.Request) (c certificateRequest, err error) {
 // postCertificate creates and registers a client certificate, and returns its files in a ZIP
 // archive.
 func (h *handler) postCertificate(r *web.Request) error {
-	// No request ID: a retry generates a new key pair, which must be registered too.
+	// The request ID is not passed, because a retry generates a new key pair, which must be
+	// registered too.
 	registry, err1 := h.certificates(r, "")
 	in, err2 := readCertificateRequest(r)
 	if err := cmp.Or(err1, err2); err != nil {
@@ -104,8 +105,8 @@ func (h *handler) postCertificate(r *web.Request) error {
 	return registry.Put(r.HTTP.Context(), in.Name, pair.Leaf, in.grant())
 }
 
-// certificateArchive returns a ZIP archive with the certificate and its key in the formats that the
-// official clients expect. The password protects only the PFX file.
+// buildCertificateArchive returns a ZIP archive with the certificate and its key in the formats
+// that the official clients expect. The password protects only the PFX file.
 func certificateArchive(pair *cert.Pair, password string) ([]byte, error) {
 	pfx, err := pair.PFX(password)
 	if err != nil {
@@ -202,6 +203,8 @@ func (h *handler) getCertificates(r *web.Request) error {
 	return r.JSON(map[string]any{"Results": results})
 }
 
+// databasePermissions returns the access levels of g by database. The map is never nil, so it is
+// encoded as an object.
 func permissionsOf(g access.Grant) map[string]access.Level {
 	if g.Databases == nil {
 		return map[string]access.Level{}

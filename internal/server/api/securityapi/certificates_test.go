@@ -49,6 +49,6 @@ func TestCertificates_DeleteRevokesAccess(t *testing.T) {
 	c := n.RegisterCertificate(0, "ValidUser", "")
 	n.Want(http.StatusNoContent, "DELETE", apitest.CertificatesPath+"?thumbprint="+cert.Thumbprint(c), "")
 	if got := n.StatusWithCertificate(n.Handler, c, "GET", apitest.WhoAmIPath, ""); got != http.StatusForbidden {
-		t.Errorf("status %d, want 403", got)
+		t.Errorf("request with a deleted certificate: status %d, want 403", got)
 	}
 }

@@ -22,13 +22,13 @@ func TestSecrets_CreateEncryptedDatabase(t *testing.T) {
 	n := startWithEncryption(t)
 	generated := n.Want(http.StatusOK, "GET", "/admin/secrets/generate", "")
 	if key, err := base64.StdEncoding.DecodeString(generated.Body); err != nil || len(key) != 32 {
-		t.Fatalf("%q: %v", generated.Body, err)
+		t.Fatalf("generated key = %q (decoding error %v), want 32 bytes in base64", generated.Body, err)
 	}
 	if got := generated.Header.Get("Content-Type") + "|" + generated.Header.Get("Cache-Control"); got != "text/plain; charset=utf-8|no-store" {
 		t.Error(got)
 	}
 	if again := n.Want(http.StatusOK, "GET", "/admin/secrets/generate", ""); again.Body == generated.Body {
-		t.Error("the same key twice")
+		t.Error("two requests generated the same key")
 	}
 	n.Want(http.StatusCreated, "POST", "/admin/secrets?name=Secret&node=A", generated.Body)
 	n.Want(http.StatusConflict, "POST", "/admin/secrets?name=SECRET", generated.Body).WantError(t, "ConcurrencyException", "already has a key")
@@ -39,7 +39,7 @@ func TestSecrets_CreateEncryptedDatabase(t *testing.T) {
 	record := n.Want(http.StatusOK, "GET", "/admin/databases?name=Secret", "")
 	record.WantField(t, true, "Encrypted")
 	if strings.Contains(record.Body, generated.Body) {
-		t.Error("the record shows the key")
+		t.Error("the database record contains the encryption key")
 	}
 	n.Want(http.StatusConflict, "POST", "/admin/secrets?name=Secret", generated.Body).WantError(t, "ConcurrencyException", "exists")
 	// The record can be written back with Encrypted unchanged, but encryption cannot be turned off.

@@ -52,7 +52,8 @@ func (h *handler) postLogin(r *web.Request) error {
 		return err
 	}
 	response, caller, err := h.server.Security().Login(r.HTTP.Context(), r.HTTP.RemoteAddr, r.Params.Get("origin"), message)
-	// Not a failed login: the client used an outdated login key, and gets the new one right away.
+	// This is not a failed login: the client used an outdated login key, and gets the current key
+	// in the response.
 	if errors.Is(err, login.ErrStale) {
 		r.Status = http.StatusMisdirectedRequest
 		return h.getLoginKey(r)

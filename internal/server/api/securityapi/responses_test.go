@@ -62,7 +62,7 @@ func TestDescriptions_OfJoinTokensAndTheAuthority(t *testing.T) {
 	apitest.WantAsAdmin(t, a, http.StatusNoContent, "DELETE", fmt.Sprint(tokens, "?id=", id), "")
 
 	if before := apitest.WantAsAdmin(t, a, http.StatusOK, "GET", authority, ""); before.Body == apitest.WantAsAdmin(t, a, http.StatusOK, "POST", authority+"/rotate", "").Body {
-		t.Errorf("the authorities are still %s", before.Body)
+		t.Errorf("authorities after a rotation = %s, want them changed", before.Body)
 	}
 }
 

@@ -40,8 +40,8 @@ func (h *handler) refreshServerCertificate(r *web.Request) error {
 		return &security.RequestError{Reason: "there is nothing to reload: set Security.Certificate.Path or Security.Certificate.Load.Exec"}
 	}
 	if err := sec.Refresh(r.HTTP.Context()); err != nil {
-		// A request error even if the program failed, because a 503 would send clients to another
-		// node.
+		// Report a request error even if the certificate program failed, because a 503 would send
+		// clients to another node.
 		return &security.RequestError{Reason: err.Error()}
 	}
 	r.NoContent()

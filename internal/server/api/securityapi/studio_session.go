@@ -25,8 +25,8 @@ func (h *handler) postStudioSession(r *web.Request) error {
 		return err
 	}
 	var in struct{ Key string }
-	// A body without a key is rejected like a wrong key. The decoder's error could quote part of
-	// the key.
+	// The decoder's error is ignored because it could quote part of the key. A body without a key
+	// is then rejected like a wrong key.
 	_ = json.Unmarshal(body, &in)
 	value, caller, err := h.server.Security().SignIn(r.HTTP.Context(), r.HTTP.RemoteAddr, in.Key)
 	if r.Caller = caller; err != nil {

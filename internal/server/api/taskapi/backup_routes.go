@@ -115,8 +115,8 @@ func (h *handler) backupRoutes() []web.Route {
 			Responses: started,
 		},
 		{
-			// This handler and the next one check the caller's access to the database named in
-			// their parameters.
+			// These two handlers, for the definition and the status, check the caller's access to
+			// the database named in their parameters.
 			Method: "GET", Path: "/periodic-backup", Permission: access.AnyUser,
 			Handler:   h.getBackupTask,
 			Summary:   "Returns the definition of a backup task. It needs the permission to administer the database.",

@@ -14,13 +14,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// backupMetrics is the JSON form of a backup task in Rookery's own backup route.
+// backupTaskStatus is the JSON form of a backup task in Rookery's own backup route.
 type backupMetrics struct {
-	TaskID                                         uint64 `json:"TaskId"`
-	Name                                           string
-	ServerWide, Disabled, Live                     bool
-	State                                          job.TaskState
-	Owner                                          *string
+	TaskID                     uint64 `json:"TaskId"`
+	Name                       string
+	ServerWide, Disabled, Live bool
+	State                      job.TaskState
+	Owner                      *string
+	// the reason why Owner is the task's owner, or why the task has none
 	Why                                            string
 	Definition                                     backupdef.Task
 	NextFull, NextIncremental, RetryAt, DelayUntil *time.Time
@@ -124,7 +125,7 @@ func periodicTargetStatus(t schedule.Target) map[string]any {
 	if t.LastIncremental != nil {
 		status["IncrementalBackupDurationInMs"] = t.LastIncremental.Duration.Milliseconds()
 	}
-	// some clients expect this misspelling
+	// Some clients expect this misspelling.
 	status["IncrementalBackupDurationIsMs"] = status["IncrementalBackupDurationInMs"]
 	switch file, last := t.LocalFile(), t.Newest(); {
 	case file != nil:

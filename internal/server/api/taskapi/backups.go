@@ -20,8 +20,8 @@ import (
 
 // This file has the routes that define and run backups. The status routes are in backup_status.go.
 
-// backupDefinitionBytesMax limits a backup definition. It is large enough for one that excludes
-// thousands of databases.
+// backupDefinitionBytesMax limits a backup definition. It is large enough for a server-wide
+// definition that excludes thousands of databases.
 const backupDefinitionBytesMax = 1 << 20
 
 // readBackupTask reads the backup definition in the body. Its errors never quote the body, which
@@ -58,8 +58,8 @@ func readBackupRef(r *web.Request) (taskconfig.Ref, error) {
 	return taskconfig.Ref{ID: id}, nil
 }
 
-// namedDatabase reads a database name from the parameter param, for routes that have none in their
-// path. It returns an error if the caller lacks the permission on that database.
+// readDatabaseParam reads a database name from the parameter param, for routes that have no
+// database in their path. It returns an error if the caller lacks the permission on that database.
 func namedDatabase(r *web.Request, param string, permission access.Permission) (string, error) {
 	name := r.Params.Get(param)
 	if name == "" {
@@ -82,6 +82,7 @@ func (h *handler) putBackupTask(r *web.Request) error {
 	return writeChangedBackup(r, changed)
 }
 
+// writeTaskConfigResult writes the response to a change of a backup task or of a server-wide task.
 func writeChangedBackup(r *web.Request, changed taskconfig.Result) error {
 	return r.JSON(struct {
 		Name             string
@@ -99,8 +100,8 @@ func (h *handler) getBackupTask(r *web.Request) error {
 	return r.JSON(backups.RedactedBackup(all.Record, task.Backup))
 }
 
-// namedBackup returns the task that the parameters "name" (the database) and "taskId" identify,
-// along with all backups of that database.
+// findRequestedBackup returns the task that the parameters "name" (the database) and "taskId"
+// identify, along with the status of all backups of that database.
 func (h *handler) namedBackup(r *web.Request, permission access.Permission) (all backups.Status, task backups.Task, err error) {
 	name, err := namedDatabase(r, "name", permission)
 	if err != nil {

@@ -37,7 +37,7 @@ func runBackup(n *apitest.Node, path, body string) apitest.Response {
 func wantNoTasks(n *apitest.Node, path string) {
 	n.T.Helper()
 	if a := n.Want(http.StatusOK, "GET", path, ""); !strings.Contains(a.Body, `"Tasks":[]`) {
-		n.T.Errorf("%s has tasks: %s", path, a.Body)
+		n.T.Errorf("GET %s = %s, want no tasks", path, a.Body)
 	}
 }
 
@@ -59,11 +59,11 @@ func TestBackups_AreDefinedRunAndDeleted(t *testing.T) {
 	record = n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "")
 	n.Want(http.StatusConflict, "PUT", "/admin/databases?name=db1", strings.Replace(record.Body, "29 2", "28 2", 1), "ETag", fmt.Sprint(record.Get(t, "Etag")))
 	if list := record.Get(t, "PeriodicBackups").([]any); len(list) != 1 {
-		t.Errorf("the record has %v", list)
+		t.Errorf("PeriodicBackups of the record = %v, want 1 task", list)
 	}
 	redacted := n.Want(http.StatusOK, "GET", "/periodic-backup?name=db1&"+task, "").Body
 	n.Want(http.StatusCreated, "POST", putBackupPath, strings.Replace(redacted, `😀/%`, "new", 1)).WantField(t, id, "TaskId")
-	// an incremental backup shows that the key is unchanged
+	// The backup can be incremental only if the key is unchanged.
 	runBackup(n, "/databases/db1/admin/backup/database?isFullBackup=false&"+task, "").WantField(t, "Incremental", "Result", "Kind")
 
 	for _, path := range []string{
@@ -72,7 +72,7 @@ func TestBackups_AreDefinedRunAndDeleted(t *testing.T) {
 		fmt.Sprint("/databases/db1/task?type=Backup&key=", id),
 	} {
 		if a := n.Want(http.StatusOK, "GET", path, ""); strings.Contains(a.Body, backupKey) {
-			t.Errorf("%s shows the key", path)
+			t.Errorf("the response of %s contains the encryption key", path)
 		}
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/tasks/status", "").WantField(t, "<b> new", "Tasks", 0, "Name")
@@ -105,7 +105,7 @@ func TestBackups_RefuseBadDefinitions(t *testing.T) {
 	tested := n.Want(http.StatusOK, "POST", backupsPath+"/test", `{`+rareSchedule+`,"IncrementalBackupFrequency":"x","TimeZone":"Europe/Berlin"}`)
 	tested.WantField(t, nil, "Targets", 0, "Error")
 	if tested.Get(t, "Incremental", "Error") == nil || !strings.Contains(tested.Get(t, "Full", "Next", 0).(string), "-02-28T23:00:00Z") {
-		t.Errorf("unexpected test result: %s", tested.Body)
+		t.Errorf("test of the definition = %s, want an error for the incremental schedule and the next full backup in Berlin time", tested.Body)
 	}
 	runBackup(n, "/databases/db1/admin/backup", `{"SkipDrill":true,`+rareSchedule+`}`).WantField(t, "Local", "Result", "Targets", 0, "Target")
 }
@@ -120,7 +120,7 @@ func TestBackups_LegacyRecordEntriesAreKeptButNotRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	if record := n.Want(http.StatusOK, "GET", "/admin/databases?name=db2", ""); !strings.Contains(record.Body, `"PeriodicBackups":[`+old+`]`) {
-		t.Errorf("the record is %s", record.Body)
+		t.Errorf("record = %s, want the legacy PeriodicBackups unchanged", record.Body)
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db2/admin/backups", "").WantField(t, "NotRunning", "Warnings", 0, "Kind")
 	wantNoTasks(n, "/databases/db2/tasks/status")
@@ -143,7 +143,7 @@ func TestBackups_ServerWide(t *testing.T) {
 	resp := n.Want(http.StatusOK, "GET", backupsPath, "")
 	resp.WantField(t, "backups/db1", "Tasks", 0, "Definition", "LocalSettings", "FolderPath")
 	if strings.Contains(resp.Body, "canary") {
-		t.Errorf("the administrator of a database sees %s", resp.Body)
+		t.Errorf("the database's backup status contains a server-wide secret: %s", resp.Body)
 	}
 	n.Want(http.StatusConflict, "POST", putBackupPath, fmt.Sprintf(`{"TaskId":%v,%s}`, id, rareSchedule))
 	n.Want(http.StatusConflict, "DELETE", fmt.Sprint("/databases/db1/admin/tasks?type=Backup&id=", id), "")

@@ -13,7 +13,7 @@ func TestBackups_AreExportedWithoutSecretsAndImportedDisabled(t *testing.T) {
 	n.Want(http.StatusCreated, "POST", putBackupPath, `{"Name":"nightly",`+rareSchedule+`,"BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`)
 	file := n.Want(http.StatusOK, "GET", "/databases/db1/smuggler/export?compression=none", "").Body
 	if strings.Contains(file, backupKey) || !strings.Contains(file, `"Key":"***"`) {
-		t.Errorf("the export is %s", file)
+		t.Errorf("export = %s, want the key redacted", file)
 	}
 	f := func(db, file, note string) {
 		t.Helper()
@@ -21,7 +21,7 @@ func TestBackups_AreExportedWithoutSecretsAndImportedDisabled(t *testing.T) {
 			t.Errorf("got %s, want %q", report, note)
 		}
 	}
-	// other servers export the key itself
+	// Exports of other servers contain the key itself.
 	f("db2", strings.Replace(file, "***", backupKey, 1), "was imported disabled")
 	got := n.Want(http.StatusOK, "GET", "/databases/db2/admin/backups", "")
 	got.WantField(t, true, "Tasks", 0, "Disabled")

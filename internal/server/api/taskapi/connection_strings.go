@@ -35,7 +35,7 @@ func readConnectionString(r *web.Request) (*connection.String, error) {
 	return &c, nil
 }
 
-// connectionType reads the parameter "type". It returns "" if the parameter is absent.
+// readConnectionType reads the parameter "type". It returns "" if the parameter is absent.
 func connectionType(r *web.Request) (string, error) {
 	text := r.Params.Get("type")
 	typ, ok := connection.ParseType(text)
@@ -45,8 +45,8 @@ func connectionType(r *web.Request) (string, error) {
 	return string(typ), nil
 }
 
-// namedConnection returns the name and type of the stored connection string that the request refers
-// to. The request may omit the type if only one connection string has the name.
+// findRequestedConnection returns the name and type of the stored connection string that the
+// request refers to. The request may omit the type if only one connection string has the name.
 func (h *handler) namedConnection(r *web.Request, param string) (name state.ConnectionName, err error) {
 	if name.Name = cmp.Or(r.Params.Get(param), r.Params.Get("name")); name.Name == "" {
 		return name, &web.InvalidError{What: "parameter " + param, Want: "the name of a connection string"}
@@ -121,7 +121,7 @@ func (h *handler) getConnectionStrings(r *web.Request) error {
 	for _, c := range d.ConnectionStrings {
 		if !excluded(c.Type, c.Name) {
 			redacted := ongoing.RedactedConnection(d, c)
-			driver, _ := redacted.Driver() // it is stored, and so listed, even without a known driver
+			driver, _ := redacted.Driver() // A stored connection string is listed even if its driver is unknown.
 			uses = append(uses, connectionUsage{
 				c.Name, c.Type,
 				taskTarget{web.NilIfEmpty(driver), redacted.Location()},

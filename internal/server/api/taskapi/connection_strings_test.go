@@ -64,7 +64,7 @@ func startWithLeakyDestination(t *testing.T, settings ...string) (n *apitest.Nod
 func wantNoSecret(t *testing.T, a apitest.Response) apitest.Response {
 	t.Helper()
 	if strings.Contains(a.Body, "hunter") {
-		t.Errorf("a secret is in %s", a.Body)
+		t.Errorf("the response contains a secret: %s", a.Body)
 	}
 	return a
 }
@@ -118,7 +118,7 @@ func TestOngoingTasks_LifeCycle(t *testing.T) {
 	update, renamed := fmt.Sprint(db, "/admin/etl?raft-request-id=r1&id=", first), strings.Replace(warehouseTask, `"orders"`, `"sales"`, 1)
 	id := n.Do("PUT", update, renamed).Get(t, "TaskId")
 	if again := n.Do("PUT", update, renamed).Get(t, "TaskId"); id == nil || id == first || again != id {
-		t.Fatalf("the IDs are %v, %v and, for the repeated request, %v", first, id, again)
+		t.Fatalf("task IDs = %v (created), %v (updated), %v (update retried); want a new ID for the update and the same ID for its retry", first, id, again)
 	}
 	n.Want(http.StatusNotFound, "GET", fmt.Sprint(db, "/task?type=SqlEtl&key=", first), "")
 	n.Want(http.StatusNotFound, "GET", db+"/task?type=RavenEtl&taskName=sales", "")
@@ -147,7 +147,8 @@ func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 	legacy := state.PutRecordFields{
 		Name: "db1", Fields: []byte(`{"SqlEtls":[{"Name":"old"}],"SqlConnectionStrings":{"old":{"FactoryName":"Npgsql","ConnectionString":"Password=of old"}}}`),
 	}
-	if _, err := n.Server.PutRecordFields(t.Context(), "", legacy); err != nil { // as an earlier release stored them
+	// stores the fields as an earlier release did
+	if _, err := n.Server.PutRecordFields(t.Context(), "", legacy); err != nil {
 		t.Fatal(err)
 	}
 	putBack := func(status int, from, to string) (stored *state.Database) {
@@ -162,12 +163,12 @@ func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 	}
 	d := putBack(http.StatusCreated, `"SqlConnectionStrings":{`, `"SqlConnectionStrings":{"dw":`+warehouse+`,`)
 	if len(d.ConnectionStrings) != 1 || strings.Contains(string(d.AppendRecord(nil, nil)), "hunter") {
-		t.Fatalf("a password that came with the record is kept there: %s", d.AppendRecord(nil, nil))
+		t.Fatalf("record = %s, want one connection string, with its password moved out of the record", d.AppendRecord(nil, nil))
 	}
 	n.Do("PUT", "/databases/db1/admin/etl", warehouseTask)
 	before := putBack(http.StatusConflict, "loadToOrders({})", "loadToOrders(this)")
 	putBack(http.StatusBadRequest, "Host=db", "Host=elsewhere")
-	// typed clients drop unknown properties and add null ones
+	// Typed clients drop unknown properties and add null properties.
 	putBack(http.StatusCreated, `"Novel":{"a":1}`, `"MentorName":null`)
 	after := putBack(http.StatusCreated, "", "")
 	if got, want := state.MustMarshal([]any{after.Ongoing, after.ConnectionStrings}), state.MustMarshal([]any{before.Ongoing, before.ConnectionStrings}); string(got) != string(want) {
@@ -177,7 +178,7 @@ func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 	read.WantField(t, "old", "SqlEtls", 1, "Name")
 	read.WantField(t, "Password=of old", "SqlConnectionStrings", "old", "ConnectionString")
 	if tasks, _ := n.Want(http.StatusOK, "GET", "/databases/db1/tasks/status", "").Get(t, "Tasks").([]any); len(tasks) != 1 || len(read.Get(t, "SqlEtls").([]any)) != 2 {
-		t.Errorf("got the tasks %v, and in the record %v", tasks, read.Get(t, "SqlEtls"))
+		t.Errorf("tasks = %v, SqlEtls of the record = %v; want 1 task and 2 entries", tasks, read.Get(t, "SqlEtls"))
 	}
 
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{"SqlConnectionStrings":{"dw":`+warehouse+`}}`)
@@ -199,14 +200,14 @@ func TestTransfer_ImportsOngoingTasksDisabled(t *testing.T) {
 	info := n.Want(http.StatusOK, "GET", "/databases/db2/task?type=SqlEtl&taskName=orders", "")
 	info.WantField(t, "Disabled", "TaskState")
 	if message, _ := info.Get(t, "Error").(string); !strings.HasPrefix(message, `no connection string "dw" of type Sql`) {
-		t.Errorf("the task's error is %q", message)
+		t.Errorf("error of the task = %q, want a missing connection string", message)
 	}
 }
 
 func TestConnectionStrings_UsingNodeResourcesRequiresOperator(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
-		t.Skip("securing a node takes long")
+		t.Skip("starting a secured node is slow")
 	}
 	n, _ := startWithLeakyDestination(t, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0",
 		"--Security.UnsecuredAccessAllowed=Local", "--Security.AllowedHosts=h;node;other",
@@ -242,9 +243,9 @@ func TestConnectionStrings_UsingNodeResourcesRequiresOperator(t *testing.T) {
 	as("admin", 403, "PUT", connectionStringsPath, strings.Replace(warehouse, "Host=db", "Host=/run/postgresql", 1))
 	as("admin", 200, "PUT", connectionStringsPath, warehouse)
 	if d, _ := n.Server.Cluster().State().Database("db1"); strings.Contains(string(d.ConnectionStrings[1].Secrets), "hunter") {
-		t.Error("the cluster's state has the password in clear")
+		t.Error("the cluster state contains the password in plaintext")
 	}
 	if log := wantNoSecret(t, as("cluster admin", 200, "GET", "/admin/audit", "")).Body; !strings.Contains(log, "db:5432/dw") {
-		t.Errorf("the audit log does not say where the data goes: %.500s", log)
+		t.Errorf("the audit log does not contain the destination db:5432/dw: %.500s", log)
 	}
 }

@@ -16,7 +16,7 @@ import (
 type deadLetterHandler struct {
 	// find returns the dead letters of the task that the request names.
 	find func(*web.Request) (deadletter.List, error)
-	// state returns the state of the entries to list. If it is nil, all entries are listed.
+	// readState returns the state of the entries to list. If it is nil, all entries are listed.
 	state func(*web.Request) (deadletter.State, error)
 	// write writes one page of entries and the total number of entries.
 	write func(r *web.Request, page []deadletter.Entry, total int) error
@@ -62,7 +62,8 @@ func (d deadLetterHandler) discard(r *web.Request) error {
 	})
 }
 
-// change calls apply with the entries that the request selects, and responds with their number.
+// changeSelected calls apply with the entries that the request selects, and responds with their
+// number.
 func (d deadLetterHandler) change(r *web.Request, apply func(deadletter.List, deadletter.Selection) (int, error)) error {
 	selection, err := readSelection(r)
 	if err != nil {

@@ -47,7 +47,7 @@ func (h *handler) getDefinitions(r *web.Request) error {
 }
 
 // postDefinitions compares the files in the body with the database's definitions, and applies the
-// differences. It applies nothing in a dry run, or if any change is refused.
+// differences. It applies nothing in a dry run, or if any change is rejected.
 func (h *handler) postDefinitions(r *web.Request) error {
 	dryRun, dryErr := r.BoolParam("dryRun")
 	prune, pruneErr := r.BoolParam("prune")

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deploy"
 )
 
-// policies returns the kind for the settings that are fields of the database record, such as
+// policyKind returns the kind for the settings that are fields of the database record, such as
 // expiration and revisions.
 func (d deployment) policies() *deploy.Kind {
 	return &deploy.Kind{
@@ -62,7 +62,7 @@ func (d deployment) sorters() *deploy.Kind {
 	})
 }
 
-// code returns the kind for analyzers or sorters. It covers only the database's own, not the
+// codeKind returns the kind for analyzers or sorters. It covers only the database's own, not the
 // server-wide ones.
 func (d deployment) code(kind state.CodeKind, check func(state.Code) error) *deploy.Kind {
 	read := func(text []byte) (c state.Code, err error) {
@@ -94,7 +94,7 @@ func (d deployment) code(kind state.CodeKind, check func(state.Code) error) *dep
 		Apply: func(c *deploy.Change) error {
 			cmd := state.PutCode{Name: d.record.Name, Kind: kind, Remove: []string{c.Name}}
 			if c.Action != deploy.Delete {
-				code, _ := read(c.Text()) // Normal has already parsed this text
+				code, _ := read(c.Text()) // Normalize has already parsed this text
 				cmd.Put, cmd.Remove = state.MustMarshal(map[string]state.Code{code.Name: code}), nil
 			}
 			_, err := d.server.PutCode(d.r.HTTP.Context(), "", cmd)
@@ -103,8 +103,8 @@ func (d deployment) code(kind state.CodeKind, check func(state.Code) error) *dep
 	}
 }
 
-// indexes returns the kind for static indexes. The lock mode is local to an environment, because
-// administrators use it to protect an index from deployments.
+// indexKind returns the kind for static indexes. The lock mode is local to a deployment environment
+// (staging, production), because administrators use it to protect an index from deployments.
 func (d deployment) indexes() *deploy.Kind {
 	set := d.r.DB.Indexes()
 	return &deploy.Kind{
@@ -113,7 +113,7 @@ func (d deployment) indexes() *deploy.Kind {
 		Defaults: map[string]string{"Priority": string(index.PriorityNormal), "DeploymentMode": string(index.DeployParallel)},
 		List: func() (list []deploy.Stored, _ error) {
 			var all map[string]json.RawMessage
-			// a record that a client supplied may contain anything
+			// The error is ignored, because a record that a client supplied may contain anything.
 			_ = json.Unmarshal(d.record.Field("Indexes"), &all)
 			for _, text := range all {
 				if def, err := index.ParseDefinition(text); err == nil {
@@ -133,7 +133,7 @@ func (d deployment) indexes() *deploy.Kind {
 		Apply: func(c *deploy.Change) error {
 			cmd := state.PutIndexes{Name: d.record.Name, Remove: []string{c.Name}}
 			if c.Action != deploy.Delete {
-				def, _ := index.ParseDefinition(c.Text()) // Normal has already parsed this text
+				def, _ := index.ParseDefinition(c.Text()) // Normalize has already parsed this text
 				if err := set.Check(def); err != nil {
 					return &dbdef.CompileError{Name: def.Name, Cause: err}
 				}
@@ -161,11 +161,12 @@ func (d deployment) prepareIndex(c *deploy.Change, all []*deploy.Change) error {
 	if c.Action == deploy.Delete {
 		return nil
 	}
-	def, _ := index.ParseDefinition(c.Text()) // Normal has already parsed this text
+	def, _ := index.ParseDefinition(c.Text()) // Normalize has already parsed this text
 	if old != nil && !old.SameEntries(def) {
 		c.Note = "it is built side by side; the old index answers until the new one has caught up"
 	}
-	// An analyzer that the same plan creates does not exist yet, so validate with a built-in one.
+	// An analyzer that the same plan creates does not exist yet, so validate with a built-in
+	// analyzer.
 	for name, field := range def.Fields {
 		if slices.ContainsFunc(all, func(o *deploy.Change) bool {
 			return o.Kind == "Analyzer" && strings.EqualFold(o.Name, field.Analyzer)

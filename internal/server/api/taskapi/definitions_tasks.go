@@ -27,7 +27,7 @@ var (
 
 // startDisabled disables a task that c creates. It is for tasks whose definition contains their
 // destination: a copy of a production database must not start writing to the original's
-// destinations on its own. The note asks the user to check what.
+// destinations on its own. toReview names what the user should check before enabling the task.
 func startDisabled(c *deploy.Change, what string) {
 	if c.Action == deploy.Create {
 		c.Wanted["Disabled"], c.Note = true, "it starts disabled: check "+what+" for this environment, then resume it"
@@ -106,7 +106,7 @@ func (d deployment) subscriptionKind() *deploy.Kind {
 			if c.Action == deploy.Delete {
 				return nil
 			}
-			def, _ := d.parseSubscription(c.Name, c.Text()) // Normal has already parsed this text
+			def, _ := d.parseSubscription(c.Name, c.Text()) // Normalize has already parsed this text
 			if def.Webhook != nil {
 				startDisabled(c, "the address and the secret of its webhook")
 			}
@@ -132,7 +132,7 @@ func (d deployment) subscriptionKind() *deploy.Kind {
 	}
 }
 
-// backups returns the kind for the database's own backup tasks. Server-wide tasks belong to the
+// backupKind returns the kind for the database's own backup tasks. Server-wide tasks belong to the
 // cluster and are not included.
 func (d deployment) backupKind() *deploy.Kind {
 	change := func(c *deploy.Change, checkOnly bool) (err error) {
@@ -141,7 +141,7 @@ func (d deployment) backupKind() *deploy.Kind {
 			_, err = d.backups.Delete(d.r.HTTP.Context(), d.record.Name, taskconfig.Ref{Name: c.Name}, by)
 			return err
 		}
-		task, _ := backupdef.Parse(c.Text()) // Normal has already parsed this text
+		task, _ := backupdef.Parse(c.Text()) // Normalize has already parsed this text
 		_, err = d.backups.Put(d.r.HTTP.Context(), d.record.Name, task, by)
 		return err
 	}
@@ -180,8 +180,8 @@ func (d deployment) ongoingKinds() []*deploy.Kind {
 	}
 }
 
-// ongoing returns the kind for ongoing tasks of the given types. If there are several types, they
-// must be the ETL types.
+// ongoingKind returns the kind for ongoing tasks of the given types. If there are several types,
+// they must be the ETL types.
 func (d deployment) ongoingKind(name, folder string, types ...string) *deploy.Kind {
 	read := func(text []byte) (_ ongoing.Change, err error) {
 		kind := types[0]
@@ -218,7 +218,7 @@ func (d deployment) ongoingKind(name, folder string, types ...string) *deploy.Ki
 					Name: other.Name, Why: "exists with the type " + other.Kind + ": delete it first, or choose another name",
 				}
 			}
-			change, _ := read(c.Text()) // Normal has already parsed this text
+			change, _ := read(c.Text()) // Normalize has already parsed this text
 			return d.ongoing.Check(d.record, change)
 		},
 		Apply: func(c *deploy.Change) (err error) {

@@ -43,7 +43,7 @@ func deploy(n *apitest.Node, params, body string, applied bool, want ...string) 
 		}
 	}
 	if diff := cmp.Diff(want, got); diff != "" || resp.Applied != applied {
-		n.T.Fatalf("applied: %v\n%s", resp.Applied, diff)
+		n.T.Fatalf("unexpected plan: Applied = %v, changes (-want +got):\n%s", resp.Applied, diff)
 	}
 	return resp.Plan
 }

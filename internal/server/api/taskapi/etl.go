@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl"
 )
 
-// putETL creates an ETL task, or replaces the one with the ID in the URL. The ID in the body is
+// putETL creates an ETL task, or replaces the task with the ID in the URL. The ID in the body is
 // ignored, because clients send back the definition that they have read.
 func (h *handler) putETL(r *web.Request) error {
 	var id uint64
@@ -101,6 +101,7 @@ func (h *handler) checkETL(r *web.Request) (err error) {
 	return r.JSON(struct{ Results []etl.Report }{reports})
 }
 
+// etlMetrics is the JSON form of the statistics of an ETL task.
 type etlMetrics struct {
 	TaskName                       string
 	TaskID                         uint64 `json:"TaskId"`

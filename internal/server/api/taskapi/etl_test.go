@@ -89,7 +89,7 @@ func TestETL_SendsListsRetriesAndResets(t *testing.T) {
 	awaitETL(n, etlStatsPath, `"Processed":3`, `"DeadLetters":0`)
 	n.Want(http.StatusOK, "POST", etlPath+"/dead-letters/retry?name=sales", `{"All":true}`).WantField(t, 0.0, "Count")
 	if got := len(store.Record().Deliveries); got != 4 {
-		t.Errorf("%d deliveries", got)
+		t.Errorf("got %d deliveries, want 4", got)
 	}
 
 	n.Want(http.StatusOK, "POST", "/databases/db1/admin/tasks/pause?name=sales", "")
@@ -107,7 +107,7 @@ func TestETL_NewScriptResumesSelfPausedTask(t *testing.T) {
 	id := n.Want(http.StatusOK, "PUT", etlPath, salesTask(rejectBadOrders, "")).Get(t, "TaskId")
 	awaitETL(n, etlStatsPath, `"Status":"Paused"`, "20 of the last 20 documents failed")
 	awaitETL(n, "/admin/cluster/events", "ETL task sales paused itself")
-	// a client sends back the Disabled that it has read
+	// Clients send back the value of Disabled that they have read.
 	n.Want(http.StatusOK, "PUT", fmt.Sprint(etlPath, "?id=", id), salesTask("", `,"Disabled":true`))
 	awaitETL(n, etlStatsPath, `"Processed":20`, `"DeadLetters":0`)
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// putQueueSink creates a queue sink, or replaces the one with the ID in the URL. The ID in the body
-// is ignored, because clients send back the definition that they have read.
+// putQueueSink creates a queue sink, or replaces the sink with the ID in the URL. The ID in the
+// body is ignored, because clients send back the definition that they have read.
 func (h *handler) putQueueSink(r *web.Request) error {
 	text, err := r.ReadBody()
 	if err != nil {
@@ -62,7 +62,7 @@ func (h *handler) dryRunQueueSink(r *web.Request) error {
 	m := consume.Message{
 		Queue: body.Queue, ID: body.ID, Key: body.Key, Headers: body.Headers, Time: h.now(), Body: body.Message, Tombstone: body.Tombstone,
 	}
-	// a JSON string holds the message text; any other JSON value is the message itself
+	// A JSON string holds the message text. Any other JSON value is the message itself.
 	if text := ""; json.Unmarshal(body.Message, &text) == nil {
 		m.Body = []byte(text)
 	}
@@ -73,6 +73,8 @@ func (h *handler) dryRunQueueSink(r *web.Request) error {
 	return r.JSON(result)
 }
 
+// findRequestedQueueSink returns the queue sink in the parameter "name". want describes the
+// expected value in the error for a missing parameter.
 func (h *handler) namedQueueSink(r *web.Request, want string) (state.OngoingTask, error) {
 	name := r.Params.Get("name")
 	if name == "" {

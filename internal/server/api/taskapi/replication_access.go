@@ -67,6 +67,7 @@ func (h *handler) deleteHubAccess(r *web.Request) error {
 	return h.ongoing.DeleteHubAccess(r.HTTP.Context(), r.RaftRequestID(), r.DBName, hub, r.Params.Get("thumbprint"))
 }
 
+// hubAccess is the JSON form of a sink certificate that is registered with a hub.
 type hubAccess struct {
 	Name, Thumbprint                     string
 	Certificate                          []byte

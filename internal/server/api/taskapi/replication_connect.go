@@ -15,9 +15,9 @@ import (
 )
 
 // connectReplication upgrades the request to the WebSocket of another cluster's external
-// replication or sink. The route requires no permission, because a sink's certificate has none.
-// Instead, ongoing.Service.Admit authorizes the peer, at the start and for as long as the
-// connection lasts.
+// replication or sink. The route requires no permission, because a sink's certificate has no
+// permissions. Instead, ongoing.Service.Admit authorizes the peer, at the start and for as long as
+// the connection lasts.
 func (h *handler) connectReplication(r *web.Request) error {
 	if err := web.CheckSocketRequest(r); err != nil {
 		return err

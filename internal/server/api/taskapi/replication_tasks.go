@@ -48,7 +48,7 @@ func (h *handler) putReplicationTask(r *web.Request, kind, property string) erro
 		return err
 	}
 	if sent := jsonProperty(text, ongoing.SinkCertificateProperty); sent != nil && change.Secrets[ongoing.SinkCertificateProperty] == "" {
-		// null removes the certificate; omitting the property keeps it
+		// A null value removes the certificate; omitting the property keeps it.
 		change.Secrets[ongoing.SinkCertificateProperty] = ""
 	}
 	auditReplicationTarget(r, h.server.Cluster().State(), change.ConnectionString)

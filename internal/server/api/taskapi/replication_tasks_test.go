@@ -37,7 +37,7 @@ func TestReplicationTasks_RejectInvalidDefinitions(t *testing.T) {
 		t.Helper()
 		if a := n.DoTLS(n.Handler, func(*http.Request) {}, method, path, body); a.Status < 400 || a.Status >= 500 ||
 			!strings.Contains(a.Body, part) || strings.Contains(a.Body, "c2VjcmV0") {
-			t.Errorf("%s: status %d, want a refusal with %q: %s", body, a.Status, part, a.Body)
+			t.Errorf("%s: status %d, want a 4xx error with %q and no secret: %s", body, a.Status, part, a.Body)
 		}
 	}
 	sink := func(properties string) string {
@@ -78,7 +78,7 @@ func TestSink_KeepsItsKeyAndNeverShowsIt(t *testing.T) {
 		info.WantField(t, "h", "HubName")
 		if all := info.Body + n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").Body; strings.Contains(all, key[100:140]) ||
 			strings.Contains(all, "sesame") {
-			t.Errorf("a secret is shown: %s", all)
+			t.Errorf("a response contains the key or its password: %s", all)
 		}
 	}
 	f(fmt.Sprintf(`,"CertificateWithPrivateKey":%q,"CertificatePassword":"sesame"`, key), public)
@@ -104,12 +104,13 @@ func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
 		n.Want(http.StatusNoContent, "PUT", hubAccessPath+"?name=stores",
 			fmt.Sprintf(`{"Name":"one","CertificateBase64":%q,"AllowedHubToSinkPaths":["a/*"]}`, base64.StdEncoding.EncodeToString(c.Raw)))
 	}
-	// An admitted request still fails in the next step, because it has no WebSocket key.
+	// checkConnect expects the connection to be admitted if wantError is empty. An admitted request
+	// still fails in the next step, because it has no WebSocket key.
 	f := func(clientCert *x509.Certificate, query, refusal string) {
 		t.Helper()
 		a := n.DoTLS(n.Handler, apitest.WithCertificate(clientCert), "GET", "/replication/connect?"+query, "", "Upgrade", "websocket")
 		if admitted := a.Header.Get("Rookery-Replication") != ""; admitted != (refusal == "") || !strings.Contains(a.Body, refusal) {
-			t.Errorf("%s: admitted is %v, want the refusal %q: %s", query, admitted, refusal, a.Body)
+			t.Errorf("%s: admitted = %v, want the error %q (empty means admitted): %s", query, admitted, refusal, a.Body)
 		}
 	}
 	const stores, open = "database=db1&hub=stores&mode=", "database=db1&hub=open&mode="
@@ -122,7 +123,7 @@ func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
 	f(sink, "database=db1", "unregistered-certificate")
 	for _, path := range []string{"/databases", "/databases/db1/docs?id=a/1", "/topology?name=db1"} {
 		if status := n.StatusWithCertificate(n.Handler, sink, "GET", path, ""); status != http.StatusForbidden {
-			t.Errorf("a sink gets %d from %s", status, path)
+			t.Errorf("a sink certificate gets status %d from %s, want 403", status, path)
 		}
 	}
 
@@ -143,7 +144,7 @@ func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
 		n.Want(http.StatusNoContent, "DELETE", hubAccessPath+"?name=stores&thumbprint="+cert.Thumbprint(c), "")
 	}
 	if status := n.StatusWithCertificate(n.Handler, admin, "GET", "/admin/certificates", ""); status != http.StatusOK {
-		t.Errorf("the administrator gets %d", status)
+		t.Errorf("the administrator gets status %d, want 200", status)
 	}
 	f(sink, stores+"HubToSink", "refuses these credentials")
 
@@ -168,6 +169,6 @@ func TestServerWideReplication_ReachesEachDatabase(t *testing.T) {
 	n.Want(http.StatusOK, "GET", serverWide+"tasks"+selector, "").WantField(t, false, "Results", 0, "Disabled")
 	n.Want(http.StatusOK, "DELETE", serverWide+"task"+selector, "")
 	if a := n.Want(http.StatusOK, "GET", serverWide+"tasks"+selector, ""); a.Body != `{"Results":[]}` {
-		t.Errorf("got %s", a.Body)
+		t.Errorf("server-wide tasks after the delete = %s, want none", a.Body)
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// The TestDescriptions tests call routes that the other tests do not reach. Package apitest checks
+// each response against the route's OpenAPI description.
 func TestDescriptions_OfBackupChecks(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
@@ -41,7 +43,7 @@ func TestDescriptions_OfWorkers(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.SubscriptionsPath, `{"Name":"feed","Query":"from Orders"}`)
 	n.Want(http.StatusOK, "GET", workersPath+"connection-details?name=feed", "").WantField(t, "None", "SubscriptionMode")
 	if a := n.Want(http.StatusOK, "POST", workersPath+"stream?name=feed&closeWhenNoDocsLeft=true", ""); !strings.Contains(a.Body, `"@id":"a"`) {
-		t.Errorf("the stream has %s", a.Body)
+		t.Errorf("stream = %s, want document a", a.Body)
 	}
 	n.Want(http.StatusNoContent, "POST", workersPath+"drop?name=feed", "")
 }

@@ -26,8 +26,9 @@ func (h *handler) postRestorePoints(r *web.Request) error {
 	return r.JSON(b.Points())
 }
 
-// readPointsSource reads the backup location of a request for restore points. It accepts Rookery's
-// format, and RavenDB's, which has a parameter "type" and the settings of a target as its body.
+// readRestorePointsSource reads the backup location of a request for restore points. It accepts
+// Rookery's format, and RavenDB's, which has a parameter "type" and the settings of a target as its
+// body.
 func readPointsSource(r *web.Request) (s restore.Source, err error) {
 	if s.Type = r.Params.Get("type"); s.Type == "" {
 		err = readRestoreRequest(r, &s)

@@ -33,6 +33,8 @@ func (h *handler) postRestoreDocuments(r *web.Request) error {
 	return nil
 }
 
+// writePreview writes the restore point, and each selected document twice: as it is in the backup,
+// and as it is now. current may be nil.
 func writePreview(r *web.Request, req *backups.DocumentsRequest, backup, current *database.DB, point backups.DocumentsPoint) error {
 	ids, total, err := previewIDs(req, backup)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // Package test/backup tests restores with complete nodes. This test checks the routes against their
-// descriptions.
+// OpenAPI descriptions.
 func TestRestore_ListsPointsRestoresAndResumes(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)

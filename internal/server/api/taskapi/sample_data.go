@@ -25,7 +25,7 @@ func (e *notEmptyError) Error() string {
 }
 
 // postSampleData fills an empty database with the sample data in one transaction, and then creates
-// its indexes. If revisions are requested, it saves one for each document that has a picture.
+// its indexes. If revisions are requested, it saves a revision of each document that has a picture.
 func (h *handler) postSampleData(r *web.Request) error {
 	kinds := r.Params.All("operateOnTypes")
 	withRevisions, withIndexes := false, len(kinds) == 0

@@ -24,6 +24,6 @@ func TestSampleData_FillsAnEmptyDatabaseOnce(t *testing.T) {
 		t.Errorf("%d results, want 2", got)
 	}
 	if got := len(q.Get(t, "Includes").(map[string]any)); got == 0 {
-		t.Error("nothing included")
+		t.Error("the query included no documents, want the companies of the orders")
 	}
 }

@@ -36,7 +36,7 @@ func (h *handler) getSubscriptionHistory(r *web.Request) error {
 	}{h.now().UTC(), web.NilIfEmpty(owner), results})
 }
 
-// lagAt returns the JSON form of lag, with its age measured at the given time.
+// newSubscriptionLag returns the JSON form of lag, with its age measured at the given time.
 func lagAt(lag job.Lag, at time.Time) *subscriptionLag {
 	result := &subscriptionLag{Documents: lag.Items, AtLeast: lag.More}
 	if !lag.Since.IsZero() {

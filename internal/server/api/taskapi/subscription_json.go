@@ -68,8 +68,8 @@ func newSubscriptionState(r *web.Request, s subscriptions.Subscription) subscrip
 // redactedPath replaces the path and query of a webhook URL, which often contain a credential.
 const redactedPath = "/***"
 
-// clientTime formats a time in the one format that all official clients can parse. It returns nil
-// for the zero time.
+// formatClientTime formats a time in the only format that all official clients can parse. It
+// returns nil for the zero time.
 func clientTime(at time.Time) *string {
 	if at.IsZero() {
 		return nil
@@ -77,7 +77,7 @@ func clientTime(at time.Time) *string {
 	return new(at.UTC().Format("2006-01-02T15:04:05.0000000Z"))
 }
 
-// clientSpan formats a duration as [d.]hh:mm:ss[.fffffff]. It returns nil for 0.
+// formatClientSpan formats a duration as [d.]hh:mm:ss[.fffffff]. It returns nil for 0.
 func clientSpan(d time.Duration) *string {
 	if d == 0 {
 		return nil
@@ -101,6 +101,8 @@ func (props *propertyReader) lookup(name string) (jsondoc.Value, bool) {
 	return v, ok && !v.IsNull() && props.err == nil
 }
 
+// check records an error for the property unless ok is true, and returns ok. want describes the
+// expected value.
 func (props *propertyReader) check(ok bool, name string, v jsondoc.Value, want string) bool {
 	if !ok {
 		props.err = web.FieldError(props.prefix+name, v, want)

@@ -51,7 +51,7 @@ func (t subscriptionTransfer) Put(ctx context.Context, item jsondoc.Value) (note
 	if err != nil {
 		return nil, err
 	}
-	// a copy of a database must not start calling the original's webhooks on its own
+	// A copy of a database must not start calling the original's webhooks on its own.
 	if def.Webhook != nil && !disabled {
 		notes, disabled = append(notes, "has a webhook and was disabled: check its address and secret, then enable it"), true
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// putSubscription creates a subscription, or updates the one in the parameter "id".
+// putSubscription creates a subscription, or updates the subscription in the parameter "id".
 func (h *handler) putSubscription(r *web.Request) error {
 	c, _, err := readSubscriptionChange(r)
 	if err != nil {
@@ -94,7 +94,7 @@ func (h *handler) deleteSubscription(r *web.Request) error {
 	return nil
 }
 
-// subscriptionFilter reads the parameter "id" and the name in the parameter nameParam. Both are
+// readSubscriptionFilter reads the parameter "id" and the name in the parameter nameParam. Both are
 // optional.
 func subscriptionFilter(r *web.Request, nameParam string) (taskconfig.Ref, error) {
 	text := r.Params.Get("id")
@@ -105,7 +105,7 @@ func subscriptionFilter(r *web.Request, nameParam string) (taskconfig.Ref, error
 	return taskconfig.Ref{ID: id, Name: r.Params.Get(nameParam)}, nil
 }
 
-// subscriptionRef is like subscriptionFilter, but requires an ID or a name.
+// readSubscriptionRef is like readSubscriptionFilter, but requires an ID or a name.
 func subscriptionRef(r *web.Request, nameParam string) (taskconfig.Ref, error) {
 	ref, err := subscriptionFilter(r, nameParam)
 	if err == nil && ref == (taskconfig.Ref{}) {

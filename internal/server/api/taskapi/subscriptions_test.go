@@ -58,7 +58,7 @@ func TestSubscriptions_AreCreatedListedAndDeleted(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.SubscriptionsPath+"?start=1&pageSize=1", "").WantField(t, name, "Results", 0, "SubscriptionName")
 	for _, query := range []string{"start=3", "pageSize=0", "name=other", "running=true"} {
 		if a := n.Want(http.StatusOK, "GET", apitest.SubscriptionsPath+"?"+query, ""); a.Body != `{"Results":[]}` {
-			t.Errorf("%s: %s", query, a.Body)
+			t.Errorf("subscriptions?%s = %s, want no results", query, a.Body)
 		}
 	}
 	for range 2 {

@@ -18,17 +18,18 @@ type taskMetrics struct {
 	Key                  uint64
 	State                job.TaskState
 	Owner                *string
-	Why                  string
-	Holder               *string
-	Term                 uint64
-	PreferredNode        *string
-	Pinned, Paused       bool
-	Position             *string
-	Seekable             bool
-	Processed            int64
-	LastProgress         *time.Time
-	Lag                  *taskLag
-	LastError            *job.Failure
+	// the reason why Owner is the task's owner, or why the task has none
+	Why            string
+	Holder         *string
+	Term           uint64
+	PreferredNode  *string
+	Pinned, Paused bool
+	Position       *string
+	Seekable       bool
+	Processed      int64
+	LastProgress   *time.Time
+	Lag            *taskLag
+	LastError      *job.Failure
 	*ongoingMetrics
 }
 

@@ -77,7 +77,7 @@ func (h *handler) export(r *web.Request, options []byte) (err error) {
 		defer interruptOnCancel(ctx, r.Conn.SetDeadline, 0)()
 		result, err := transfer.Export(ctx, r.DB, h.executor.ClusterAccess(r.DB), out, o, report)
 		if err == nil {
-			// the operation must not complete before the whole file has been sent
+			// The operation must not complete before the whole file has been sent.
 			err = http.NewResponseController(r.Writer).Flush()
 		}
 		return result, err
@@ -131,7 +131,8 @@ func (h *handler) postImport(r *web.Request) error {
 		work = web.AsLoad(r.DB, work)
 	}
 	var result any
-	// Previews are frequent, and would push the operations that changed data out of the list.
+	// A dry run does not run as an operation unless the client reserved an ID: dry runs are
+	// frequent, and would push the operations that changed data out of the list.
 	if o.DryRun && !r.Params.Has("operationId") {
 		result, err = work(r.HTTP.Context(), func(transfer.Report) {})
 	} else {
@@ -283,7 +284,7 @@ func readCompression(r *web.Request, fallback dump.Compression) (dump.Compressio
 }
 
 // runTransfer runs work as an operation and waits for it. It uses the operation ID that the client
-// has reserved, or reserves one itself. The operation is canceled if the client disconnects.
+// has reserved, or reserves an ID itself. The operation is canceled if the client disconnects.
 func (h *handler) runTransfer(
 	r *web.Request, kind string, work func(context.Context, func(transfer.Report)) (transfer.Report, error),
 ) (result any, err error) {
@@ -307,7 +308,7 @@ func (h *handler) runTransfer(
 // interruptOnCancel arranges for blocked reads or writes of the connection to fail once ctx has
 // been done for the grace period, by calling setDeadline. Calling stop undoes the arrangement.
 func interruptOnCancel(ctx context.Context, setDeadline func(time.Time) error, grace time.Duration) (stop func()) {
-	// fails only for connections without deadlines, which end on their own
+	// setDeadline fails only for connections that do not support deadlines, which end on their own.
 	unregister := context.AfterFunc(ctx, func() { _ = setDeadline(time.Now().Add(grace)) })
 	return func() { unregister() }
 }

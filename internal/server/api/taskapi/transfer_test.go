@@ -194,10 +194,10 @@ func TestExport_ReadsOptionsFromURL(t *testing.T) {
 	a := n.Want(http.StatusOK, "GET", "/databases/db1/smuggler/export?format=lines&collections=Shops&options="+
 		url.QueryEscape(`{"TransformScript":"if (this.Size > 20) throw 'skip'; this.Seen = true;"}`), "")
 	if got := strings.Count(a.Body, `"Seen":true`); got != 2 || strings.Contains(a.Body, "Bonn") || strings.Contains(a.Body, "Ada") {
-		t.Errorf("got %s, want the shops of Ulm, seen", a.Body)
+		t.Errorf("export = %s, want only the two shops in Ulm, with Seen set by the script", a.Body)
 	}
 	if got := a.Header.Get("Content-Disposition"); got != "attachment; filename=db1.jsonl" {
-		t.Errorf("got Content-Disposition %q", got)
+		t.Errorf("Content-Disposition = %q, want an attachment named db1.jsonl", got)
 	}
 	n.Want(http.StatusBadRequest, "GET", "/databases/db1/smuggler/export?options={", "")
 }
@@ -218,11 +218,11 @@ func TestTransfer_SurvivesBrokenFiles(t *testing.T) {
 	for i := 0; i < len(file); i += step {
 		truncated := n.Do("POST", "/databases/db2/smuggler/import", file[:i])
 		if truncated.Status != http.StatusBadRequest && !(truncated.Status == http.StatusOK && strings.TrimSpace(file[i:]) == "") {
-			t.Fatalf("cut at byte %d: status %d: %s", i, truncated.Status, truncated.Body)
+			t.Fatalf("import of a file truncated at byte %d: status %d, want 400: %s", i, truncated.Status, truncated.Body)
 		}
 		corrupted := n.Do("POST", "/databases/db2/smuggler/import?maxErrors=9", file[:i]+string(rune(file[i]^1))+file[i+1:])
 		if corrupted.Status != http.StatusOK && corrupted.Status != http.StatusBadRequest && corrupted.Status != http.StatusRequestEntityTooLarge {
-			t.Fatalf("corrupted byte %d: status %d: %s", i, corrupted.Status, corrupted.Body)
+			t.Fatalf("import of a file corrupted at byte %d: status %d, want 200, 400 or 413: %s", i, corrupted.Status, corrupted.Body)
 		}
 	}
 	describeDatabase(n, "db2") // checks the store's consistency
@@ -269,7 +269,7 @@ func TestTransfer_ResumesWhereItStopped(t *testing.T) {
 	}
 	n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import?resume="+marker, file)
 	if diff := cmp.Diff(describeDatabase(n, "db1"), describeDatabase(n, "db2")); diff != "" || stops < 20 {
-		t.Errorf("%d stops, and the copy differs (-want +got):\n%s", stops, diff)
+		t.Errorf("%d interruptions, want at least 20 and an identical copy (-want +got):\n%s", stops, diff)
 	}
 	n.Want(http.StatusBadRequest, "POST", "/databases/db2/smuggler/import?resume=3:77", file).WantError(t, "BadRequestException", "does not match this file")
 }
@@ -300,7 +300,7 @@ func TestTransfer_RejectsInvalidInput(t *testing.T) {
 	f(200, "@id,@collection\n", "export?format=csv&collections=Nobody", "")
 	f(400, "not a valid marker", "import?resume=x", "{}")
 	f(400, "line 2, column 6: item 1 (Documents): expected a value", "import", "{\"a\":1}\n{\"a\":tru}\n")
-	// the closing quote shows that no advice to resume follows
+	// The closing quote shows that the message does not continue with advice to resume.
 	f(400, `column \"@id\": is listed twice (rename or skip column #2)"`, "import", "@id,@id\n1,2\n")
 	f(400, "idPrefix", "import?idPrefix=users", "{}")
 	f(400, "no part with a file", "import", "--x--\r\n", "Content-Type", "multipart/form-data; boundary=x")
@@ -370,7 +370,7 @@ func TestTransfer_ImportsAnalyzersAndSorters(t *testing.T) {
 
 	bare := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", `{"RemoveAnalyzers":true,"OperateOnTypes":"Indexes"}`)
 	if !strings.Contains(bare.Body, `"Name":"I"`) || strings.Contains(bare.Body, "Analyzer") {
-		t.Errorf("without analyzers, the export is %s", bare.Body)
+		t.Errorf("export with RemoveAnalyzers = %s, want index I without its analyzer", bare.Body)
 	}
 }
 
@@ -391,7 +391,7 @@ func TestImport_CancelRespondsToClientStillSending(t *testing.T) {
 	}
 	c.Send("0\r\n\r\n")
 	if a := c.Receive("POST"); a.Status != http.StatusBadRequest || !strings.Contains(a.Body, "it was canceled") {
-		t.Errorf("got %d: %s", a.Status, a.Body)
+		t.Errorf("canceled import: status %d: %s, want 400 and the cancellation as the reason", a.Status, a.Body)
 	}
 }
 
@@ -407,7 +407,7 @@ func TestTransfer_SkipsAttachmentsWithoutContent(t *testing.T) {
 ]}`
 	a := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/import", file)
 	if note, _ := a.Get(t, "Notes", 0).(string); !strings.Contains(note, `attachment "x" was skipped`) {
-		t.Errorf("got %s", a.Body)
+		t.Errorf("report = %s, want a note about the skipped attachment", a.Body)
 	}
 	got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
 	got.WantField(t, "2001-09-09T01:46:40.0000000Z", "Results", 0, "@metadata", "@last-modified")

@@ -24,7 +24,8 @@ func (h *handler) streamSubscription(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	// net/http detects a closed connection only after the body has been read
+	// Read the body, because net/http detects a closed connection only after the body has been
+	// read.
 	if _, err := r.ReadBody(); err != nil {
 		return err
 	}
@@ -52,8 +53,8 @@ type workerStream struct {
 	lastBatch   string
 
 	// writeLock holds an element while lines are being written, so that a heartbeat cannot land in
-	// the middle of one. It is a channel rather than a mutex because a write may block for a long
-	// time.
+	// the middle of a line. It is a channel rather than a mutex because a write may block for a
+	// long time.
 	writeLock chan struct{}
 }
 
@@ -62,7 +63,7 @@ type workerStream struct {
 func (s *workerStream) run(ctx context.Context) error {
 	defer s.worker.Close()
 	s.r.ContentType = "application/x-ndjson"
-	// proxies that compress or buffer would delay the lines
+	// Proxies that compress or buffer would delay the lines.
 	s.r.SetHeader("Cache-Control", "no-store, no-transform")
 	s.r.SetHeader("X-Accel-Buffering", "no")
 	s.r.BeginStream(-1)
@@ -180,8 +181,8 @@ func (s *workerStream) heartbeat() error {
 }
 
 // sendHeartbeats writes an empty line every heartbeatInterval. The lines show the worker that the
-// node is alive. They also reveal a host that has disappeared, because it leaves them
-// unacknowledged.
+// node is alive. They also reveal a host that has disappeared, because such a host does not
+// acknowledge the TCP segments.
 func (s *workerStream) sendHeartbeats(ctx context.Context, cancel context.CancelCauseFunc) {
 	ticker := time.NewTicker(heartbeatInterval)
 	defer ticker.Stop()
@@ -230,7 +231,7 @@ func (h *handler) writeCloseLine(r *web.Request, reason error) {
 	if errors.Is(reason, errWorkerGone) || r.HTTP.Context().Err() != nil {
 		return
 	}
-	// fails only for writers without deadlines, which never block
+	// SetDeadline fails only for writers that do not support deadlines, which never block.
 	_ = r.Conn.SetDeadline(time.Now().Add(streamCloseTimeout))
 	closed, isClosed := errors.AsType[*subscription.ClosedError](reason)
 	r.Str(`{"Closed":`)

@@ -17,8 +17,8 @@ import (
 // This file has the routes for subscription workers that poll over HTTP. Workers that keep a
 // connection open are served in worker_stream.go.
 
-// nextBatch returns the next batch. It first acknowledges the previous batch if the request names
-// one.
+// nextBatch returns the next batch. It first acknowledges the previous batch if the request has its
+// ID.
 func (h *handler) nextBatch(r *web.Request) error {
 	options, err := workerOptions(r)
 	if err != nil {
@@ -206,8 +206,8 @@ func batchParam(r *web.Request) (string, error) {
 	return batch, nil
 }
 
-// secondsParam reads a parameter that is a whole number of seconds or a time span. It returns 0 if
-// the parameter is absent.
+// secondsParam reads a parameter that is an integer number of seconds or a time span. It returns 0
+// if the parameter is absent.
 func secondsParam(r *web.Request, name string) (time.Duration, error) {
 	text := r.Params.Get(name)
 	if seconds, err := strconv.ParseUint(text, 10, 63); err == nil {

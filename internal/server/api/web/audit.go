@@ -40,7 +40,7 @@ func (r *Request) AuditEntry() audit.Entry {
 		switch name := strings.ToLower(p.Name); {
 		case p.Value == "":
 		case ContainsFold(targetParams, name), name == "id" && !isDatabaseRoute:
-			// document IDs are omitted because the database may be encrypted
+			// Document IDs are omitted, because the database may be encrypted.
 			target = append(target, p.Name+"="+p.Value)
 		case (name == "id" || name == "key") && r.Route != nil && isTaskRoute(r.Route.Path):
 			target = append(target, p.Name+"="+p.Value)
@@ -61,10 +61,10 @@ func isTaskRoute(path string) bool {
 		path == "/databases/{db}/subscriptions/drop"
 }
 
-// AuditBody adds the names in the body of an audited request to the target of its entry. A field
-// that occurs twice is recorded twice, because handlers differ in which one they use.
+// AuditBody adds the names in the body of an audited request to the target of its entry. A property
+// that occurs twice is recorded twice, because handlers differ in which occurrence they use.
 func (r *Request) AuditBody(text []byte) {
-	// the body of these routes is the secret itself
+	// The body of the secret routes is the secret itself.
 	if r.Audit == nil || strings.HasPrefix(r.Route.Path, "/admin/secret") {
 		return
 	}
@@ -134,7 +134,7 @@ func describeRestoreSource(body []byte) string {
 	return fmt.Sprintf("Location=%q", d.Location())
 }
 
-// OriginOfWebhook returns the scheme and host of a webhook's URL, whose other parts may be secret.
+// WebhookOrigin returns the scheme and host of a webhook's URL, whose other parts may be secret.
 func OriginOfWebhook(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {

@@ -20,8 +20,8 @@ func (r *Request) ParseBody(parse func(text []byte) error) error {
 	return err
 }
 
-// parseBodyIn is like ParseBody, but reads the body into buf. The buffer grows if necessary and
-// never shrinks, because large responses reuse its capacity after small requests.
+// parseBodyWithBuffer is like ParseBody, but reads the body into buf. The buffer grows if necessary
+// and never shrinks, because large responses reuse its capacity after small requests.
 func (r *Request) parseBodyIn(buf *[]byte, parse func(text []byte) error) error {
 	text, err := r.readBodyInto(*buf)
 	if err == nil {
@@ -79,7 +79,8 @@ type ClientReader struct{ io.Reader }
 
 func (s ClientReader) Read(p []byte) (int, error) {
 	n, err := s.Reader.Read(p)
-	if err != nil && err != io.EOF { // not errors.Is: a wrapped io.EOF is a failure of something else
+	// errors.Is is not used, because a wrapped io.EOF reports a failure, not the end of the data.
+	if err != nil && err != io.EOF {
 		err = &BodyReadError{Cause: err}
 	}
 	return n, err
@@ -207,7 +208,8 @@ func BoolField(v jsondoc.Value, name string) (bool, error) {
 	return value, nil
 }
 
-// ArrayField returns a required array field of v. The error message describes its elements as what.
+// ArrayField returns a required array field of v. what describes the array's elements in the error
+// message.
 func ArrayField(v jsondoc.Value, name, what string) (jsondoc.Value, error) {
 	f, ok := v.Field(name)
 	if !ok || f.Kind() == jsondoc.Null {

@@ -10,7 +10,7 @@ import (
 )
 
 // RequestBudget limits the memory that request bodies use together. A request that finds too little
-// memory waits until other requests end. Smaller requests may overtake larger ones.
+// memory waits until other requests end. Smaller requests may overtake larger requests.
 type RequestBudget struct {
 	capacity int64
 
@@ -21,8 +21,8 @@ type RequestBudget struct {
 }
 
 // NewParseBudget returns the budget for large bodies, which take many times their length in memory
-// while they are parsed and written. A request acquires it only after its body has arrived, so a
-// slow client delays no other.
+// while they are parsed and written. A request acquires memory from it only after its body has
+// arrived, so a slow client delays no other request.
 func NewParseBudget(memoryBytes int64) *RequestBudget {
 	return &RequestBudget{capacity: max(memoryBytes/parseMemoryShare, LargeBodyBytes), released: make(chan struct{})}
 }
@@ -128,7 +128,8 @@ func (r *Request) reserveReceiveMemory(n int64) error {
 // meantime.
 const receiveWaitMax = 10 * time.Second
 
-// BodyMemoryError reports that the bodies of other requests left no memory for this one.
+// BodyMemoryError reports that the bodies of other requests left no memory for the body of this
+// request.
 type BodyMemoryError struct{ capacity int64 }
 
 func (e *BodyMemoryError) Kind() fault.Kind { return fault.Unavailable }

@@ -19,7 +19,7 @@ func cork(conn net.Conn, on bool) {
 		value = 1
 	}
 	if raw, err := tcp.SyscallConn(); err == nil {
-		// only an optimization, so errors are ignored
+		// Corking is only an optimization, so errors are ignored.
 		_ = raw.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_CORK, value) })
 	}
 }

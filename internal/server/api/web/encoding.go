@@ -32,9 +32,9 @@ var decompressors = map[string]func(io.Reader) (io.Reader, error){
 
 func gunzip(in io.Reader) (io.Reader, error) { return gzip.NewReader(in) }
 
-// inflate decodes the encoding "deflate". It accepts the zlib format, which the name stands for,
-// and also raw DEFLATE data, which many programs send instead. The first two bytes identify a zlib
-// header (RFC 1950, section 2.2).
+// inflate decodes the encoding "deflate". It accepts the zlib format, which HTTP specifies for this
+// name, and also raw DEFLATE data, which many programs send instead. The first two bytes identify a
+// zlib header (RFC 1950, section 2.2).
 func inflate(in io.Reader) (io.Reader, error) {
 	buffered := bufio.NewReader(in)
 	head, err := buffered.Peek(2)
@@ -82,8 +82,8 @@ func (r *Request) decompressBody(in io.Reader) (body io.Reader, compressed bool,
 	return body, len(list) > 0, err
 }
 
-// decompressingReader decompresses the data of in. It does not read from in before the first call
-// to Read.
+// decompressingReader decompresses the data of another reader. It does not read from that reader
+// before the first call to Read.
 type decompressingReader struct {
 	in       io.Reader
 	encoding string

@@ -26,7 +26,7 @@ type Env struct {
 	Dispatcher Dispatcher
 	FeedTiming FeedTiming
 
-	// The services of Server. Each package of routes takes those that it uses.
+	// The services of Server. Each package of routes uses the services that it needs.
 	ClusterTx     *clustertx.Service
 	Subscriptions *subscriptions.Service
 	Membership    *membership.Service
@@ -34,7 +34,8 @@ type Env struct {
 	Ongoing       *ongoing.Service
 	Monitor       *monitor.Service
 
-	// Silenced makes the node refuse every route but the console. A console script sets it.
+	// Silenced makes the node reject requests to every route but the admin console. A console
+	// script sets it.
 	Silenced atomic.Bool
 
 	configLock chan struct{} // holds an element while LockConfiguration's lock is held
@@ -64,7 +65,8 @@ func NewEnv(s *server.Server, now func() time.Time, log *slog.Logger) *Env {
 func (env *Env) OpenSockets() int { return len(env.sockets) }
 
 // LockConfiguration waits until no other request on this node is changing a part of a
-// configuration. That request may be waiting for a quorum, so the wait ends if the client gives up.
+// configuration. The other request may be waiting for a quorum, so the wait ends with an error if
+// the client of r disconnects.
 func (env *Env) LockConfiguration(r *Request) error {
 	select {
 	case env.configLock <- struct{}{}:

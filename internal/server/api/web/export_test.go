@@ -16,8 +16,8 @@ func ParsePairs(raw string) [][2]string {
 	return pairs
 }
 
-// ParseBodyIn reads body into buf. It returns the buffer that is left for the response, and the
-// text that was read.
+// ParseBodyWithBuffer reads body into buf. It returns the buffer that is left for the response, and
+// the text that was read.
 func ParseBodyIn(buf []byte, body string) (left []byte, text string, err error) {
 	r := Request{Body: strings.NewReader(body), ContentLength: int64(len(body))}
 	err = r.parseBodyIn(&buf, func(b []byte) error { text = string(b); return nil })

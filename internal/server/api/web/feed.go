@@ -10,12 +10,13 @@ import (
 
 // FeedTiming holds the intervals and the timeout of a feed.
 type FeedTiming struct {
-	BatchInterval time.Duration // between two messages with events
-	PingInterval  time.Duration // between two pings
+	BatchInterval time.Duration // time between two messages with events
+	PingInterval  time.Duration // time between two pings
 	WriteTimeout  time.Duration // a client that takes longer to read or to answer a ping is dropped
 }
 
-// DefaultFeedTiming delivers events within half a second, in batches that are worth their cost.
+// DefaultFeedTiming delivers events within half a second. Batching them keeps the number of
+// messages low.
 var DefaultFeedTiming = FeedTiming{BatchInterval: 500 * time.Millisecond, PingInterval: 5 * time.Second, WriteTimeout: 5 * time.Second}
 
 // Values of Feed.CloseReason.
@@ -33,8 +34,9 @@ type SendFunc func(text []byte) error
 //
 // A feed polls its source, or is notified without blocking, so a slow client delays nothing else.
 type Feed struct {
-	Poll        func(SendFunc) error // sends what is new: at the start, on Ready and at the end
-	Ready       <-chan struct{}      // signals that there is something new; may be nil
+	// Poll sends the new events. It is called at the start, on Ready and at the end.
+	Poll        func(SendFunc) error
+	Ready       <-chan struct{}      // signals that there are new events; may be nil
 	Tick        func(SendFunc) error // called every BatchInterval; nil means Poll
 	KeepAlive   func(SendFunc) error // called before every ping; may be nil
 	Done        <-chan struct{}      // closed when the feed ends; nil means never

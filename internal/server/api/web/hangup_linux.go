@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// PeerClosed asks the kernel whether the peer has closed conn. The request's context reports this
-// only after another goroutine has run.
+// PeerClosed reports whether the peer has closed conn, by querying the kernel. The request's
+// context reports this only after another goroutine has run.
 func PeerClosed(conn net.Conn) (closed bool) {
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {
@@ -18,7 +18,7 @@ func PeerClosed(conn net.Conn) (closed bool) {
 		return true
 	}
 	err = raw.Control(func(fd uintptr) {
-		// poll is interrupted only if there is no event
+		// The error is ignored: poll can be interrupted only if there is no event.
 		n, _ := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0)
 		closed = n > 0
 	})

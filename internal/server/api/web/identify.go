@@ -11,8 +11,8 @@ import (
 // A caller's identity and address come only from the connection and the credentials. Headers such
 // as X-Forwarded-For and X-Forwarded-Proto are never read, because any client can set them.
 
-// IsUnsecured reports whether r may do everything without credentials. A request with a token never
-// may: it gets the permissions of its key, or none.
+// IsUnsecured reports whether r may do everything without credentials. On a secured node, that is
+// never true for a request with a token: such a request gets the permissions of its key, or none.
 func (env *Env) IsUnsecured(r *http.Request) bool {
 	if env.Server.Security() == nil {
 		return true
@@ -49,7 +49,7 @@ func (env *Env) Identify(r *http.Request, permission access.Permission) (access.
 	case hasCookie:
 		return sec.IdentifySession(r.Context(), r.RemoteAddr, cookie)
 	case errcode.Of(err) == errcode.Unregistered && r.Context().Value(http.LocalAddrContextKey) != nil:
-		// a request without a socket comes from this process
+		// A request without a socket comes from this process, and is not delayed.
 		sec.DelayUnknown(r.Context(), r.RemoteAddr, r.TLS.PeerCertificates[0])
 	}
 	return caller, err
@@ -68,7 +68,7 @@ func (env *Env) Reidentify(r *http.Request, via access.Via, id string) (access.C
 	}
 }
 
-// CheckKeysAllowed refuses logins and tokens without TLS, unless the settings allow them.
+// CheckKeysAllowed rejects logins and tokens without TLS, unless the settings allow them.
 func (env *Env) CheckKeysAllowed(r *http.Request) error {
 	if r.TLS == nil && !env.Server.Config().Security.KeysOverHTTP {
 		return errcode.KeyOverHTTP.Errorf("this server does not accept API keys without TLS")
@@ -83,7 +83,7 @@ func BearerToken(r *http.Request) (token string, ok bool) {
 	return strings.TrimSpace(token), strings.EqualFold(scheme, "Bearer")
 }
 
-// HostOf returns the host of a Host header, without port and brackets.
+// HostWithoutPort returns the host of a Host header, without port and brackets.
 func HostOf(header string) string {
 	if end := strings.LastIndexByte(header, ']'); end > 0 && header[0] == '[' {
 		return header[1:end]

@@ -24,7 +24,7 @@ type IdleTimeoutWriter struct {
 	http.ResponseWriter
 	Request       *http.Request
 	Timeout       time.Duration // longest time without progress
-	deadlineFixed atomic.Bool   // SetDeadline has set a deadline that must not be extended
+	deadlineFixed atomic.Bool   // whether SetDeadline has set a deadline that must not be extended
 }
 
 // Unwrap returns the underlying writer, for http.ResponseController.
@@ -98,7 +98,7 @@ func (w *IdleTimeoutWriter) watchProgress(control *http.ResponseController, conn
 // extendDeadline restarts the idle timeout. If SetDeadline was called concurrently to end the
 // write, it expires the deadline instead.
 func (w *IdleTimeoutWriter) extendDeadline(control *http.ResponseController) {
-	// fails only for writers without deadlines, which never block
+	// SetWriteDeadline fails only for writers that do not support deadlines, which never block.
 	_ = control.SetWriteDeadline(time.Now().Add(w.Timeout))
 	if w.deadlineFixed.Load() {
 		_ = control.SetWriteDeadline(time.Unix(1, 0))
@@ -135,7 +135,7 @@ type IdleTimeoutReader struct {
 	in          io.Reader
 	w           http.ResponseWriter // nil if there is no connection
 	timeout     time.Duration       // longest time without progress
-	deadlineSet bool                // Done must clear the read deadline
+	deadlineSet bool                // whether Done must clear the read deadline
 }
 
 // WithIdleTimeout wraps in, which is the body of r or a part of it. The caller must call Done on
@@ -150,13 +150,14 @@ func (r *Request) WithIdleTimeout(in io.Reader) IdleTimeoutReader {
 
 func (p *IdleTimeoutReader) Read(b []byte) (int, error) {
 	if p.w != nil {
-		// fails only for readers without deadlines, which never block
+		// SetReadDeadline fails only for readers that do not support deadlines, which never block.
 		p.deadlineSet = http.NewResponseController(p.w).SetReadDeadline(time.Now().Add(p.timeout)) == nil
 	}
 	n, err := p.in.Read(b)
 	if err != nil && errors.Is(err, os.ErrDeadlineExceeded) {
 		err = &stalledError{action: "sent nothing of the request body", timeout: p.timeout}
-		p.deadlineSet = false // keep the expired deadline, so that the server does not wait for the rest of the body
+		// keep the expired deadline, so that the server does not wait for the rest of the body
+		p.deadlineSet = false
 	}
 	return n, err
 }

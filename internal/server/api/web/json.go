@@ -28,8 +28,8 @@ func NilIfZero(at time.Time) *time.Time {
 // Milliseconds returns d as a fractional number of milliseconds.
 func Milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
-// TimeField appends name, which includes its JSON punctuation, and t. It appends null for the zero
-// time and the Unix epoch.
+// TimeField appends prefix, which is literal JSON such as `,"Start":`, and t. It appends null for
+// the zero time and the Unix epoch.
 func (r *Response) TimeField(name string, t time.Time) {
 	r.Str(name)
 	if t.IsZero() || t.Unix() == 0 {
@@ -84,7 +84,7 @@ func (r *Response) Warnings(list []string) {
 // appendQuoted appends s as a JSON string.
 func appendQuoted(dst []byte, s string) []byte { return jsondoc.AppendString(dst, s) }
 
-// IntField appends name, which includes its JSON punctuation, and n.
+// IntField appends prefix, which is literal JSON such as `,"Count":`, and n.
 func (r *Response) IntField(name string, n int64) {
 	r.Str(name)
 	r.Int(n)

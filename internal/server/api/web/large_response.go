@@ -57,8 +57,8 @@ func (t *LargeText) appendFrom(dst []byte, off, n int) []byte {
 	return dst
 }
 
-// RereadFunc reads the document id again from the response's snapshot, and adds the fields in
-// extraMetadata to its metadata.
+// RereadFunc reads the document with the given ID again from the response's snapshot, and adds the
+// fields in extraMetadata to its metadata.
 type RereadFunc func(id string, extraMetadata []byte) (*LargeText, error)
 
 // RereadFrom returns a RereadFunc that reads from store in tx.
@@ -160,8 +160,8 @@ func (r *Response) trackMemory(n int) (release func()) {
 	}
 }
 
-// underMemoryPressure reports whether other requests need what this response retains: its snapshot
-// or its buffer memory.
+// underMemoryPressure reports whether other requests need the resources that this response retains:
+// its snapshot or its buffer memory.
 func (r *Response) underMemoryPressure() bool {
 	return r.Source != nil && r.Source.MemoryIsTight() || r.trackedBytes > 0 && r.Budget.used.Load() > r.Budget.capacity
 }

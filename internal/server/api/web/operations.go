@@ -36,8 +36,8 @@ func (r *Request) OperationSpec(kind, description string) operation.Spec {
 }
 
 // CanSeeOperation reports whether the caller could have started an operation, and so may see and
-// kill it. It does not check who started it, because a program may change its credentials while it
-// waits. An ID that is only reserved is visible to all.
+// kill it. It does not check which client started the operation, because a program may change its
+// credentials while it waits. An ID that is only reserved is visible to all callers.
 func (r *Request) CanSeeOperation(s operation.Status) bool {
 	return s.Kind == "" || r.Caller.May(cmp.Or(s.Permission, access.Operate), s.Database)
 }
@@ -61,8 +61,9 @@ func (env *Env) WriteOperationStarted(r *Request, id operation.ID) {
 	r.Str(`}`)
 }
 
-// AsLoad wraps the work of an operation that writes to db. Its writes slow down while the majority
-// of the replicas lags, and it completes only when the write concern is satisfied.
+// Throttled wraps the work of an operation that writes to db in database.DB.RunLoad. Its writes
+// slow down while the majority of the replicas lags, and it completes only when the write concern
+// is satisfied.
 func AsLoad[Progress, Result any](
 	db *database.DB, work func(context.Context, func(Progress)) (Result, error),
 ) func(context.Context, func(Progress)) (Result, error) {

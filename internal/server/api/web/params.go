@@ -51,13 +51,13 @@ func Unescape(s string) string {
 	return decoded
 }
 
-// Get returns the first value of name, "" when it is absent. Names match without regard to case.
+// Get returns the first value of name, or "" if it is absent. Names are case-insensitive.
 func (p Params) Get(name string) string {
 	v, _ := p.lookup(name)
 	return v
 }
 
-// lookup is like Get, but distinguishes an absent parameter from an empty one.
+// lookup is like Get, but distinguishes an absent parameter from an empty parameter.
 func (p Params) lookup(name string) (string, bool) {
 	for _, q := range p {
 		if strings.EqualFold(q.Name, name) {
@@ -95,8 +95,8 @@ func (r *Request) TimeSpanParam(name string) (time.Duration, error) {
 	return span, nil
 }
 
-// ParseOptionalSpan is timespan.Parse, but also reads an empty string and short forms such as "0"
-// as zero.
+// ParseOptionalSpan is like timespan.Parse, but also reads an empty string and short forms such as
+// "0" as zero.
 func ParseOptionalSpan(text string) (time.Duration, bool) {
 	span, ok := timespan.Parse(text)
 	return span, ok || strings.Trim(text, "0:.") == ""

@@ -50,7 +50,7 @@ func FuzzParseParams(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw string) {
 		got := web.ParsePairs(raw)
 		if n := strings.Count(raw, "&") + 1; len(got) > n {
-			t.Fatalf("%d parameters in %d parts", len(got), n)
+			t.Fatalf("got %d parameters, want at most the %d parts of the query string", len(got), n)
 		}
 		var again strings.Builder
 		for _, p := range got {

@@ -62,7 +62,7 @@ func (r *Request) NotModified(etag string) bool {
 // alone, with or without quotes, or in a list, or it may be "*".
 func matchesETag(header []string, etag string) bool {
 	for _, value := range header {
-		// proxies that compress a response make its tag weak
+		// Proxies that compress a response make its tag weak.
 		if value == "*" || Unquote(strings.TrimPrefix(value, "W/")) == etag {
 			return true
 		}
@@ -122,9 +122,9 @@ const (
 // SnapshotHeader is the request header that carries the token of a leased snapshot.
 const SnapshotHeader = "Rookery-Snapshot"
 
-// View calls fn with the snapshot that the request reads: the leased one, the one that a multi_get
-// shares, or the newest. Handlers read documents only through View, so that all of them support
-// snapshots.
+// View calls fn with the snapshot that the request reads: a leased snapshot, the snapshot that a
+// multi_get shares, or the newest. Handlers read documents only through View, so that all of them
+// support snapshots.
 func (r *Request) View(fn func(tx *storage.ReadTx) error) error {
 	switch {
 	case r.Tx != nil:

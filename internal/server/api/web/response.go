@@ -39,7 +39,7 @@ type Response struct {
 	Conn        IdleTimeoutWriter
 	HeadersSent bool
 	SentBytes   int64         // bytes of the body that have been sent
-	Hijacked    bool          // the handler has taken over the connection, and Send does nothing
+	Hijacked    bool          // whether the handler has taken over the connection, so that Send does nothing
 	StartedAt   time.Time     // when the request arrived
 	waited      time.Duration // total time spent waiting for the client to read
 
@@ -136,7 +136,7 @@ func (r *Response) registerSnapshotHolder() {
 	}
 }
 
-// writeChunks writes data to the client in chunks, and checks after each one whether the response
+// writeChunks writes data to the client in chunks, and checks after each chunk whether the response
 // must be aborted. The headers must have been written.
 func (r *Response) writeChunks(data []byte) error {
 	for len(data) > 0 {
@@ -175,7 +175,7 @@ func (r *Response) Resume() {
 	}
 }
 
-// Send writes the rest of the response. If head is set, it omits the body.
+// Send writes the rest of the response. omitBody is set for a HEAD request.
 func (r *Response) Send(head bool) {
 	if r.Hijacked {
 		return
@@ -186,9 +186,10 @@ func (r *Response) Send(head bool) {
 	if head || len(r.Buf) == 0 {
 		return
 	}
-	// Write errors are ignored below: the client has gone or was disconnected, so they cannot be
-	// reported.
-	// HTTP/2 shares the connection with other requests
+	// Write errors are ignored below: the client has disconnected or was disconnected, so they
+	// cannot be reported.
+	//
+	// Only HTTP/1 connections are corked, because HTTP/2 shares the connection with other requests.
 	if len(r.Buf) >= corkBytes && r.Conn.Request.ProtoMajor == 1 {
 		conn := r.Conn.conn()
 		cork(conn, true)
@@ -239,8 +240,8 @@ func (r *Response) WriteHeader(length int) {
 	r.Writer.WriteHeader(r.Status)
 }
 
-// FlushBuf is FlushIfFull for code that appends to its own slice of Buf. It returns the slice to
-// continue with.
+// FlushBuf is like FlushIfFull, for code that appends to its own slice of Buf. It returns the slice
+// to continue with.
 func (r *Response) FlushBuf(body []byte) ([]byte, error) {
 	r.Buf = body
 	err := r.FlushIfFull()

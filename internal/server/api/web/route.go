@@ -5,9 +5,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/openapi"
 )
 
-// Route is one endpoint of the API: what it matches, who may call it, its handler and its
-// description. The descriptions generate /openapi.json and parts of docs/http.md, and tests check
-// every request and response against them. Package openapi defines the notation of types.
+// Route is one endpoint of the API: what it matches, the permission that it requires, its handler
+// and its description. The descriptions generate /openapi.json and parts of docs/http.md, and tests
+// check every request and response against them. Package openapi defines the notation of types.
 type Route struct {
 	Method     string
 	Path       string // matched case-insensitively; {db} matches one path segment

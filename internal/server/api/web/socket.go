@@ -15,11 +15,11 @@ import (
 )
 
 // ServeWebSocket upgrades r to a WebSocket, and calls write while read runs in a second goroutine.
-// Their context ends when read returns: with the connection's error if the client has gone, or with
-// a *CloseError to send to the client. write must return then.
+// Their context ends when read returns: with the connection's error if the client has disconnected,
+// or with a *CloseError to send to the client. write must return then.
 //
 // The handler returns the result of ServeWebSocket. An error before the upgrade gets the usual
-// error response; after it, the connection is closed.
+// error response; after the upgrade, the connection is closed.
 func (env *Env) ServeWebSocket(
 	r *Request, read func(context.Context, *websocket.Conn) error, write func(context.Context, *websocket.Conn),
 ) error {
@@ -58,14 +58,14 @@ type CloseError struct {
 
 func (e *CloseError) Error() string { return e.Reason }
 
-// closeWith closes conn with a status and a reason. It truncates the reason to the 123 bytes that
+// closeSocket closes conn with a status and a reason. It truncates the reason to the 123 bytes that
 // fit in a close frame.
 func closeWith(conn *websocket.Conn, status websocket.StatusCode, reason string) {
 	const reasonBytesMax = 123
 	if len(reason) > reasonBytesMax {
 		reason = strings.ToValidUTF8(reason[:reasonBytesMax], "")
 	}
-	_ = conn.Close(status, reason) // the error does not matter if the client has already gone
+	_ = conn.Close(status, reason) // the error does not matter if the client has already disconnected
 }
 
 // waitForDisconnect reads from conn, which answers pings, until the client disconnects, and returns
@@ -79,9 +79,9 @@ func waitForDisconnect(ctx context.Context, conn *websocket.Conn) error {
 	return err
 }
 
-// CheckSocketRequest refuses a request that cannot or must not become a WebSocket. Browsers send
+// CheckSocketRequest rejects a request that cannot or must not become a WebSocket. Browsers send
 // cookies and certificates with a WebSocket that any page opens, without a preflight request, so
-// other origins are refused.
+// other origins are rejected.
 func CheckSocketRequest(r *Request) error {
 	if r.Writer == nil {
 		return &UnsupportedError{What: r.Path + " inside multi_get", Hint: "open a WebSocket of its own"}

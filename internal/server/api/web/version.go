@@ -2,8 +2,8 @@ package web
 
 import "github.com/rookerydb/rookery/internal/server"
 
-// The version that clients see. They enable features by it, so it names the protocol version.
-// GET /build/version has the release in RookeryVersion.
+// The version that clients see. Clients enable features according to it, so it is the version of
+// the protocol, not of the release. GET /build/version returns the release in RookeryVersion.
 const (
 	CompatibleVersion = "5.4.117"
 	ProductVersion    = "5.4"
@@ -11,7 +11,7 @@ const (
 )
 
 // PublicVersion returns the version that anonymous callers see. A secured server shows only the
-// protocol version, because the release would reveal its known flaws.
+// protocol version, because the release would reveal its known vulnerabilities.
 func PublicVersion(s *server.Server) string {
 	if s.Security() != nil {
 		return ProductVersion

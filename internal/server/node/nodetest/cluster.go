@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node"
 )
 
-// Token creates a join token, with body as the request body.
+// CreateToken creates a join token, with body as the request body.
 func (n *Node) Token(body string) string {
 	n.tb.Helper()
 	var created struct{ Token string }
@@ -26,8 +26,8 @@ func (n *Node) StartJoining(dir, token string, change func(*node.Options), setti
 	return other
 }
 
-// Grow adds count nodes to the cluster of n, and returns n and the new nodes. It waits until each
-// of them knows that all are voters and have reported their certificates.
+// Grow adds count nodes to the cluster of n, and returns n followed by the new nodes. It waits
+// until every node sees that all nodes are voters and have reported their certificates.
 func (n *Node) Grow(count int) []*Node {
 	n.tb.Helper()
 	nodes, token := []*Node{n}, n.Token("{}")
@@ -54,7 +54,8 @@ func (n *Node) AwaitVoters(count int) {
 	})
 }
 
-// Await waits until cond returns true. It only reevaluates cond when the cluster state changes.
+// Await waits until cond returns true, and fails the test with description after 30 seconds. It
+// only reevaluates cond when the cluster state changes.
 func (n *Node) Await(what string, cond func() bool) {
 	n.tb.Helper()
 	for limit := time.After(30 * time.Second); ; {
@@ -71,7 +72,7 @@ func (n *Node) Await(what string, cond func() bool) {
 	}
 }
 
-// CatchUp waits until n has applied the cluster state that the node with has now.
+// CatchUp waits until n has applied the current cluster state of the node other.
 func (n *Node) CatchUp(with *Node) {
 	n.tb.Helper()
 	index := with.Server.Cluster().State().Index

@@ -76,7 +76,7 @@ func TryStart(tb testing.TB, dir string, change func(*node.Options), settings ..
 }
 
 // ForeignCertificate returns a client certificate from an unrelated CA, valid for one hour starting
-// at from.
+// at notBefore.
 func ForeignCertificate(tb testing.TB, from time.Time) *cert.Pair {
 	tb.Helper()
 	ca, err := cert.NewAuthority(from)
@@ -153,7 +153,7 @@ func (l *Log) Await(tb testing.TB, part string) string {
 		select {
 		case <-changed:
 		case <-limit:
-			tb.Fatalf("the log lacks %q:\n%s", part, text)
+			tb.Fatalf("timed out waiting for %q in the log:\n%s", part, text)
 		}
 	}
 }

@@ -40,10 +40,10 @@ func (o *Orders) Next() []byte {
 	return []byte(b.String())
 }
 
-// word returns one of the era's 64 words at random.
+// randomWord returns one of the era's 64 words at random.
 func (o *Orders) word() string { return o.makeWord(100+o.random.IntN(64), 2) }
 
-// field returns the era's nth field name.
+// fieldName returns the era's nth field name.
 func (o *Orders) field(n int) string { return o.makeWord(n, 3) }
 
 // makeWord returns a word with the given number of syllables that depends only on the era and n.

@@ -123,7 +123,8 @@ func decodeBody(body []byte) (Copies, error) {
 }
 
 // MergeCopies returns the union of a and b in ID order. The two files can differ only after a crash
-// between their writes; for an ID that both contain, the one with the higher Next takes precedence.
+// between their writes. For an ID that both contain, the argument with the higher Next takes
+// precedence, and a wins a tie.
 func MergeCopies(a, b Copies) Copies {
 	if b.Next > a.Next {
 		a, b = b, a

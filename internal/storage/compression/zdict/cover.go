@@ -105,7 +105,7 @@ func (c *cover) bestSegment(from, to, segmentBytes int) []byte {
 	return c.take(bestBegin, bestEnd)
 }
 
-// evictFromWindow removes the substring that starts at at from the window, and returns the score
+// evictFromWindow removes the substring that starts at pos from the window, and returns the score
 // that the window loses.
 func (c *cover) evictFromWindow(at int) uint64 {
 	h := coverHash(c.text[at:])
@@ -115,8 +115,8 @@ func (c *cover) evictFromWindow(at int) uint64 {
 	return 0
 }
 
-// take returns the text of the substrings that start in [begin, end), without worthless substrings
-// at either end, and zeroes their counts.
+// takeSegment returns the text of the substrings that start in [begin, end), trimmed of substrings
+// with a zero count at either end, and zeroes their counts.
 func (c *cover) take(begin, end int) []byte {
 	for begin < end && c.counts[coverHash(c.text[begin:])] == 0 {
 		begin++

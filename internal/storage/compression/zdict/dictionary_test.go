@@ -20,7 +20,7 @@ func TestDictionary_KeepsEveryField(t *testing.T) {
 		t.Errorf("dictionary (-got +want):\n%s", diff)
 	}
 	if want.Samples == 0 || want.Ratio == 0 {
-		t.Errorf("a field is zero: %d samples, ratio %f", want.Samples, want.Ratio)
+		t.Errorf("the test dictionary has %d samples and ratio %f, want both nonzero", want.Samples, want.Ratio)
 	}
 }
 
@@ -71,14 +71,14 @@ func TestCopies_AreSealed(t *testing.T) {
 	}
 	const piece = `"companies/`
 	if !contains(plaintext, piece) || contains(sealed, piece) {
-		t.Errorf("%q is in the clear file: %v, in the sealed one: %v", piece, contains(plaintext, piece), contains(sealed, piece))
+		t.Errorf("%q is in the unencrypted file: %v, in the sealed file: %v; want true, false", piece, contains(plaintext, piece), contains(sealed, piece))
 	}
 	var refused *zdict.SealedError
 	if _, err := zdict.DecodeCopies(sealed, nil); !errors.As(err, &refused) || !refused.Sealed || fault.Of(err) != fault.Forbidden {
-		t.Errorf("sealed file without key: got %v", err)
+		t.Errorf("sealed file without a key: got %v, want *SealedError", err)
 	}
 	if _, err := zdict.DecodeCopies(plaintext, xorSealer{key: 0x5a}); !errors.As(err, &refused) || refused.Sealed {
-		t.Errorf("clear file where a sealed one must be: got %v", err)
+		t.Errorf("unencrypted file with a key: got %v, want *SealedError", err)
 	}
 	if _, err := zdict.DecodeCopies(sealed, xorSealer{key: 0x5b}); fault.Of(err) != fault.Corrupt {
 		t.Errorf("another key: got %v, want corrupt", err)
@@ -133,7 +133,7 @@ func FuzzDecodeCopies(f *testing.F) {
 		}
 		again, err := zdict.AppendCopies(nil, c, nil)
 		if err != nil || string(again) != string(b) {
-			t.Errorf("%q became %q, %v", b, again, err)
+			t.Errorf("%q encodes again as %q, %v, want the same bytes", b, again, err)
 		}
 	})
 }
@@ -150,7 +150,7 @@ func FuzzDecodeDictionary(f *testing.F) {
 			return
 		}
 		if again := zdict.AppendDictionary(nil, d); string(again) != string(b) {
-			t.Errorf("%q became %q", b, again)
+			t.Errorf("%q encodes again as %q, want the same bytes", b, again)
 		}
 		dec, err := zdict.NewDecoder(&d, zdict.DecoderOptions{})
 		if err != nil {

@@ -87,7 +87,7 @@ func frameBody(frame []byte, id uint32, rawBytes int) []byte {
 	var h zstd.Header
 	err := h.Decode(frame)
 	if err != nil || h.DictionaryID != id || !h.HasFCS || h.FrameContentSize != uint64(rawBytes) || h.HasCheckSum {
-		invariant.Assert(false, "zstd made a frame with the header %+v, %v", h, err)
+		invariant.Assert(false, "unexpected zstd frame header %+v, %v", h, err)
 	}
 	return frame[h.HeaderSize:]
 }

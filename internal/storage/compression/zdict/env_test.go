@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// trained returns a dictionary for the first era of orders.
+// trainDictionary returns a dictionary for the first era of orders.
 func trained(t testing.TB, id uint32) zdict.Dictionary {
 	t.Helper()
 	got, err := zdict.Train(id, compressiontest.NewOrders(1).Many(512), nil)

@@ -9,7 +9,7 @@ func FixChecksum(file []byte) {
 	}
 }
 
-// FixRecordChecksum does the same for a dictionary record.
+// FixRecordChecksum is like FixChecksum for a dictionary record.
 func FixRecordChecksum(record []byte) {
 	if len(record) >= recordHeaderBytes {
 		binary.LittleEndian.PutUint64(record[recordChecksumOff:], checksum(record, recordChecksumOff))

@@ -21,12 +21,12 @@ func TestEncodeFast_MatchesRawValues(t *testing.T) {
 		value = append(value, rapid.SliceOfN(rapid.Byte(), 0, 300).Draw(t, "noise")...)
 		stored := zdict.EncodeFast([]byte("before"), value)[len("before"):]
 		if len(stored) > len(value)+1 {
-			t.Fatalf("%d bytes became %d", len(value), len(stored))
+			t.Fatalf("a value of %d bytes is stored as %d, want at most one more", len(value), len(stored))
 		}
-		for what, decode := range map[string]func(dst, stored []byte) ([]byte, error){"alone": zdict.DecodeFast, "a set": set.Append} {
+		for what, decode := range map[string]func(dst, stored []byte) ([]byte, error){"DecodeFast": zdict.DecodeFast, "Set.Append": set.Append} {
 			got, err := decode([]byte("before"), stored)
 			if err != nil || string(got) != "before"+string(value) {
-				t.Fatalf("%s: %d bytes became %d, %v", what, len(value), len(got)-len("before"), err)
+				t.Fatalf("%s: a value of %d bytes decoded to %d bytes, %v, want the original", what, len(value), len(got)-len("before"), err)
 			}
 		}
 	})
@@ -37,11 +37,11 @@ func TestDecodeFast_RejectsDictionaryAndMalformedValues(t *testing.T) {
 	got, err := zdict.DecodeFast([]byte("before"), newEncoder(t, &d).Append(nil, compressiontest.NewOrders(2).Next()))
 	var unknown *zdict.UnknownDictionaryError
 	if !errors.As(err, &unknown) || unknown.ID != 7 || string(got) != "before" {
-		t.Errorf("got %q, %v", got, err)
+		t.Errorf("DecodeFast = %q, %v, want dst unchanged and *UnknownDictionaryError", got, err)
 	}
 	for _, bad := range [][]byte{{0xC2}, {0xC2, 0}, {0xC2, 0xFF, 0xFF, 0xFF, 0x7F, 1}, {0xC2, 100, 1}} {
 		if got, err := zdict.DecodeFast(nil, bad); err == nil || got != nil {
-			t.Errorf("% x became %d bytes, %v", bad, len(got), err)
+			t.Errorf("DecodeFast(% x) = %d bytes, %v, want an error", bad, len(got), err)
 		}
 	}
 }

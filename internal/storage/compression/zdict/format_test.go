@@ -45,7 +45,7 @@ func TestFormat_AgreesWithTheDocument(t *testing.T) {
 		fmt.Sprintf("at most %d |", NameBytesMax), "at most " + thousands(DictionaryBytesMax), "1 to " + thousands(RawBytesMax),
 	} {
 		if !strings.Contains(string(text), phrase) {
-			t.Errorf("the document does not say %q", phrase)
+			t.Errorf("docs/format/compression.md does not contain %q", phrase)
 		}
 	}
 	if got, want := documentedExample(t, string(text)), exampleValue(t); !bytes.Equal(got, want) {
@@ -99,7 +99,7 @@ func documentedExample(t *testing.T, text string) []byte {
 	return all
 }
 
-// thousands formats n with thousands separators.
+// formatThousands formats n with thousands separators.
 func thousands(n int) string {
 	digits := slices.Collect(strings.SplitSeq(fmt.Sprint(n), ""))
 	for i := len(digits) - 3; i > 0; i -= 3 {

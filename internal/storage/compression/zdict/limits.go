@@ -57,7 +57,7 @@ const (
 	// frame and block headers.
 	encodeOverheadBytes = 32
 
-	// level is the encoder level. With a dictionary, the fastest level also gave smaller output,
-	// with a third of the memory.
+	// encoderLevel is the zstd compression level. With a dictionary, the fastest level also gave
+	// smaller output, with a third of the memory.
 	level = zstd.SpeedFastest
 )

@@ -9,8 +9,8 @@ import (
 )
 
 // zstd keeps parts of recent values in internal buffers that this package cannot reach. To erase
-// them, it makes zstd process a dummy text that fills every buffer at least as far as the values
-// did.
+// them, the package makes zstd process a dummy text that fills every buffer at least as far as the
+// values did.
 
 // Scrub overwrites the remains of values in the encoder's buffers.
 func (e *Encoder) Scrub() {
@@ -29,7 +29,7 @@ func (s *decoderState) scrub(frames *scrubFrames) {
 	text, frame := frames.frameFor(s.longest)
 	s.scratch = slices.Grow(s.scratch[:0], text+decodeSlackBytes)
 	if _, err := s.z.DecodeAll(frame, s.scratch); err != nil {
-		invariant.Assert(false, "decode our own frame: %v", err)
+		invariant.Assert(false, "cannot decode the scrub frame: %v", err)
 	}
 	clear(s.frame[:cap(s.frame)])
 	s.longest = 0
@@ -62,8 +62,8 @@ type scrubFrames struct {
 	frames [bits.UintSize][]byte
 }
 
-// frameFor returns the dummy frame for values of n bytes, and its decompressed length. A decoder's
-// buffers hold at most one block, so n is capped at that size.
+// dummyFrame returns the dummy frame for values of n bytes, and its decompressed length. A
+// decoder's buffers hold at most one block, so n is capped at that size.
 func (s *scrubFrames) frameFor(n int) (textBytes int, frame []byte) {
 	class := bits.Len(uint(min(n, blockBytesMax) - 1))
 	text := max(1<<10, 2<<class)

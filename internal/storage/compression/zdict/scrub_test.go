@@ -23,7 +23,7 @@ func markedValues() [][]byte {
 	}
 }
 
-// TestScrub_LeavesNothingOfValues searches all memory reachable from an encoder and a decoder, up
+// TestScrub_ErasesValuesFromMemory searches all memory reachable from an encoder and a decoder, up
 // to the capacity of each buffer.
 func TestScrub_LeavesNothingOfValues(t *testing.T) {
 	samples := make([][]byte, 100)
@@ -65,11 +65,11 @@ func TestScrub_LeavesNothingOfValues(t *testing.T) {
 				seenDirty++
 			}
 			if found := find(wiping, marker); found != "" {
-				t.Errorf("value %d, dictionary %v: the decoder still has it in %s", i, d != nil, found)
+				t.Errorf("value %d, dictionary %v: the decoder still has the marker in %s", i, d != nil, found)
 			}
 			enc.Scrub()
 			if found := find(enc, marker); found != "" {
-				t.Errorf("value %d, dictionary %v: the encoder still has it in %s", i, d != nil, found)
+				t.Errorf("value %d, dictionary %v: the encoder still has the marker in %s", i, d != nil, found)
 			}
 		}
 		if seenDirty == 0 {
@@ -78,8 +78,8 @@ func TestScrub_LeavesNothingOfValues(t *testing.T) {
 	}
 }
 
-// find returns the field path of a byte slice or array that is reachable from root and contains
-// text.
+// findInMemory returns the field path of a byte slice or array that is reachable from root and
+// contains text, or "" if there is none.
 func find(root any, text string) string {
 	w := walker{text: text, seen: map[unsafe.Pointer]bool{}}
 	w.walk(reflect.ValueOf(root), reflect.TypeOf(root).String())

@@ -11,7 +11,8 @@ import (
 type TrainResult struct {
 	Bytes   []byte
 	Samples int // number of samples used for training
-	// size uncompressed, with this dictionary, and with the current one or none
+	// RawBytes, StoredBytes and CurrentBytes are the sizes uncompressed, compressed with the new
+	// dictionary, and compressed with the current dictionary or none.
 	RawBytes, StoredBytes, CurrentBytes int
 }
 

@@ -26,10 +26,10 @@ func TestTrain_ImprovesCompressionRatio(t *testing.T) {
 	after := ratio(newEncoder(t, &d), drifted)
 	t.Logf("ratio: %.2f without a dictionary, %.2f with, %.2f with it after a drift", without, with, after)
 	if with < 2*without || with < 4 {
-		t.Errorf("ratio %.2f with the dictionary, %.2f without", with, without)
+		t.Errorf("ratio %.2f with the dictionary, %.2f without, want at least 4 and twice as much", with, without)
 	}
 	if after > with/1.5 {
-		t.Errorf("the orders do not drift: %.2f after %.2f", after, with)
+		t.Errorf("ratio after a drift = %.2f, before = %.2f, want it lower by a factor of 1.5", after, with)
 	}
 	if d.Ratio < with*0.9 || d.Ratio > with*1.1 {
 		t.Errorf("training estimated a ratio of %.2f, but it is %.2f", d.Ratio, with)
@@ -65,7 +65,7 @@ func TestTrain_TakesSamplesOfAnyKind(t *testing.T) {
 		enc, dec := newEncoder(t, &d), newDecoder(t, &d)
 		for _, v := range samples {
 			if back, err := dec.Append(nil, enc.Append(nil, v)); err != nil || !bytes.Equal(back, v) {
-				t.Fatalf("%s: %v", what, err)
+				t.Fatalf("%s: a sample does not round-trip (error: %v)", what, err)
 			}
 		}
 	}
@@ -78,7 +78,7 @@ func TestTrain_TakesSamplesOfAnyKind(t *testing.T) {
 	f("one byte each", many(100, func(i int) []byte { return []byte{byte(i)} }), true)
 	f("one letter", many(100, func(i int) []byte { return bytes.Repeat([]byte{'a'}, 100+i) }), false)
 	f("two letters", many(100, func(i int) []byte { return bytes.Repeat([]byte{'a', 'b'}, 50+i) }), false)
-	f("longer than a sample may be", many(100, func(int) []byte { return bytes.Repeat(orders.Next(), 5) }), false)
+	f("longer than SampleBytesMax", many(100, func(int) []byte { return bytes.Repeat(orders.Next(), 5) }), false)
 }
 
 func FuzzTrain(f *testing.F) {
@@ -99,7 +99,7 @@ func FuzzTrain(f *testing.F) {
 		}
 		d := zdict.Dictionary{ID: 1, Bytes: got.Bytes}
 		if back, err := newDecoder(t, &d).Append(nil, newEncoder(t, &d).Append(nil, text)); err != nil || !bytes.Equal(back, text) {
-			t.Fatalf("%d bytes became %d, %v", len(text), len(back), err)
+			t.Fatalf("a value of %d bytes decoded to %d bytes, %v, want the original", len(text), len(back), err)
 		}
 	})
 }

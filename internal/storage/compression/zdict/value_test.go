@@ -45,18 +45,18 @@ func TestValue_RoundTrips(t *testing.T) {
 			}
 			got, err := p.dec.Append([]byte("before"), stored)
 			if err != nil || string(got[:6]) != "before" || !bytes.Equal(got[6:], value) {
-				t.Errorf("%s: %d bytes became %d, %v", what, len(value), len(got)-6, err)
+				t.Errorf("%s: a value of %d bytes decoded to %d bytes, %v, want the original", what, len(value), len(got)-6, err)
 			}
 			if len(stored) > len(value)+1 {
-				t.Errorf("%s: %d bytes are stored as %d", what, len(value), len(stored))
+				t.Errorf("%s: %d bytes are stored as %d, want at most one more", what, len(value), len(stored))
 			}
 		}
 	}
 	order := orders.Next()
 	f("order", order, true)
-	f("nothing", nil, false)
+	f("empty", nil, false)
 	f("one byte", []byte{7}, false)
-	f("too short to be worth it", bytes.Repeat([]byte("a"), zdict.CompressBytesMin-1), false)
+	f("below CompressBytesMin", bytes.Repeat([]byte("a"), zdict.CompressBytesMin-1), false)
 	f("just long enough", bytes.Repeat([]byte("a"), zdict.CompressBytesMin), true)
 	f("noise", orders.Noise(5000), false)
 	f("noise longer than a block", orders.Noise(300_000), false)
@@ -64,7 +64,7 @@ func TestValue_RoundTrips(t *testing.T) {
 	if testing.Short() { // the remaining cases need four times their size in memory, too much for small machines
 		return
 	}
-	f("as long as may be", make([]byte, zdict.RawBytesMax), true)
+	f("RawBytesMax", make([]byte, zdict.RawBytesMax), true)
 	f("too long", make([]byte, zdict.RawBytesMax+1), false)
 }
 
@@ -77,7 +77,7 @@ func TestValue_BecomesTheSameBytesEachTime(t *testing.T) {
 		first := e.Append(nil, v)
 		e.Append(nil, orders.Next()) // encoding another value in between must not affect the output
 		if !bytes.Equal(first, e.Append(nil, v)) || !bytes.Equal(first, again.Append(nil, v)) {
-			t.Fatal("a value became other bytes the second time")
+			t.Fatal("encoding the same value twice gave different bytes")
 		}
 	}
 }
@@ -98,12 +98,12 @@ func TestDecoder_MatchesRawValues(t *testing.T) {
 		value := bytes.Repeat(orders.Next(), rapid.IntRange(0, 40).Draw(t, "repeated"))
 		value = append(value, rapid.SliceOfN(rapid.Byte(), 0, 300).Draw(t, "noise")...)
 		e := enc
-		if rapid.Bool().Draw(t, "without") {
+		if rapid.Bool().Draw(t, "without dictionary") {
 			e = none
 		}
 		got, err := set.Append(nil, e.Append(nil, value))
 		if err != nil || !bytes.Equal(got, value) {
-			t.Fatalf("%d bytes became %d, %v", len(value), len(got), err)
+			t.Fatalf("a value of %d bytes decoded to %d bytes, %v, want the original", len(value), len(got), err)
 		}
 	})
 }
@@ -125,7 +125,7 @@ func TestDecoder_IsSafeForConcurrentUse(t *testing.T) {
 				n := (i*7 + g) % len(values)
 				var err error
 				if dst, err = dec.Append(dst[:0], stored[n]); err != nil || !bytes.Equal(dst, values[n]) {
-					t.Errorf("value %d: %v", n, err)
+					t.Errorf("value %d does not round-trip (error: %v)", n, err)
 					return
 				}
 			}
@@ -139,14 +139,14 @@ func TestDecoder_RejectsWrongDictionary(t *testing.T) {
 	stored := newEncoder(t, &one).Append(nil, compressiontest.NewOrders(5).Next())
 	var unknown *zdict.UnknownDictionaryError
 	if _, err := newDecoder(t, &two).Append(nil, stored); !errors.As(err, &unknown) || unknown.ID != 1 || fault.Of(err) != fault.Corrupt {
-		t.Errorf("got %v, want that dictionary 1 is unknown", err)
+		t.Errorf("got %v, want *UnknownDictionaryError for dictionary 1", err)
 	}
 	set, err := zdict.NewSet()
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := set.Append(nil, stored); !errors.As(err, &unknown) {
-		t.Errorf("got %v, want that dictionary 1 is unknown", err)
+		t.Errorf("got %v, want *UnknownDictionaryError for dictionary 1", err)
 	}
 	wrong := one
 	wrong.ID = 9
@@ -186,12 +186,12 @@ func TestDecoder_AllocatesNoMoreThanTheHeaderAllows(t *testing.T) {
 		}
 	}
 	const fixed = 1 << 20 // the decoder's own memory
-	f("a bomb that says it is short", 100, body, fixed)
-	f("a short body that says it is long", zdict.RawBytesMax, body[:40], fixed)
-	f("more than any value may be", zdict.RawBytesMax+1, body, fixed)
-	f("a second frame behind its own", 64, append([]byte{3, 2, 0, 'a'}, secondFrame(t)...), fixed)
+	f("decompression bomb with a small declared length", 100, body, fixed)
+	f("short body with a large declared length", zdict.RawBytesMax, body[:40], fixed)
+	f("declared length above RawBytesMax", zdict.RawBytesMax+1, body, fixed)
+	f("trailing second frame", 64, append([]byte{3, 2, 0, 'a'}, secondFrame(t)...), fixed)
 	// the race detector doubles the allocation
-	f("one byte more than it is", zdict.RawBytesMax, body[:len(body)-4], 2*zdict.RawBytesMax+fixed)
+	f("body shorter than the declared length", zdict.RawBytesMax, body[:len(body)-4], 2*zdict.RawBytesMax+fixed)
 }
 
 // secondFrame returns a complete zstd frame that expands to 32 MiB.
@@ -228,12 +228,12 @@ func FuzzDecodeValue(f *testing.F) {
 		got, err := set.Append(nil, stored)
 		if err != nil {
 			if fault.Of(err) != fault.Corrupt || got != nil {
-				t.Fatalf("%d bytes, %v", len(got), err)
+				t.Fatalf("Append = %d bytes, %v, want nil and a corruption error", len(got), err)
 			}
 			return
 		}
 		if len(got) != h.RawBytes || cap(got) > 2*h.RawBytes+1024 {
-			t.Fatalf("%d bytes in %d, the header says %d", len(got), cap(got), h.RawBytes)
+			t.Fatalf("Append = %d bytes with capacity %d, want the declared %d bytes and at most about twice that capacity", len(got), cap(got), h.RawBytes)
 		}
 	})
 }

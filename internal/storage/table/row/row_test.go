@@ -104,7 +104,7 @@ func FuzzDecode(f *testing.F) {
 			fields[i] = r.Field(i)
 		}
 		if again := row.Append(nil, r.Kind(), fields...); !bytes.Equal(again, src[:len(src)-len(rest)]) && len(again) >= len(r.Bytes()) {
-			t.Errorf("row %x was written as %x", again, r.Bytes())
+			t.Errorf("re-encoding the decoded row gives %x, want %x", again, r.Bytes())
 		}
 	})
 }

@@ -48,7 +48,7 @@ func wantDamage(t *testing.T, err error, name string) {
 	}
 }
 
-// somePages returns pages that compress about as well as documents. For every fifth seed they are
+// samplePages returns pages that compress about as well as documents. For every fifth seed they are
 // random bytes.
 func somePages(seed uint64, n int) []byte {
 	b := bytes.Repeat([]byte(secretText), n*PageBytes/len(secretText)+1)[:n*PageBytes]
@@ -75,7 +75,7 @@ func packLog(p Packing, first, last storage.TxID) (LogFile, []byte) {
 	return w.Finish()
 }
 
-// sample is a target with one of each kind of file.
+// sampleTarget is a target with one of each kind of file.
 type sample struct {
 	*targettest.Memory
 	packing                    Packing
@@ -227,7 +227,7 @@ func TestStream_RoundTripsAndDetectsDamage(t *testing.T) {
 				return io.ReadAll(r)
 			}
 			if got := must(read(b.Bytes())); !bytes.Equal(got, want) || !s.Packed && !bytes.Equal(b.Bytes(), want) {
-				t.Fatalf("%v, %d bytes: they differ", packing, size)
+				t.Fatalf("packing %v, %d bytes: the bytes read differ from the bytes written", packing, size)
 			}
 			_, err := read(append(slices.Clone(b.Bytes()), 0))
 			wantDamage(t, err, "s")
@@ -286,27 +286,27 @@ func TestList_FindsAllAndFetchesOnlyManifests(t *testing.T) {
 		before := len(s.Calls())
 		c := must(List(t.Context(), s, packing.Key))
 		if calls := len(s.Calls()) - before; calls != 5 {
-			t.Errorf("%d calls for a listing, three manifests and a timeline", calls)
+			t.Errorf("List made %d calls, want 5: a listing, three manifests and a timeline", calls)
 		}
 		if diff := cmp.Diff([]Manifest{s.full, s.incremental, s.logical}, []Manifest{c.Backups[0].Manifest, c.Backups[1].Manifest, c.Backups[2].Manifest}); diff != "" {
 			t.Error(diff)
 		}
 		log := c.Log(s.timeline.Name())
 		if len(c.Unreadable)+len(c.Loose)+len(log.Faults) > 0 || len(log.Files) != 51 || len(c.Other) != 3 || !cmp.Equal(*log.Timeline, s.timeline) {
-			t.Errorf("got %+v", c)
+			t.Errorf("List = %+v, want exactly the stored backups and files, with nothing unreadable or unclaimed", c)
 		}
 		if data := must(ReadClusterFile(t.Context(), s, packing.Key, log.Cluster[0])); string(data) != secretText {
-			t.Errorf("cluster data: %q", data)
+			t.Errorf("ReadClusterFile = %q, want secretText", data)
 		}
 		if own := must(ListOwn(t.Context(), s, nil, Owner{DatabaseID: "shop-id", Task: 8})); len(own.Backups)+len(own.Logs)+len(own.Unreadable)+len(own.Loose) > 0 {
-			t.Errorf("another task sees %+v", own)
+			t.Errorf("ListOwn of another task = %+v, want an empty catalog", own)
 		}
 		documents, indexes, err := Merge(c.Backups[:2])
 		if err != nil || len(documents.Parts) != 2 || documents.Start.Tx != 6 || len(indexes) != 0 {
-			t.Errorf("merged: %+v, %v, %v", documents, indexes, err)
+			t.Errorf("Merge = %+v, %v, %v, want 2 parts, start at transaction 6, and no indexes", documents, indexes, err)
 		}
 		if text := s.File(ReadmeName(s.full.Folder)); !bytes.Contains(text, []byte("rookery restore URL/NEWDB FOLDER")) {
-			t.Errorf("README.txt: %s", text)
+			t.Errorf("README.txt lacks the restore command: %s", text)
 		}
 	}
 }
@@ -322,7 +322,7 @@ func TestList_AcceptsMovedChain(t *testing.T) {
 		}
 		c := must(List(t.Context(), moved, goodKey))
 		if len(c.Backups) != 2 || len(c.Loose) > 0 {
-			t.Fatalf("got %+v", c)
+			t.Fatalf("List = %+v, want exactly the stored backups and files, with nothing unreadable or unclaimed", c)
 		}
 		for _, o := range c.Backups[0].Objects() {
 			ok(t, Check(t.Context(), moved, o))
@@ -336,16 +336,16 @@ func TestList_ConfirmsMissingFilesByName(t *testing.T) {
 	b := s.File(name)
 	s.SetFile(name, nil)
 	if faults := must(List(t.Context(), s, nil)).Backups[0].Faults; len(faults) != 1 || faults[0].Name != name || faults[0].Damage != Missing {
-		t.Errorf("got %v", faults)
+		t.Errorf("Faults = %v, want the part reported as missing only while it does not exist", faults)
 	}
 	ok(t, PutBytes(t.Context(), s, Describe(name, b), b, time.Time{}))
 	s.SetFaults(targettest.Every(targettest.List, targettest.Stale))
 	if faults := must(List(t.Context(), s, nil)).Backups[0].Faults; len(faults) > 0 {
-		t.Errorf("got %v", faults)
+		t.Errorf("Faults = %v, want the part reported as missing only while it does not exist", faults)
 	}
 	s.SetFaults(targettest.Every(targettest.Get, targettest.FailAfter))
 	if _, err := List(t.Context(), s, nil); !errors.Is(err, targettest.ErrInjected) {
-		t.Errorf("a lost connection gives %v", err)
+		t.Errorf("List with a lost connection = %v, want the injected error", err)
 	}
 }
 
@@ -376,14 +376,14 @@ func TestKey_ReportsWrongOrMissingKey(t *testing.T) {
 		t.Error("a database key must unwrap only with the key that wrapped it")
 	}
 	if _, err := ParseKey("c2hvcnQ="); err == nil || strings.Contains(err.Error(), "c2hvcnQ") {
-		t.Errorf("a short key: %v", err)
+		t.Errorf("ParseKey of a short key = %v, want an error that does not quote the key", err)
 	}
 	if text := fmt.Sprintf("%+v %#v", Packing{Key: goodKey}, goodKey); strings.Count(text, goodKey.ID()) != 2 {
-		t.Errorf("a key prints as %s", text)
+		t.Errorf("a key prints as %s, want its ID for both verbs", text)
 	}
 }
 
-// resealed edits a document and updates its hash, as an attacker who knows the format could.
+// editAndRehash edits a document and updates its hash, as an attacker who knows the format could.
 func resealed(name string, b []byte, old, with string) []byte {
 	rest := bytes.Replace(b[documentHashed:], []byte(old), []byte(with), 1)
 	return append([]byte(documentStart+documentSum(name, rest)), rest...)
@@ -427,7 +427,7 @@ func TestManifest_RejectsForeignNamesAndDamage(t *testing.T) {
 	}
 	_, err = DecodeManifest(name, resealed(name, b, `"Format":1,`, `"Format":2,"Content":7,`), nil)
 	if newer, is := errors.AsType[*NewerFormatError](err); !is || newer.Found != 2 {
-		t.Errorf("a later format gives %v", err)
+		t.Errorf("DecodeManifest of format 2 = %v, want *NewerFormatError", err)
 	}
 }
 
@@ -441,7 +441,7 @@ func TestID_NeverCollidesAndSortsAfterItsParent(t *testing.T) {
 		child.Follow(&parent, noon.Add(-time.Duration(i)*time.Hour), random)
 		if seen[parent.Folder] || child.FileName() <= parent.FileName() || !isSafeElement(parent.Folder) ||
 			!parent.ID.Time().Equal(noon) || path.Ext(child.FileName()) != ".ravendb-incremental-backup" {
-			t.Fatalf("%s, then %s", parent.ExportName(), child.ExportName())
+			t.Fatalf("parent %s, child %s: want a unique, safe folder and an incremental backup that sorts after its parent", parent.ExportName(), child.ExportName())
 		}
 		seen[parent.Folder] = true
 	}

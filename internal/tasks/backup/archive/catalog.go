@@ -27,7 +27,8 @@ type Catalog struct {
 type Backup struct {
 	Manifest
 	File Object // the manifest file
-	// files that are missing or have the wrong size; other damage shows only when a file is read
+	// Faults lists the files that are missing or have the wrong size. Other damage shows only when
+	// a file is read.
 	Faults []*DamagedError
 }
 
@@ -50,8 +51,8 @@ type Unreadable struct {
 	Err      error // *DamagedError, *KeyError or *NewerFormatError
 }
 
-// Loose holds the files of one backup that no manifest names. The backup is still running, was
-// interrupted, or has a lost or unreadable manifest.
+// UnclaimedFiles holds the files of one backup that no manifest names. The backup is still running,
+// was interrupted, or has a lost or unreadable manifest.
 type Loose struct {
 	ID     ID
 	Folder string
@@ -123,6 +124,7 @@ func list(ctx context.Context, t objstore.Target, key *Key, wanted func(name str
 	return &l.Catalog, nil
 }
 
+// add classifies one listed file by its name.
 func (l *lister) add(o objstore.Object) {
 	folder, base := folderOf(o.Name), path.Base(o.Name)
 	if id, ending, ok := cutID(base); ok {
@@ -172,6 +174,7 @@ func (l *lister) logFolder(folder string) *LogFolder {
 	return log
 }
 
+// add adds o if it is a log file or a file of cluster data, and reports whether it is.
 func (f *LogFolder) add(o objstore.Object, base string) bool {
 	var written Object
 	if file, ok := parseLogName(o.Name, base); ok {
@@ -244,8 +247,8 @@ func fetchDocument(ctx context.Context, t objstore.Target, name string) ([]byte,
 	return b, nil
 }
 
-// claim removes the files of a backup from the loose files, and records a fault for each one that
-// is missing or has the wrong size.
+// claim removes the files of a backup from the unclaimed files, and records a fault for each one
+// that is missing or has the wrong size.
 func (l *lister) claim(ctx context.Context, t objstore.Target, b *Backup) error {
 	loose := cmp.Or(l.loose[join(b.Folder, string(b.ID))], &Loose{})
 	sizes := make(map[string]int64, len(loose.Files))
@@ -316,6 +319,8 @@ func (c *Catalog) Log(timeline string) (best *LogFolder) {
 	return best
 }
 
+// rank returns the values by which Catalog.Log compares copies of a log: the last transaction, the
+// last index of cluster data, and the number of log files less the number of faults.
 func (f *LogFolder) extent() []uint64 {
 	var tx, index uint64
 	if n := len(f.Files); n > 0 {

@@ -65,7 +65,8 @@ func (p *packer) start(dst []byte, packing Packing, c contentType) []byte {
 	if k := packing.Key; k != nil {
 		h[cipherOff] = byte(crypt.Preferred())
 		copy(h[keyIDOff:], k.id[:])
-		fillRandom(nil, h[saltOff:headSumOff]) // never from a seeded source: a repeated salt would reveal the contents
+		// never from a seeded source: a repeated salt would reveal the contents
+		fillRandom(nil, h[saltOff:headSumOff])
 		p.aead = k.cipherFor(crypt.Preferred(), h[:headSumOff])
 	}
 	le.PutUint64(h[headSumOff:], xxh3.Hash(h[:headSumOff]))
@@ -122,6 +123,7 @@ type unpacker struct {
 	aead cipher.AEAD
 }
 
+// newUnpacker validates a file's header, and returns an unpacker for its frames.
 func newUnpacker(name string, h []byte, key *Key, c contentType) (unpacker, error) {
 	u := unpacker{name: name}
 	switch {
@@ -170,7 +172,7 @@ type frameBuffers struct {
 	nonce          [crypt.NonceBytes]byte
 }
 
-// open decodes frame number n, which is at the start of src. raw points into src or bufs.
+// decodeFrame decodes frame number n, which is at the start of src. raw points into src or bufs.
 func (u unpacker) open(bufs *frameBuffers, src []byte, n uint64) (raw, rest []byte, last bool, err error) {
 	length, err := u.frameLength(src)
 	if err != nil {
@@ -224,7 +226,7 @@ func (p *packer) appendFrames(dst, raw []byte) []byte {
 	return p.appendFrame(dst, raw, lastFrame)
 }
 
-// openFrames returns the decoded contents of src, which holds the frames from number n to the end
+// decodeFrames returns the decoded contents of src, which holds the frames from number n to the end
 // of a file.
 func (u unpacker) openFrames(src []byte, n uint64, bytesMax int) ([]byte, error) {
 	var bufs frameBuffers

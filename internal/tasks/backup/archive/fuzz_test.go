@@ -45,12 +45,12 @@ func FuzzPart(f *testing.F) {
 		got := 0
 		err := new(PartReader).unpack(withChecksums(b), goodKey, p, func(no storage.PageNo, b []byte) error {
 			if got += len(b) / PageBytes; no < p.First || no+storage.PageNo(len(b)/PageBytes)-1 > p.Last {
-				t.Fatalf("%d bytes at page %d", len(b), no)
+				t.Fatalf("got %d bytes at page %d, want only pages within the part's range", len(b), no)
 			}
 			return nil
 		})
 		if err == nil && got != pages {
-			t.Fatalf("%d of %d pages", got, pages)
+			t.Fatalf("unpacked %d pages, want %d", got, pages)
 		}
 	})
 }
@@ -60,7 +60,7 @@ func FuzzLog(f *testing.F) {
 	f.Add(b)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if records, err := decodeLog(withChecksums(b), nil, file); err == nil && len(records) != 3 {
-			t.Fatalf("%d records", len(records))
+			t.Fatalf("decoded %d records, want 3", len(records))
 		}
 	})
 }
@@ -78,7 +78,7 @@ func FuzzStream(f *testing.F) {
 		got, err := io.ReadAll(r)
 		want, other := r.openFrames(b[headerBytes:], 0, FileBytesMax)
 		if (err == nil) != (other == nil) || err == nil && !bytes.Equal(got, want) {
-			t.Fatalf("as a stream: %v; as a whole: %v", err, other)
+			t.Fatalf("decoding as a stream (%v) and all at once (%v) gave different results", err, other)
 		}
 	})
 }
@@ -97,7 +97,7 @@ func FuzzDocument(f *testing.F) {
 		}
 		for _, o := range m.Objects() {
 			if inside, in := strings.CutPrefix(o.Name, join(m.Folder, "")); !in || path.Clean("/"+inside) != "/"+inside {
-				t.Fatalf("%q names %q", name, o.Name)
+				t.Fatalf("manifest %q names %q, want a clean path inside its folder", name, o.Name)
 			}
 		}
 		_, _, _ = Merge([]*Backup{{Manifest: *m}})
@@ -116,7 +116,7 @@ func FuzzNames(f *testing.F) {
 			places += len(log.Files) + len(log.Cluster)
 		}
 		if places != 1 {
-			t.Fatalf("%q is in %d places", name, places)
+			t.Fatalf("%q was classified %d times, want once", name, places)
 		}
 	})
 }

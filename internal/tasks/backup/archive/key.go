@@ -87,7 +87,7 @@ func (k *Key) Unwrap(databaseKey *[KeyBytes]byte, wrapped []byte) error {
 	return nil
 }
 
-// cipherFor returns the cipher of one file. No two files have the same salt, so a nonce has to be
+// fileCipher returns the cipher of one file. No two files have the same salt, so a nonce has to be
 // unique only within a file.
 func (k *Key) cipherFor(a crypt.Algorithm, salt []byte) cipher.AEAD {
 	key := derive(&k.root, salt, fileInfo)

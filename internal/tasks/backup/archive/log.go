@@ -114,7 +114,7 @@ func (w *LogWriter) Full() bool { return w.rawBytes >= LogBytes }
 // Finish ends the file, which must not be empty. The caller names it with Timeline.LogName or
 // Manifest.TailName. The bytes are valid until the next Add.
 func (w *LogWriter) Finish() (LogFile, []byte) {
-	invariant.Assert(w.rawBytes > 0, "a log file without records is finished")
+	invariant.Assert(w.rawBytes > 0, "LogWriter.Finish called on an empty file")
 	w.framer.flush(lastFrame)
 	w.file.Object, w.rawBytes = Describe("", w.framer.out), 0
 	return w.file, w.framer.out

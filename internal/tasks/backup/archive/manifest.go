@@ -54,7 +54,8 @@ type Manifest struct {
 	Continuous        bool   `json:",omitempty"` // the timeline's log is shipped to a sibling of the chain's folder
 
 	Documents *Environment `json:",omitempty"` // snapshots only
-	// snapshots only: all indexes that a restore to this backup includes
+	// Indexes lists all indexes that a restore to this backup includes. It is set only for
+	// snapshots.
 	Indexes []Environment `json:",omitempty"`
 	Export  *Stream       `json:",omitempty"` // logical backups only
 
@@ -67,7 +68,8 @@ type Manifest struct {
 
 // Environment is a snapshot's copy of one storage environment.
 type Environment struct {
-	// the index's folder within the database's Indexes; empty for the documents
+	// Name is the index's folder within the database's Indexes folder. It is empty for the
+	// documents.
 	Name      string `json:",omitempty"`
 	Identity  storage.Identity
 	Header    []byte

@@ -63,12 +63,12 @@ func (id ID) Time() time.Time {
 // Short returns the random suffix of the ID, by which users refer to a timeline.
 func (id ID) Short() string { return string(id[min(len(id), randomOff):]) }
 
-// IsOf reports whether the ID has the tag of o.
+// BelongsTo reports whether the ID has the tag of o.
 func (id ID) IsOf(o Owner) bool {
 	return len(id) == idBytes && string(id[ownerTagOff:randomOff-1]) == o.Tag()
 }
 
-// IsOfDatabase reports whether the ID has the tag of any task of the database.
+// BelongsToDatabase reports whether the ID has the tag of any task of the database.
 func (id ID) IsOfDatabase(databaseID string) bool {
 	return len(id) == idBytes && string(id[ownerTagOff:][:databaseTagBytes]) == Owner{DatabaseID: databaseID}.Tag()[:databaseTagBytes]
 }
@@ -105,7 +105,7 @@ func folderName(id ID, database, node, suffix string) string {
 	return fmt.Sprintf("%s.ravendb-%s-%s%s", id, sanitizeName(database), sanitizeName(node), suffix)
 }
 
-// isFolderOf reports whether folder has a name that o could have generated.
+// isOwnFolder reports whether folder has a name that o could have generated.
 func isFolderOf(o Owner, folder string) bool {
 	id, rest, ok := cutID(folder)
 	return ok && id.IsOf(o) &&
@@ -124,6 +124,7 @@ func sanitizeName(name string) string {
 	return name[:min(len(name), databaseNameBytesMax)]
 }
 
+// officialSuffix returns the file name suffix by which official clients recognize a kind of backup.
 func officialSuffix(kind Kind, full, encrypted bool) string {
 	suffix := ".ravendb-"
 	if encrypted {
@@ -155,7 +156,7 @@ func isSafeElement(name string) bool {
 		!strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || r == '/' || r == '\\' || r == ':' })
 }
 
-// folderOf returns the folder of a name, which is empty at the root of the target.
+// parentFolder returns the folder of a name, which is empty at the root of the target.
 func folderOf(name string) string {
 	folder, _ := path.Split(name)
 	return strings.TrimSuffix(folder, "/")
@@ -168,7 +169,7 @@ func join(folder, name string) string {
 	return folder + "/" + name
 }
 
-// nanoseconds encodes a time for storage; 0 means unknown.
+// encodeTime encodes a time for storage, as nanoseconds since 1970; 0 means unknown.
 func nanoseconds(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
@@ -176,6 +177,7 @@ func nanoseconds(t time.Time) int64 {
 	return max(t.UnixNano(), 0)
 }
 
+// decodeTime is the inverse of encodeTime.
 func timeOf(nanoseconds int64) time.Time {
 	if nanoseconds <= 0 {
 		return time.Time{}

@@ -125,6 +125,7 @@ func isMissing(err error) bool {
 	return is
 }
 
+// checkedReader compares the size and SHA-256 of a file with want while the file is read.
 type checkedReader struct {
 	io.ReadCloser
 	want Object

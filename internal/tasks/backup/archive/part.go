@@ -39,7 +39,7 @@ func NewPartWriter(p Packing) *PartWriter { return &PartWriter{packing: p} }
 // is added twice, the later copy wins.
 func (w *PartWriter) Add(no storage.PageNo, pages []byte) error {
 	n := len(pages) / PageBytes
-	invariant.Assert(n > 0 && len(pages)%PageBytes == 0, "%d bytes are added to a part as pages", len(pages))
+	invariant.Assert(n > 0 && len(pages)%PageBytes == 0, "PartWriter.Add of %d bytes, want one or more whole pages", len(pages))
 	if w.part.Pages+n > partPagesMax {
 		return &TooLargeError{What: "pages in one backup file", Max: partPagesMax}
 	}
@@ -65,7 +65,7 @@ func (w *PartWriter) Pages() int { return w.part.Pages }
 // bytes are valid until the next Add, so to pack while a part is being uploaded, alternate between
 // writers.
 func (w *PartWriter) Finish() (Part, []byte) {
-	invariant.Assert(w.part.Pages > 0, "a part without pages is finished")
+	invariant.Assert(w.part.Pages > 0, "PartWriter.Finish called on an empty part")
 	f := &w.framer
 	if len(f.pending) > 0 {
 		f.flush(0)
@@ -267,7 +267,7 @@ func (r *PartReader) unpack(b []byte, key *Key, p Part, write func(storage.PageN
 	return nil
 }
 
-// openBatch decodes consecutive frames into r.pages until it is full.
+// decodeBatch decodes consecutive frames into r.pages until it is full.
 func (r *PartReader) openBatch(x *PartIndex, b []byte, frame int) (pages, rest []byte, err error) {
 	at := 0
 	for ; at < len(r.pages) && frame < x.Frames(); frame++ {

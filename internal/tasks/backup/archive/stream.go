@@ -96,6 +96,7 @@ func OpenStream(ctx context.Context, t objstore.Target, key *Key, s Stream) (io.
 	}{unpacked, r}, nil
 }
 
+// streamReader decodes a packed stream, one frame at a time.
 type streamReader struct {
 	r io.Reader
 	unpacker
@@ -126,6 +127,7 @@ func (s *streamReader) Read(b []byte) (int, error) {
 	return n, nil
 }
 
+// readFrame decodes the next frame into s.unread. With the last frame it returns io.EOF.
 func (s *streamReader) next() error {
 	s.frame = s.frame[:frameHeadBytes]
 	if err := s.fill(s.frame); err != nil {

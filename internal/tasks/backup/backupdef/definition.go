@@ -228,7 +228,7 @@ func (d *Definition) TargetKinds() []string {
 	return kinds
 }
 
-// FreeName generates an unused name for a task that has none, in the form that official clients
+// UnusedName generates an unused name for a task that has none, in the form that official clients
 // expect.
 func (d *Definition) FreeName(isTaken func(name string) bool) string {
 	base := d.BackupType + " w/o destinations"

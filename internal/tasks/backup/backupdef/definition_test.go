@@ -67,18 +67,18 @@ func TestDefinition_KeepsItsSecretsWhenSentBack(t *testing.T) {
 	redacted, secrets := d.Split()
 	text := asJSON(t, redacted)
 	if strings.Contains(text, "canary") || strings.Contains(text, key) || !strings.Contains(text, `"1.01:00:00"`) {
-		t.Fatalf("shown as %s", text)
+		t.Fatalf("redacted definition = %s, want no secrets and the other values unchanged", text)
 	}
 	joined, err := parse(t, text).Join(secrets)
 	back, backErr := parse(t, text).WithSecretsOf(redacted, secrets)
 	if err != nil || backErr != nil || asJSON(t, joined) != asJSON(t, d) || asJSON(t, back) != asJSON(t, d) || back.ValidateSchedule() != nil {
-		t.Errorf("got %s, %v and %s, %v", asJSON(t, joined), err, asJSON(t, back), backErr)
+		t.Errorf("Join = %s, %v; WithSecretsOf = %s, %v; want the original definition from both", asJSON(t, joined), err, asJSON(t, back), backErr)
 	}
 	if _, err := redacted.Join(nil); err == nil {
-		t.Error("the mask was accepted as a secret")
+		t.Error("Join without secrets succeeded, want an error")
 	}
 	if _, err := redacted.WithSecretsOf(redacted, nil); err == nil {
-		t.Error("the mask is stored as a secret")
+		t.Error("WithSecretsOf without stored secrets succeeded, want an error")
 	}
 }
 
@@ -102,7 +102,7 @@ func TestPrivileges_ListsOnlyChangedTargets(t *testing.T) {
 		`{"S3Settings":{"BucketName":"b"}}`: 0,
 	} {
 		if d := parse(t, text); len(d.Privileges(&old)) != want {
-			t.Errorf("%s needs %v, want %d", text, d.Privileges(&old), want)
+			t.Errorf("Privileges of %s = %v, want %d of them", text, d.Privileges(&old), want)
 		}
 	}
 }
@@ -111,7 +111,7 @@ func TestLongestInterval(t *testing.T) {
 	for text, days := range map[string]time.Duration{"* * * * *": 1, "0 2 * * MON,TUE": 6, "@monthly": 31} {
 		times, err := backupdef.ParseTimes("", &text, time.UTC)
 		if got := times.LongestInterval(time.Unix(1_900_000_000, 0)); err != nil || got < days*24*time.Hour || got > (days+1)*24*time.Hour {
-			t.Errorf("%s pauses for %v, want %d days or one more; %v", text, got, days, err)
+			t.Errorf("LongestInterval of %s = %v, want %d days or one more (error: %v)", text, got, days, err)
 		}
 	}
 }
@@ -130,7 +130,7 @@ func FuzzParse(f *testing.F) {
 		_ = task.ValidateSchedule()
 		redacted, secrets := task.Split()
 		if again, err := parse(t, asJSON(t, redacted)).Join(secrets); err != nil || asJSON(t, again) != asJSON(t, task.Definition) {
-			t.Fatalf("it comes back as %s, %v", asJSON(t, again), err)
+			t.Fatalf("Split and Join give %s, %v, want the original definition", asJSON(t, again), err)
 		}
 	})
 }

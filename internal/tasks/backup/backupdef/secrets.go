@@ -52,6 +52,7 @@ func (d Definition) WithSecretsOf(old Definition, secrets Secrets) (_ Definition
 	return d, err
 }
 
+// mapSecrets returns a copy of d in which each secret is replaced by the result of replace.
 func (d Definition) mapSecrets(f func(property, value string) (string, error)) (_ Definition, err error) {
 	if d.Settings, err = d.MapSecrets(f); err != nil {
 		return d, err

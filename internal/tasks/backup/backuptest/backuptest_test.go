@@ -20,15 +20,15 @@ func TestFill_CreatesEveryKindOfContent(t *testing.T) {
 	}
 	for _, kind := range []string{"document", "revision", "version", "attachment", "counter", "series", "tombstone"} {
 		if !strings.Contains(all, "\n"+kind+" ") {
-			t.Errorf("there is no %s", kind)
+			t.Errorf("the filled database has no %s", kind)
 		}
 	}
 	backuptest.Equal(t, backuptest.ExactDigest(t, db), before)
 	if backuptest.Change(t, db, r, 10); backuptest.ExactDigest(t, db).Diff(before) == "" {
-		t.Error("the digest has not changed")
+		t.Error("the digest is unchanged after Change")
 	}
 	c := backuptest.Cluster(t, "shop")
 	if backuptest.ChangeCluster(t, c, "shop", r, 5); len(backuptest.ClusterDigest(t, c, "shop")) == 0 || len(backuptest.IndexDigest(t, db)) != 2 {
-		t.Error("values or indexes are missing")
+		t.Error("want a nonempty ClusterDigest and two indexes in IndexDigest")
 	}
 }

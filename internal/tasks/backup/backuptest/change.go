@@ -84,7 +84,7 @@ func is[E error](err error) bool {
 	return ok
 }
 
-// ids is a short list, so that changes often hit the same document.
+// documentIDs is a short list, so that changes often hit the same document.
 var ids = []string{
 	"users/1", "users/2", "Users/3", "users/4", "users/Zoë 100%", "users/🐦/<b>", "orders/1", "orders/2", "orders/3", "orders/4", "orders/5",
 	"notes/1", "notes/2", "notes/\"3\"", "things/1", "things/2", "things/3", "loose/1", "loose/2",
@@ -159,6 +159,8 @@ func (g *generator) body(collection string) jsondoc.Doc {
 	return doc
 }
 
+// putCommand returns a command that stores a random document. If the document is moved to the
+// collection Things, the command deletes it first.
 func (g *generator) putOf(id string) database.Command {
 	collection := g.collection(id)
 	put := &database.Put{In: docstore.Put{ID: id, Data: g.body(collection)}}
@@ -171,7 +173,7 @@ func (g *generator) putOf(id string) database.Command {
 func (g *generator) attachmentName() string { return pick(g, "a.txt", "Photo 1%.png") }
 
 // attach uploads one of a few contents, so that documents share them. Occasionally the content is
-// longer than a chunk of the store and a piece of an export.
+// so long that the store and an export both have to split it.
 func (g *generator) attach(ctx context.Context, id string) (database.Command, error) {
 	size := pick[int64](g, 0, 1, 100, 100, 3000, 3000, 20_000)
 	if g.IntN(16) == 0 {

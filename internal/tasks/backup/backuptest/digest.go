@@ -84,7 +84,7 @@ func digest(t testing.TB, db *database.DB, exact bool) (c Contents) {
 	return c
 }
 
-// DigestOf computes Digest or ExactDigest within tx, without checking the database.
+// DigestTx computes Digest or ExactDigest within tx, without checking the database.
 func DigestOf(t testing.TB, store *bundle.Store, tx storage.Tx, exact bool) Contents {
 	t.Helper()
 	s := digester{t: t, store: store, tx: tx, exact: exact, found: Contents{}, contents: map[blob.Hash]string{}}
@@ -182,7 +182,7 @@ func (di *digester) extensions(id string, attachments []byte) {
 	}
 }
 
-// attachments reads and hashes the contents, because the stored hashes do not prove that the
+// addAttachments reads and hashes the contents, because the stored hashes do not prove that the
 // contents are intact.
 func (di *digester) attachments(owner string, text []byte) {
 	list, err := attachment.ParseList(text)

@@ -66,7 +66,7 @@ func IndexDigest(t testing.TB, db *database.DB) Contents {
 	return c
 }
 
-// idOf derives from name a database ID in the format of change vectors.
+// deriveID derives from name a database ID in the format of change vectors.
 func idOf(name string) string {
 	sum := sha256.Sum256([]byte(name))
 	return base64.RawStdEncoding.EncodeToString(sum[:16])

@@ -33,8 +33,8 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// snapshot backs up db in small parts, as a full backup if parent is nil. meanwhile runs between
-// copying the pages and the tail.
+// takeSnapshot backs up db in small parts, as a full backup if parent is nil. beforeTail runs after
+// the pages are copied and before the log tail is copied.
 func snapshot(t *testing.T, db *database.DB, to *targettest.Memory, parent *archive.Manifest, meanwhile func()) *archive.Manifest {
 	t.Helper()
 	x, err := db.Env().Export()
@@ -79,7 +79,7 @@ func snapshot(t *testing.T, db *database.DB, to *targettest.Memory, parent *arch
 	return m
 }
 
-// newest returns the options that open the newest restore point of a target.
+// newestPointOptions returns the options that open the newest restore point of a target.
 func newest(t *testing.T, from *targettest.Memory, encryption *storage.Encryption) browse.Options {
 	t.Helper()
 	c, err := archive.List(t.Context(), from, nil)
@@ -97,14 +97,14 @@ func open(t *testing.T, o browse.Options) *browse.Backup {
 	must(t, err)
 	t.Cleanup(func() {
 		if err := b.Close(); err != nil || o.Database.FS.(*memfs.FS).UsedBytes() > 0 {
-			t.Errorf("close: %v; left: %q", err, o.Database.FS.(*memfs.FS).Files())
+			t.Errorf("Close() = %v, remaining files %q; want no error and no files", err, o.Database.FS.(*memfs.FS).Files())
 		}
 	})
 	return b
 }
 
-// eachSeed calls test for several random databases, every other one encrypted, each with a backup
-// of its current state: a full and an incremental snapshot.
+// forEachSeed calls test for several random databases, half of them encrypted. Each database has a
+// backup of its current state: a full and an incremental snapshot.
 func eachSeed(t *testing.T, test func(t *testing.T, db *database.DB, rng *rand.Rand, b *browse.Backup)) {
 	t.Helper()
 	for seed := range uint64(12) {
@@ -133,7 +133,7 @@ func TestOpen_ShowsTheDatabase(t *testing.T) {
 	})
 }
 
-// contents returns the data that Recover restores, for the documents that keep accepts.
+// recoverableContents returns the data that Recover restores, for the documents that keep accepts.
 func contents(t *testing.T, db *database.DB, keep func(id string) bool) backuptest.Contents {
 	t.Helper()
 	c, store := backuptest.Contents{}, db.Store()
@@ -159,7 +159,7 @@ func contents(t *testing.T, db *database.DB, keep func(id string) bool) backupte
 				for e, err := range series.Page(timeseries.InstantMin, timeseries.InstantMax, 0, -1) {
 					must(t, err)
 					text := fmt.Sprintf("%.6f %s", e.Values, e.Tag)
-					// values that a later increment added remain, as zeros
+					// Values that a later increment added remain as zeros, so ignore zeros.
 					if timeseries.KindOf(r.Name) == timeseries.Incremental {
 						text = strings.ReplaceAll(strings.ReplaceAll(fmt.Sprintf("%.6f", e.Values), "-0.000000", "0.000000"), " 0.000000", "")
 					}
@@ -182,7 +182,7 @@ func recoverAll(t *testing.T, b *browse.Backup, into *database.DB, onlyMissing b
 	for _, c := range collections {
 		r, err := browse.Recover(t.Context(), b.DB, into, browse.Recovery{Selection: browse.Selection{Collection: c.Name}, OnlyMissing: onlyMissing})
 		if must(t, err); r.Processed() != r.Total {
-			t.Errorf("%s: %+v", c.Name, r)
+			t.Errorf("Recover(%s) = %+v, want all Total documents processed", c.Name, r)
 		}
 		sum.Restored += r.Restored
 	}
@@ -197,17 +197,17 @@ func TestRecover_RecoversEverythingAndIsIdempotent(t *testing.T) {
 		backuptest.Change(t, db, rng, 60)
 		later := contents(t, db, func(id string) bool { return !inBackup(id) })
 		if r := recoverAll(t, b, db, false); r.Restored == 0 {
-			t.Error("nothing was restored")
+			t.Error("the first recovery restored no documents, want some")
 		}
 		got := contents(t, db, inBackup)
-		// later entries remain
+		// Recover keeps time series entries that were added after the backup.
 		maps.DeleteFunc(got, func(key, _ string) bool { return strings.HasPrefix(key, "entry ") && want[key] == "" })
 		backuptest.Equal(t, got, want)
 		backuptest.Equal(t, contents(t, db, func(id string) bool { return !inBackup(id) }), later)
 
 		before := backuptest.ExactDigest(t, db)
 		if r := recoverAll(t, b, db, false); r.Restored > 0 {
-			t.Errorf("%d documents were restored again", r.Restored)
+			t.Errorf("the second recovery restored %d documents, want 0", r.Restored)
 		}
 		backuptest.Equal(t, backuptest.ExactDigest(t, db), before)
 
@@ -228,7 +228,7 @@ func put(t *testing.T, id, text string) *database.Put {
 	return &database.Put{In: docstore.Put{ID: id, Expected: docstore.Any(), Data: doc}}
 }
 
-// users returns a database with count documents of 2 KB, and a target with its snapshot.
+// newUsersBackup returns a database with count documents of 2 KB, and a target with its snapshot.
 func users(t *testing.T, count int) (*database.DB, *targettest.Memory) {
 	t.Helper()
 	db, to := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), "Shop"), targettest.New()
@@ -251,12 +251,12 @@ func TestRecover_ByIDSavesReplacedVersionAsRevision(t *testing.T) {
 	} {
 		r, err := browse.Recover(t.Context(), b.DB, db, in)
 		if got := fmt.Sprintf("%+v", r); got != want || err != nil {
-			t.Errorf("got %s, %v; want %s", got, err, want)
+			t.Errorf("Recover() = %s, %v; want %s", got, err, want)
 		}
 		in.OnlyMissing = false
 	}
 	if revision := backuptest.Digest(t, db)["revision 1 of users/0"]; !strings.Contains(revision, "later") {
-		t.Errorf("the version that was replaced is not kept: %q", revision)
+		t.Errorf("revision of users/0 = %q, want the replaced version", revision)
 	}
 }
 
@@ -275,7 +275,7 @@ func TestOpen_FetchesLittleAndReportsDamage(t *testing.T) {
 	must(t, recoverOne(one))
 	calls := len(from.Calls()) - before
 	if calls > 20 {
-		t.Errorf("one document takes %d requests", calls)
+		t.Errorf("recovering one document took %d requests, want at most 20", calls)
 	}
 	for no := range calls {
 		from.SetFaults(targettest.From(len(from.Calls())+no, targettest.FailBefore))
@@ -289,9 +289,9 @@ func TestOpen_FetchesLittleAndReportsDamage(t *testing.T) {
 	file[len(file)/2]++
 	from.SetFile(name, file)
 	if damaged, ok := errors.AsType[*archive.DamagedError](recoverOne(browse.Selection{Collection: "users"})); !ok || damaged.Name != name {
-		t.Errorf("damage in %s: %v", name, damaged)
+		t.Errorf("after corrupting %s: got %v, want a DamagedError for that file", name, damaged)
 	}
 	if left := o.Database.FS.(*memfs.FS).Files(); len(left) > 0 {
-		t.Errorf("left: %q", left)
+		t.Errorf("remaining scratch files = %q, want none", left)
 	}
 }

@@ -23,6 +23,8 @@ type recoverCommand struct {
 	onlyMissing bool
 	contents    bundle.ContentLookup
 
+	// kept is set by Run if the live document was left alone because of onlyMissing. changed is set
+	// if anything was written.
 	kept, changed bool
 }
 
@@ -108,8 +110,8 @@ func (c *recoverCommand) counterOps(tx storage.Tx, store *bundle.Store) (ops []c
 // SizeBytes returns the size of the document's body.
 func (c *recoverCommand) SizeBytes() int { return len(c.Data) }
 
-// putEntries is the command that writes entries of a time series. It runs after the recoverCommand
-// of its document.
+// putEntriesCommand is the command that writes entries of a time series. It runs after the
+// recoverCommand of its document.
 type putEntries struct {
 	document *recoverCommand
 	name     string

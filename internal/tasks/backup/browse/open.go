@@ -21,8 +21,8 @@ type Options struct {
 	Key    *archive.Key // nil unless the backup is encrypted
 	Path   plan.Path
 	// Database describes the scratch database, whose directory Close removes. For a snapshot, its
-	// Encryption must be that of the original database. For a logical backup it may have any key,
-	// and keeps documents from reaching the disk in clear text.
+	// Encryption must be that of the original database. For a logical backup, Encryption may have
+	// any key, and keeps the documents from reaching the disk in clear text.
 	Database database.Options
 	// Only selects the documents to read from a logical backup. A snapshot always has all
 	// documents.
@@ -91,7 +91,7 @@ func (b *Backup) openSnapshot(ctx context.Context, o *Options) error {
 		return err
 	}
 	last := b.Env().LastCommit()
-	// the exact end is known only after reading the log
+	// When the log is cut off by time, the exact end is known only after reading it.
 	if b.Tx = last.Tx; !o.Path.Log.NotAfter.IsZero() && !last.Time.IsZero() {
 		b.Time = last.Time
 	}

@@ -25,10 +25,10 @@ type pageReader struct {
 	lru    list.List                 // holds *frame values, most recently used first
 }
 
-// openPart is a part whose index was fetched.
+// openPart is a part whose index has been fetched.
 type openPart struct {
 	*archive.PartIndex
-	next, readAhead int // the frame after the last request, and the read-ahead of that request
+	next, readAhead int // the frame that follows the last fetch, and the size limit of that fetch in frames
 }
 
 type frameID struct{ part, number int }
@@ -42,7 +42,8 @@ func newPageReader(ctx context.Context, t objstore.Target, key *archive.Key, par
 	return &pageReader{ctx: ctx, target: t, key: key, parts: parts, opened: map[int]*openPart{}, frames: map[frameID]*list.Element{}}
 }
 
-// read fills p with page no. A page that no part contains was free, and reads as zeros.
+// readPage fills p with the page numbered no. A page that no part contains was free, and reads as
+// zeros.
 func (r *pageReader) read(p []byte, no storage.PageNo) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -66,6 +67,7 @@ func (r *pageReader) read(p []byte, no storage.PageNo) error {
 	return nil
 }
 
+// loadPartIndex returns part i, and fetches its index on first use.
 func (r *pageReader) open(i int) (*openPart, error) {
 	if r.opened[i] == nil {
 		index, err := archive.OpenPart(r.ctx, r.target, r.key, r.parts[i])
@@ -77,8 +79,8 @@ func (r *pageReader) open(i int) (*openPart, error) {
 	return r.opened[i], nil
 }
 
-// frame returns the pages of a frame. On a cache miss it fetches the frame together with some that
-// follow.
+// loadFrame returns the pages of a frame. On a cache miss it also fetches some of the following
+// frames. The read-ahead doubles while reads are sequential.
 func (r *pageReader) frame(part *openPart, id frameID) ([]byte, error) {
 	if e := r.frames[id]; e != nil {
 		r.lru.MoveToFront(e)

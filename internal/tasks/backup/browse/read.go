@@ -25,10 +25,10 @@ type backupDocument struct {
 	clusterWide bool // the document was written by a cluster-wide transaction
 }
 
-// reader reads the documents of a selection in batches.
+// documentReader reads the documents of a selection in batches.
 type reader struct {
 	db        *database.DB
-	remaining Selection // its IDs are the ones not read yet
+	remaining Selection // remaining.IDs are the IDs that have not been read yet
 	etag      int64     // etag of the last document read from the collection
 	done      bool
 
@@ -36,7 +36,7 @@ type reader struct {
 	inConflict int64
 }
 
-// next returns the next batch of documents. A batch may be empty before the reader is done.
+// nextBatch returns the next batch of documents. A batch may be empty before the reader is done.
 func (r *reader) next() (list []*backupDocument, err error) {
 	err = r.db.View(func(tx *storage.ReadTx) error {
 		var size int
@@ -94,6 +94,8 @@ func isConflict(err error) bool {
 	return is
 }
 
+// load copies d out of the transaction, together with its attachment list, counters and time series
+// names.
 func (r *reader) load(tx *storage.ReadTx, d docstore.Document) (s *backupDocument, err error) {
 	s = &backupDocument{
 		Document: docstore.Document{
@@ -123,7 +125,7 @@ func (r *reader) load(tx *storage.ReadTx, d docstore.Document) (s *backupDocumen
 	return s, nil
 }
 
-// distinct returns ids without duplicates, ignoring case.
+// distinctIDs returns ids without duplicates, ignoring case.
 func distinct(ids []string) (list []string) {
 	seen := map[string]bool{}
 	for _, id := range ids {
@@ -134,8 +136,8 @@ func distinct(ids []string) (list []string) {
 	return list
 }
 
-// entriesOf yields one entry for each timestamp of a series. For an incremental series it yields
-// the sum, without a tag.
+// seriesEntries yields one entry for each timestamp of a series. For an incremental series it
+// yields the sum, without a tag.
 func entriesOf(tx storage.Tx, store *bundle.Store, id, name string, from, to timeseries.Instant) iter.Seq2[timeseries.Entry, error] {
 	return func(yield func(timeseries.Entry, error) bool) {
 		series, _, found, err := store.Series(tx, id, name)

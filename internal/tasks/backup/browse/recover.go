@@ -28,12 +28,14 @@ type Recovery struct {
 
 // Result counts the documents of a recovery by outcome.
 type Result struct {
-	Total     int64    // requested by ID, or in the collection
-	Restored  int64    // got a new version or time series entries
-	Unchanged int64    // already equal to the backup
-	Kept      int64    // exist, and OnlyMissing is set or they are HiLo documents, which must never go back
-	Skipped   int64    // in conflict in the backup, or the output of an index
-	NotFound  []string // IDs that the backup does not have
+	Total     int64 // documents requested by ID, or all documents of the collection
+	Restored  int64 // documents that got a new version or time series entries
+	Unchanged int64 // documents that were already equal to the backup
+	// existing documents that were left alone: OnlyMissing is set, or they are HiLo documents,
+	// whose counter must never decrease
+	Kept     int64
+	Skipped  int64    // documents that are in conflict in the backup, or are the output of an index
+	NotFound []string // IDs that the backup does not have
 }
 
 // Processed returns how many of the Total documents have been handled.
@@ -41,10 +43,10 @@ func (r Result) Processed() int64 {
 	return r.Restored + r.Unchanged + r.Kept + r.Skipped + int64(len(r.NotFound))
 }
 
-// Recover writes documents of from to another database as new versions, with the attachments and
-// counters that they had. Each replaced version becomes a revision. Time series entries overwrite
-// entries with the same timestamp; other entries remain, since no revision would preserve them. No
-// document is deleted.
+// Recover copies documents from the database from to the database into as new versions, with the
+// attachments and counters that they had. Each replaced version becomes a revision. Time series
+// entries overwrite entries with the same timestamp; other entries remain, since no revision would
+// preserve them. No document is deleted.
 //
 // Each document is written atomically, except that long time series follow in later transactions.
 // After an error, the result reports what was done, and running Recover again does the rest.
@@ -67,7 +69,7 @@ func Recover(ctx context.Context, from, into *database.DB, in Recovery) (Result,
 	return r.result, err
 }
 
-// recovery holds the state of one call to Recover.
+// recoverer holds the state of one call to Recover.
 type recovery struct {
 	Recovery
 	from, into *database.DB
@@ -127,7 +129,8 @@ func (r *recovery) add(ctx context.Context, d *backupDocument) error {
 	return nil
 }
 
-// current reads the live document, to avoid fetching data that it already has.
+// readLiveDocument reports whether the document exists in the destination, and returns its
+// attachments, so that the caller need not fetch data that is already there.
 func (r *recovery) current(id string) (exists bool, attached []bundle.Attachment, err error) {
 	err = r.into.View(func(tx *storage.ReadTx) error {
 		d, found, err := r.into.Store().Get(tx, id)
@@ -153,15 +156,15 @@ func (r *recovery) upload(ctx context.Context, h blob.Hash) error {
 	defer source.Close()
 	content, err := r.uploads.Read(ctx, source)
 	if err == nil {
-		// content checks the actual hash: if it differs from h, the document does not find the
-		// content
+		// lookUpContent checks the actual hash, so content whose hash differs from h is never
+		// attached.
 		r.contents[h] = &content
 		r.bytes += len(content.Rest)
 	}
 	return err
 }
 
-// content returns the uploaded content with hash h. It serves as a bundle.ContentLookup.
+// lookUpContent returns the uploaded content with hash h. It serves as a bundle.ContentLookup.
 func (r *recovery) content(h blob.Hash) (bundle.Content, bool) {
 	if c := r.contents[h]; c != nil && c.Hash == h {
 		return *c, true

@@ -15,8 +15,9 @@ import (
 const pageBytes = archive.PageBytes
 
 // remoteFS is a scratch directory whose data file is read from a backup. The local file of that
-// name holds only the pages written since, packed one after another. It is therefore only as large
-// as the log's changes, even on file systems without sparse files.
+// name holds only the pages that were written after opening, packed one after another. It is
+// therefore only as large as the changes replayed from the log, even on file systems without sparse
+// files.
 type remoteFS struct {
 	vfs.FS
 	dataName string
@@ -30,7 +31,7 @@ type remoteFS struct {
 // Open opens a file. For the data file it returns a *remoteFile.
 func (r *remoteFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	f, err := r.FS.Open(name, mode)
-	// storage.Assembly first creates the data file under a longer name
+	// A prefix is enough, because storage.Assembly first creates the data file under a longer name.
 	if err != nil || !strings.HasPrefix(name, r.dataName) {
 		return f, err
 	}
@@ -43,8 +44,8 @@ type remoteFile struct {
 	scratch vfs.File
 }
 
-// eachPage calls fn for each page of p, which starts at file offset off, and returns the number of
-// bytes processed.
+// forEachPage calls fn for each page of p, which starts at file offset off, and returns the number
+// of bytes processed.
 func eachPage(p []byte, off int64, fn func(page []byte, no storage.PageNo) error) (n int, err error) {
 	if off%pageBytes != 0 || len(p)%pageBytes != 0 {
 		return 0, fmt.Errorf("BUG: %d bytes at %d of a backup's data file are not whole pages", len(p), off)

@@ -36,8 +36,9 @@ type ApplyOptions struct {
 	// supplies their nonces. Keys is nil if the database is not encrypted.
 	Keys   func() *crypt.ExternalKeys
 	Random io.Reader
-	// State supplies this cluster's server-wide analyzers and sorters; nil means none. Any that the
-	// original cluster had and this one lacks are added to the database itself.
+	// State supplies this cluster's server-wide analyzers and sorters; nil means none. Analyzers
+	// and sorters that the original cluster had and this cluster lacks are added to the database
+	// itself.
 	State       *state.State
 	SkipIndexes bool
 	// Point selects the changes of later captures that are restored; see Data.AddLater.
@@ -47,8 +48,9 @@ type ApplyOptions struct {
 }
 
 // Apply writes the data to a restored database. Tasks that were paused stay paused, and backup
-// schedules are always paused; pausing the other tasks is up to the caller. notes describe for the
-// user how the result differs from the original. After an error the database is unusable.
+// schedules are always paused; pausing the other tasks is up to the caller. The returned notes
+// describe for the user how the result differs from the original. After an error the database is
+// unusable.
 func (d *Data) Apply(ctx context.Context, into ApplyOptions) (notes []string, err error) {
 	record, err := into.Cluster.Record()
 	if err != nil {
@@ -82,13 +84,15 @@ func (d *Data) Apply(ctx context.Context, into ApplyOptions) (notes []string, er
 	return a.notes, nil
 }
 
+// applier holds the state of one call to Data.Apply.
 type applier struct {
 	*Data
 	ApplyOptions
 	name, id  string
 	notes     []string
 	inventory inventory
-	// maps the old ID of each subscription, and the old Key of each ongoing task, to the new one
+	// newTaskIDs maps the old ID of each subscription, and the old Key of each ongoing task, to its
+	// new value.
 	newTaskIDs map[uint64]uint64
 }
 
@@ -96,11 +100,11 @@ func (a *applier) note(format string, args ...any) {
 	a.notes = append(a.notes, fmt.Sprintf(format, args...))
 }
 
-// transactions writes the documents of the cluster-wide transactions whose values are in the
+// restoreTransactions writes the documents of the cluster-wide transactions whose values are in the
 // backup. The database skips transactions that it has already applied.
 func (a *applier) transactions(ctx context.Context) error {
 	list := a.entriesOf(transactionKind)
-	// keys are decimal numbers, so shorter ones sort first
+	// The keys are decimal numbers in text order, so a stable sort by length gives numeric order.
 	slices.SortStableFunc(list, func(a, b entry) int { return cmp.Compare(len(a.Key), len(b.Key)) })
 	for i := range list {
 		t, err := decode[values.PendingTransaction](&list[i])
@@ -225,8 +229,8 @@ func (a *applier) code(ctx context.Context) error {
 	return nil
 }
 
-// subscriptions recreates the subscriptions at their saved positions. Positions consist of change
-// vectors, which every restore preserves.
+// restoreSubscriptions recreates the subscriptions at their saved positions. Positions consist of
+// change vectors, which every restore preserves.
 func (a *applier) subscriptions(ctx context.Context) error {
 	for _, e := range a.entriesOf(subscriptionKind) {
 		def, err := decode[state.Subscription](&e)
@@ -255,8 +259,8 @@ func (a *applier) subscriptions(ctx context.Context) error {
 	return nil
 }
 
-// ongoing recreates the ongoing tasks. Like subscriptions, they resume at their saved positions,
-// once the user has recreated their connection strings.
+// restoreOngoingTasks recreates the ongoing tasks. Like subscriptions, they resume at their saved
+// positions, once the user has recreated their connection strings.
 func (a *applier) ongoing(ctx context.Context) error {
 	for _, e := range a.entriesOf(ongoingKind) {
 		old, err := decode[ongoingTask](&e)

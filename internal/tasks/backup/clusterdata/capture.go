@@ -39,7 +39,8 @@ type Source struct {
 // 50 bytes for each compare-exchange value and atomic guard.
 type Mark struct {
 	id, sum string
-	// the last entries of the cluster's log that are reflected in the values and in the state
+	// the indexes of the last Raft log entries that are reflected in the values and in the cluster
+	// state
 	index, stateIndex           uint64
 	small, values, transactions versions
 }
@@ -49,7 +50,8 @@ type Mark struct {
 // last entry, and the two are not read at the same instant.
 func (m *Mark) Index() uint64 { return m.index + m.stateIndex }
 
-// ValuesIndex returns the last entry of the cluster's log whose effect on values the capture has.
+// ValuesIndex returns the index of the last Raft log entry that is reflected in the captured
+// values.
 func (m *Mark) ValuesIndex() uint64 { return m.index }
 
 // versions maps each entry to a number that changes when the entry does.
@@ -57,11 +59,11 @@ type versions map[entryID]uint64
 
 // Capture writes the cluster data of a database to w: all of it if since is nil, otherwise the
 // difference from that capture. It omits transactions up to lastClusterTx, which the backup's
-// documents already include. If the state of the documents was fixed before the call, the caller
+// documents already include. If the snapshot of the documents was taken before the call, the caller
 // must use Cluster.HoldTransactions, because the cluster discards a transaction soon after all
 // replicas have applied it.
 //
-// Errors are *ClearTextError, *state.DatabaseMissingError, and those of w.
+// Errors are *ClearTextError, *state.DatabaseMissingError, and the errors of w.
 func Capture(src Source, since *Mark, lastClusterTx uint64, w io.Writer) (*Mark, error) {
 	c := capture{Source: src, out: newEncoder(w), mark: &Mark{}}
 	err := src.view(func(current *state.State, d *state.Database, v *values.View) (err error) {
@@ -130,7 +132,7 @@ func (s *Source) view(read func(*state.State, *state.Database, *values.View) err
 	})
 }
 
-// smallEntries returns all entries except compare-exchange values and transactions.
+// listSmallEntries returns all entries except compare-exchange values and transactions.
 func (s *Source) smallEntries(current *state.State, d *state.Database, v *values.View) ([]entry, error) {
 	list, err := recordEntries(d, s.Encrypted)
 	if err != nil {
@@ -225,7 +227,7 @@ type capture struct {
 	mark *Mark
 }
 
-// begin writes the head and the recorded changes.
+// writeHead writes the head and the recorded changes.
 func (c *capture) begin(d *state.Database, v *values.View, since *Mark) error {
 	h := head{
 		Version: version, Database: d.Name, DatabaseID: d.ID, DecisionID: d.Topology.ClusterTransactionID,
@@ -248,8 +250,8 @@ func (c *capture) begin(d *state.Database, v *values.View, since *Mark) error {
 	return nil
 }
 
-// write writes the entries of list that differ from before, and removals for the ones that no
-// longer exist. It returns the versions of list.
+// writeDelta writes the entries of list that differ from before, and a removal for each entry that
+// no longer exists. It returns the versions of list.
 func (c *capture) write(list []entry, before versions) versions {
 	current := versionsOf(list)
 	for i := range list {
@@ -274,7 +276,7 @@ func (c *capture) writeRemoved(before, current versions) {
 	}
 }
 
-// values writes the compare-exchange values and the atomic guards.
+// writeValues writes the compare-exchange values and the atomic guards.
 func (c *capture) values(v *values.View, since *Mark) error {
 	if since.values != nil && c.Cluster.ValuesChanged(since.id) <= since.index {
 		c.mark.values = since.values

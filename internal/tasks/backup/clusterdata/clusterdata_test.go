@@ -31,7 +31,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// shop is a database in a cluster, with the captures taken of it.
+// fixture is a database named "shop" in a cluster, with the captures taken of it.
 type shop struct {
 	clusterdata.Source
 	t     testing.TB
@@ -108,17 +108,17 @@ func TestCapture_DeltasEqualFullCapture(t *testing.T) {
 		backuptest.ChangeCluster(t, s.Cluster, "shop", r, 6)
 		s.propose(state.PutRecordFields{Name: "shop", Fields: json.RawMessage([]string{`{"Expiration":{"Disabled":false}}`, `{"Expiration":null}`}[round%2])})
 		if !s.changed() {
-			t.Fatal("changes were not noticed")
+			t.Fatal("Changed() = false after changes, want true")
 		}
 		if s.capture(); s.changed() {
-			t.Fatal("nothing has changed")
+			t.Fatal("Changed() = true right after a capture, want false")
 		}
 		full := &shop{t: t, Source: s.Source}
 		full.capture()
 		got, err := read(s.files...)
 		must(t, err)
 		if want, err := read(full.files...); err != nil || got.Digest() != want.Digest() {
-			t.Fatalf("round %d: the deltas give other data: %v", round, err)
+			t.Fatalf("round %d: the digest of the deltas differs from that of a full capture (error: %v)", round, err)
 		}
 	}
 	c, _ := s.restore(clusterdata.ApplyOptions{})
@@ -137,18 +137,18 @@ func TestCapture_DeltaHasOnlyWhatChanged(t *testing.T) {
 		Name: "shop", Key: "KEYS/2", Index: index, Value: json.RawMessage(`{"Object":2}`),
 	})
 	if delta := s.capture(); strings.Count(delta, "\n") != 4 {
-		t.Errorf("want a head, a value, a removal and an end:\n%.1000s", delta)
+		t.Errorf("want a delta with a head, a value, a removal and an end, got:\n%.1000s", delta)
 	}
 	if s.propose(values.SeedIdentity{Name: "shop", Identity: "users|", Value: 5}); !s.changed() {
-		t.Error("an identity has changed")
+		t.Error("Changed() = false after seeding an identity, want true")
 	}
 	s.capture()
 	c, _ := s.restore(clusterdata.ApplyOptions{})
 	backuptest.Equal(t, backuptest.ClusterDigest(t, c, "copy"), backuptest.ClusterDigest(t, s.Cluster, "shop"))
 }
 
-// This test fails when a field is added to the cluster's data for a database, until it is decided
-// whether backups include the field.
+// This test fails when a field is added to the cluster's data for a database, until the field is
+// listed as included in backups or excluded from them.
 func TestRecord_EachFieldIsIncludedOrExcludedExplicitly(t *testing.T) {
 	var members map[string]any
 	must(t, json.Unmarshal((&state.Database{Restore: &state.Restore{}}).AppendRecord(nil, nil), &members))
@@ -204,15 +204,15 @@ func TestApply_RestoresTheRecordWithoutCredentials(t *testing.T) {
 	nightly, _ := got.Backup("nightly")
 	if got.LockMode != want.LockMode || len(got.Settings) != 1 || got.Client == nil || got.Field("Sorters") == nil || len(notes) != 4 ||
 		!got.Task(nightly.Task()).Paused || nightly.Secrets != nil || !got.Task(state.TaskName{Kind: "Refresh", Name: "Refresh"}).Paused {
-		t.Errorf("got %s with %+v and notes %q", got.AppendRecord(nil, nil), nightly, notes)
+		t.Errorf("restored record = %s, backup task = %+v, notes = %q; want the original's configuration, paused tasks, no secrets and 4 notes", got.AppendRecord(nil, nil), nightly, notes)
 	}
 	s.Encrypted = true
 	if file := s.capture(); strings.Count(file, "hunter1") != 2 || strings.Contains(file, "hunter2") {
-		t.Errorf("an encrypted backup has connection strings, but no credentials of backups:\n%s", file)
+		t.Errorf("want an encrypted capture with connection strings but without the credentials of backup tasks, got:\n%s", file)
 	}
 	if c, _ = s.restore(clusterdata.ApplyOptions{SkipIndexes: true}); recordOf(t, c, "copy").Field("Novel") == nil ||
 		recordOf(t, c, "copy").Field("Indexes") != nil {
-		t.Errorf("got %s", recordOf(t, c, "copy").AppendRecord(nil, nil))
+		t.Errorf("restored data = %s, want the latest data of the capture and nothing that was skipped", recordOf(t, c, "copy").AppendRecord(nil, nil))
 	}
 }
 
@@ -226,11 +226,11 @@ func TestApply_WritesPendingTransactions(t *testing.T) {
 	s.capture()
 	c, _ := s.restore(clusterdata.ApplyOptions{DB: db})
 	if got := backuptest.Digest(t, db)["document users/1"]; !strings.Contains(got, `:11}`) || len(backuptest.ClusterDigest(t, c, "copy")) > 0 {
-		t.Errorf("got %s", got)
+		t.Errorf("restored data = %s, want the latest data of the capture and nothing that was skipped", got)
 	}
 }
 
-// Some of the subscriptions' new IDs are the old IDs of other subscriptions.
+// In this test, the new IDs of some subscriptions are the old IDs of other subscriptions.
 func TestApply_KeepsPositionsAndDeadLetters(t *testing.T) {
 	keysOf := func(id string) func() *crypt.ExternalKeys {
 		return func() *crypt.ExternalKeys { return crypt.NewExternalKeys(&[crypt.KeyBytes]byte{1}, id) }
@@ -255,18 +255,18 @@ func TestApply_KeepsPositionsAndDeadLetters(t *testing.T) {
 		task := d.Task(def.Task())
 		if text, _ := keysOf("copy")().OpenValue(nil, task.Progress, task.SealedFor()); string(text) != `{"Position":"at `+name+`"}` ||
 			task.Paused != (name == "c") {
-			t.Errorf("%s has progress %s, and is paused: %t", name, text, task.Paused)
+			t.Errorf("subscription %s: progress = %s, paused = %t; want the original values", name, text, task.Paused)
 		}
 		must(t, db.View(func(tx *storage.ReadTx) error {
 			e, _, err := deadletter.List{DB: db, Task: def.ID}.Get(tx, deadletter.Key{ID: "users/1"})
 			if e.Error != name {
-				t.Errorf("%s has the dead letter %+v", name, e)
+				t.Errorf("subscription %s: dead letter = %+v, want its own", name, e)
 			}
 			return err
 		}))
 	}
 	if got := backuptest.Digest(t, db); len(got) != len(names) {
-		t.Errorf("remaining documents: %v", got)
+		t.Errorf("remaining documents = %v, want one dead letter per subscription", got)
 	}
 }
 
@@ -291,12 +291,12 @@ func TestApply_RestoresOngoingTasksWithoutConnectionStrings(t *testing.T) {
 	if task := d.Task(got.Task()); string(got.Definition) != `{"a":1}` || got.ConnectionString != dw || !task.Paused ||
 		string(task.Progress) != `{"Position":"p"}` ||
 		!strings.Contains(fmt.Sprint(notes), `needs the connection string "dw"`) {
-		t.Errorf("got %+v with %+v and notes %q", got, task, notes)
+		t.Errorf("restored definition = %+v, task = %+v, notes = %q; want the paused original and a note about its connection string", got, task, notes)
 	}
 	must(t, db.View(func(tx *storage.ReadTx) error {
 		e, _, err := deadletter.List{DB: db, Task: got.Key}.Get(tx, deadletter.Key{ID: "users/1"})
 		if e.Error != "bad" {
-			t.Errorf("its dead letter is %+v", e)
+			t.Errorf("dead letter of the restored task = %+v, want the original one", e)
 		}
 		return err
 	}))
@@ -313,7 +313,7 @@ func TestRead_FindsDamage(t *testing.T) {
 	must(t, err)
 	for _, files := range [][][]byte{{s.files[1]}, {full, s.files[2]}, {full[:len(full)-2]}, {nil}, {slices.Concat(full, full)}} {
 		if _, err := read(files...); !errors.As(err, new(*clusterdata.DamagedError)) {
-			t.Errorf("got %v", err)
+			t.Errorf("Read() = %v, want a DamagedError for damaged input or a NewerFormatError for version 2", err)
 		}
 	}
 	for i := range full {
@@ -327,7 +327,7 @@ func TestRead_FindsDamage(t *testing.T) {
 		}
 	}
 	if _, err := read(bytes.Replace(full, []byte(`"Version":1`), []byte(`"Version":2`), 1)); !errors.As(err, new(*clusterdata.NewerFormatError)) {
-		t.Errorf("got %v", err)
+		t.Errorf("Read() = %v, want a DamagedError for damaged input or a NewerFormatError for version 2", err)
 	}
 }
 

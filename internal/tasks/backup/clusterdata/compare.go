@@ -10,9 +10,11 @@ import (
 
 // Comparison is the result of Data.Compare.
 type Comparison struct {
-	Values, Identities int // number that are equal
-	Changed            int // changed or deleted after the capture, so they cannot be compared
-	Different          int // values that are wrong or missing in the capture, or should not be in it
+	Values, Identities int // values and identities that are equal in the capture and in the cluster
+	// values and identities that were changed or deleted after the capture, and so cannot be
+	// compared
+	Changed   int
+	Different int // values that are wrong or missing in the capture, or should not be in it
 }
 
 // Compare compares the data with the current cluster. A value that was last written before the
@@ -21,7 +23,8 @@ func (d *Data) Compare(src Source) (c Comparison, err error) {
 	err = src.view(func(_ *state.State, db *state.Database, v *values.View) error {
 		count, identities, _ := d.Counts()
 		index, err := v.Index()
-		if err != nil || db.ID != d.head.DatabaseID || index < d.head.Index { // the capture is from another log
+		// the capture is from another Raft log
+		if err != nil || db.ID != d.head.DatabaseID || index < d.head.Index {
 			c.Changed = count + identities
 			return err
 		}

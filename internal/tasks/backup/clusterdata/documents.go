@@ -80,7 +80,7 @@ type inventory struct {
 	// newest has the highest index of each transaction ID. A database has several IDs if the
 	// original was itself restored.
 	newest changevector.Vector
-	// ahead are the documents and tombstones that are newer than the cluster data.
+	// newerDocuments lists the documents and tombstones that are newer than the cluster data.
 	ahead []writtenDocument
 }
 
@@ -106,7 +106,8 @@ func (a *applier) takeInventory(ctx context.Context) error {
 	})
 }
 
-// guards restores the atomic guards. They get new indexes, as all compare-exchange values do.
+// restoreGuards restores the atomic guards. They get new indexes, as all compare-exchange values
+// do.
 func (a *applier) guards(ctx context.Context) error {
 	if !a.head.Guards {
 		return GuardDocuments(ctx, a.Cluster, a.DB)
@@ -118,9 +119,9 @@ func (a *applier) guards(ctx context.Context) error {
 	return values.RestoreGuards(ctx, a.name, guards, a.Cluster.Propose)
 }
 
-// learnTransactions records that the database contains the original's transactions. No further
-// ones follow under the original's ID, and its replicas keep a tombstone until they all know every
-// entry of its change vector.
+// markTransactionsKnown records that the database contains the original's transactions. No further
+// transactions will arrive under the original's ID, and the replicas of the restored database keep
+// a tombstone until they all know every entry of its change vector.
 func (a *applier) learnTransactions(ctx context.Context) error {
 	if a.OlderNodes {
 		return nil

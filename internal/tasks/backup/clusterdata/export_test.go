@@ -4,7 +4,7 @@ import (
 	"bytes"
 )
 
-// The lists of database record properties.
+// These variables export the lists of database record properties to the external tests.
 var IncludedFields, SecretFields, ExcludedFields = includedFields, secretFields, excludedFields
 
 // CaptureWithoutGuards returns an empty capture at index, with the head that older versions wrote.

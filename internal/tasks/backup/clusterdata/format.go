@@ -39,7 +39,7 @@ const (
 	ongoingKind         kind = "Ongoing"         // an ongoingTask
 	ongoingProgressKind kind = "OngoingProgress" // separate from the task, because it changes more often
 	identityKind        kind = "Identity"        // the identity's latest value
-	valueKind           kind = "Value"           // an exchange
+	valueKind           kind = "Value"           // an exchangeValue
 	transactionKind     kind = "Transaction"     // a values.PendingTransaction
 	guardKind           kind = "Guard"           // its key is the lower-case ID of a document with an atomic guard
 	// a values.Change; it belongs to its capture only, and no delta removes it
@@ -64,8 +64,8 @@ type head struct {
 
 	// Guards reports whether the capture lists the atomic guards. Older versions left them out.
 	Guards bool `json:",omitempty"`
-	// ChangesAfter is the index after which the capture lists every change. It is nil if it lists
-	// none.
+	// ChangesAfter is the index after which the capture lists every change. It is nil if the
+	// capture lists no changes.
 	ChangesAfter *uint64 `json:",omitempty"`
 }
 
@@ -80,7 +80,7 @@ type ongoingTask struct {
 	Definition       json.RawMessage
 }
 
-// exchange is a compare-exchange value.
+// exchangeValue is a compare-exchange value as a capture stores it.
 type exchange struct {
 	Value   json.RawMessage
 	Expires time.Time `json:",omitzero"`
@@ -158,7 +158,7 @@ func (e *entry) id() entryID {
 	return entryID(sum[:])
 }
 
-// addTo adds the entry to a checksum.
+// hashInto adds the entry to a checksum.
 func (e *entry) addTo(h hash.Hash) {
 	for _, part := range [...][]byte{[]byte(e.Kind), []byte(e.Key), e.Value} {
 		h.Write(binary.BigEndian.AppendUint64(nil, uint64(len(part))))
@@ -166,7 +166,7 @@ func (e *entry) addTo(h hash.Hash) {
 	}
 }
 
-// encoder writes entries. The first write error is sticky, and is returned by end.
+// encoder writes entries. The first write error is sticky, and is returned by finish.
 type encoder struct {
 	out  *bufio.Writer
 	sum  hash.Hash

@@ -21,9 +21,10 @@ type Data struct {
 	head    head
 	sum     string
 	entries map[entryID]entry
-	later   []*Data // see AddLater
+	later   []*Data // captures after the restore point; see AddLater
 
-	// A later capture is read by itself, without the captures that it builds on.
+	// These fields are set only in an element of later. Such a capture is read by itself, without
+	// the captures that it builds on.
 	isLater bool
 	changes []values.Change
 	removed map[entryID]bool
@@ -42,7 +43,7 @@ func Read(captures ...io.Reader) (*Data, error) {
 }
 
 // Add reads the next capture to its end. A full capture replaces all data. After an error d is
-// unusable. Errors are *DamagedError, *NewerFormatError, and those of r.
+// unusable. Errors are *DamagedError, *NewerFormatError, and the errors of r.
 func (d *Data) Add(r io.Reader) error {
 	in, sum := json.NewDecoder(r), sha256.New()
 	for line := 1; ; line++ {
@@ -111,7 +112,7 @@ func (d *Data) addEntry(e *entry) error {
 		}
 	case changeKind:
 		if !d.isLater {
-			return nil // the other entries contain its effect
+			return nil // the other entries already reflect the change
 		}
 		c, err := decodeChange(e)
 		d.changes = append(d.changes, c)
@@ -135,7 +136,7 @@ func (d *Data) Counts() (values, identities, subscriptions int) {
 
 func compare(a, b entry) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key)) }
 
-// entriesOf returns the entries of a kind, sorted by key.
+// sortedEntries returns the entries of a kind, sorted by key.
 func (d *Data) entriesOf(k kind) (list []entry) {
 	for _, e := range d.entries {
 		if e.Kind == k {

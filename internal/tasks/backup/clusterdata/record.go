@@ -43,8 +43,8 @@ var excludedFields = map[string]string{
 	state.RecordBackups:                "schedules are entries of their own; this text never runs, and may have credentials",
 }
 
-// recordEntries returns the entries for the record's properties, skipping those that are empty by
-// default.
+// recordEntries returns the entries for the record's properties. It skips properties that only have
+// their empty default value.
 func recordEntries(d *state.Database, withSecrets bool) (list []entry, err error) {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(d.AppendRecord(nil, nil), &fields); err != nil {

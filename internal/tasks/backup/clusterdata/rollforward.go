@@ -15,7 +15,7 @@ import (
 
 // Cluster data is captured every few seconds, but documents can be restored to any commit. A
 // restore therefore starts from the last capture before its point and replays the changes that the
-// following captures list. It stops at one index of the original's log, which is the higher of
+// following captures list. It stops at one index of the original's Raft log, which is the higher of
 //
 //   - the last change that the node had applied at the point, and
 //   - the last transaction that has written one of the restored documents. Replication can deliver
@@ -116,7 +116,7 @@ func (d *Data) bridgeGap(next *Data, end uint64) {
 	}
 	for n, e := range next.entries {
 		switch {
-		case e.Kind == identityKind: // a number that is too high only leaves IDs unused
+		case e.Kind == identityKind: // an identity that is too high only leaves IDs unused
 			d.put(e)
 		case changedLater[n] || e.Kind != valueKind && e.Kind != guardKind:
 		case gapEnd <= end:
@@ -137,7 +137,8 @@ func (d *Data) bridgeGap(next *Data, end uint64) {
 	})
 }
 
-// reportUnlisted guards the documents of transactions that no capture lists, and warns the user.
+// reportUnlisted adds atomic guards for the documents of transactions that no capture lists, and
+// warns the user.
 func (a *applier) reportUnlisted(documents []writtenDocument) {
 	if len(documents) == 0 {
 		return

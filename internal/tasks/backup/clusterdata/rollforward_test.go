@@ -18,7 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
 )
 
-// record makes the following captures list changes. The nth change is applied after commit n.
+// recordChanges makes the following captures list changes. The nth change is applied after commit
+// n.
 func (s *shop) record() {
 	var tx storage.TxID
 	s.Changes = s.Cluster.RecordValues(recordOf(s.t, s.Cluster, "shop").ID, func() values.CommitPoint {
@@ -40,8 +41,8 @@ func (s *shop) signUp(n int) uint64 {
 	}).Index
 }
 
-// withUser returns a database that has only the document users/n of the transaction at index, as
-// if replication had delivered it.
+// openWithReplicatedUser returns a database that has only the document users/n of the transaction
+// at index, as if replication had delivered it.
 func (s *shop) withUser(n int, index uint64) *database.DB {
 	s.t.Helper()
 	db := openCopy(s.t)
@@ -52,8 +53,8 @@ func (s *shop) withUser(n int, index uint64) *database.DB {
 	return db
 }
 
-// restoreFirst restores the first capture, rolled forward with the others. It returns the keys of
-// all values and guards.
+// restoreAndRollForward restores the first capture, and rolls it forward with the other captures.
+// It returns the keys of all values and guards.
 func (s *shop) restoreFirst(into clusterdata.ApplyOptions) (keys string, notes []string) {
 	s.t.Helper()
 	data, err := read(s.files[0])
@@ -133,6 +134,6 @@ func TestApply_DerivesGuardsThatAnOlderBackupLacks(t *testing.T) {
 	s := newShop(t)
 	s.files = [][]byte{clusterdata.CaptureWithoutGuards(recordOf(t, s.Cluster, "shop").Topology.ClusterTransactionID, 20)}
 	if got, notes := s.restoreFirst(clusterdata.ApplyOptions{DB: s.withUser(1, 10)}); got != "rvn-atomic/users/1" || len(notes) > 0 {
-		t.Errorf("got %q with notes %q", got, notes)
+		t.Errorf("restored keys = %q, notes = %q; want the guard of users/1 and no notes", got, notes)
 	}
 }

@@ -74,17 +74,17 @@ func TestWrite_IncrementalHasOnlyChanges(t *testing.T) {
 	c.attach("users/1", 500_000)
 	c.backUp()
 	if r := c.backUp(); !r.Unchanged {
-		t.Errorf("nothing has changed, but got %+v", r)
+		t.Errorf("backup without changes = %+v, want Unchanged", r)
 	}
 	c.do(put("users/1", `{"N":2,"@metadata":{"@collection":"Users"}}`), appendEntries("users/1", 10_000, 1))
 	if r := c.backUp(); r.Unchanged || r.TextBytes > 20_000 {
-		t.Errorf("a new revision and one entry give %+v", r)
+		t.Errorf("backup of one revision and one entry = %+v, want a change of at most 20,000 bytes", r)
 	}
 	c.wantRestored()
 }
 
-// deleteElsewhere simulates a delete on another replica, which has not seen the counters and time
-// series.
+// remoteDeleteCommand simulates a delete on another replica, which has not seen the counters and
+// time series.
 type deleteElsewhere struct{ id string }
 
 func (c deleteElsewhere) Run(tx *storage.WriteTx, store *bundle.Store) error {
@@ -117,7 +117,7 @@ func TestRestore_KeepsExtensionsOfRecreatedDocument(t *testing.T) {
 		c.backUp()
 		c.do(put("users/1", user))
 		if got := backuptest.Digest(t, c.src.DB)["counter Likes of users/1"]; got != "7" {
-			t.Fatalf("the counter has not come back: %q", got)
+			t.Fatalf("counter of the recreated document = %q, want 7", got)
 		}
 		c.backUp()
 		c.wantRestored()
@@ -149,7 +149,7 @@ func TestWrite_RequiresFullBackup(t *testing.T) {
 		cleaner := tombstone.Cleaner{DB: c.src.DB, BackupHeldMax: 1}
 		_, _ = cleaner.Pass(t.Context())
 		if removed, err := cleaner.Pass(t.Context()); err != nil || removed != 2 {
-			t.Errorf("over the limit, %d tombstones were purged: %v", removed, err)
+			t.Errorf("Pass() over the limit = %d, %v; want 2 tombstones purged", removed, err)
 		}
 	})
 }
@@ -182,7 +182,8 @@ func TestWrite_UsesScratchCopyUnderMemoryPressure(t *testing.T) {
 		attempts := 0
 		c.writer = func(file io.Writer) io.Writer {
 			want = backuptest.Digest(t, c.src.DB)
-			if attempts++; attempts%2 == 0 { // reading from the copy: these writes must not be in the backup
+			// the second attempt reads the scratch copy, so these writes must not be in the backup
+			if attempts++; attempts%2 == 0 {
 				write()
 				return file
 			}
@@ -198,7 +199,7 @@ func TestWrite_UsesScratchCopyUnderMemoryPressure(t *testing.T) {
 			backuptest.Equal(t, c.restored(len(c.files)), want)
 		}
 		if left, err := c.src.FS.List("temp"); err != nil || len(left) > 0 || len(c.src.DB.Env().LogHolds()) > 0 {
-			t.Errorf("left behind: %v, %v", left, err)
+			t.Errorf("temporary files = %v, %v; want no files and no log holds", left, err)
 		}
 	}
 }
@@ -219,7 +220,7 @@ func TestRestore_SelectsDocuments(t *testing.T) {
 			got, want := backuptest.Digest(t, db), maps.Clone(all)
 			for key := range got {
 				if strings.Contains(key, other) {
-					t.Errorf("%s was restored too", key)
+					t.Errorf("%s was restored, but is not in the selection", key)
 				}
 			}
 			isOther := func(key, _ string) bool { return !strings.Contains(key, id) }

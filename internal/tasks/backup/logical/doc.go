@@ -2,9 +2,10 @@
 // a database, or the changes since an earlier state.
 //
 // Start at Write (write.go) and Restore (restore.go). Package transfer defines the contents of the
-// files. This package adds what is needed to export a database that is in use: tombstones are
-// retained until the next backup has them (hold.go), and a state that cannot be kept in memory is
-// read from a scratch copy (scratch.go). docs/adr/0087-logical-backups.md has the reasons.
+// files. This package adds two things that an export of a live database needs. Tombstones are
+// retained until the next backup has them (hold.go). If the database changes too fast for a
+// snapshot to be kept in memory, the export reads a scratch copy instead (scratch.go).
+// docs/adr/0087-logical-backups.md has the reasons.
 //
-// The package knows nothing of targets, encryption or manifests.
+// The package does not deal with targets, encryption or manifests.
 package logical

@@ -47,8 +47,8 @@ func Release(ctx context.Context, db *database.DB, shouldRelease func(hold strin
 	})
 }
 
-// register creates the holds that do not exist yet. A new hold retains all tombstones until its
-// first Advance.
+// createMissingHolds creates the holds that do not exist yet. A new hold retains all tombstones
+// until its first Advance.
 func register(ctx context.Context, db *database.DB, holds []string) error {
 	var at map[string]int64
 	if err := db.View(func(tx *storage.ReadTx) (err error) {
@@ -83,8 +83,8 @@ func positions(tx storage.Tx, store *bundle.Store) (map[string]int64, error) {
 	return at, nil
 }
 
-// checkIncremental returns a *FullNeededError unless the state in tx records all changes since
-// after.
+// checkIncremental returns a *FullNeededError unless the state in tx records all changes since the
+// point after.
 func checkIncremental(tx storage.Tx, db *database.DB, holds []string, after *Point) error {
 	switch {
 	case after.IsZero():

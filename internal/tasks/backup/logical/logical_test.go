@@ -47,7 +47,7 @@ type chain struct {
 	src    logical.Source
 	point  logical.Point
 	files  [][]byte
-	writer func(io.Writer) io.Writer // wraps each file; may be nil
+	writer func(io.Writer) io.Writer // wraps the writer of each file; may be nil
 }
 
 func newChain(t testing.TB, change ...func(*database.Options)) *chain {
@@ -102,7 +102,7 @@ func (c *chain) restored(files int) backuptest.Contents {
 	return backuptest.Digest(c.t, db)
 }
 
-// eachSeed runs a test for count seeds, or for ROOKERY_BACKUP_DATABASES seeds if that is set.
+// forEachSeed runs a test for count seeds, or for ROOKERY_BACKUP_DATABASES seeds if that is set.
 func eachSeed(t *testing.T, count int, test func(t *testing.T, r *rand.Rand)) {
 	t.Helper()
 	if n, err := strconv.Atoi(os.Getenv("ROOKERY_BACKUP_DATABASES")); err == nil {

@@ -12,11 +12,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// copyBytes is the size of the pages that are read at once.
+// copyBufferBytes is the total size of the pages that are read at once.
 const copyBytes = 1 << 20
 
-// writeFromScratch copies the database's files the way a snapshot does, which does not require the
-// database to retain old pages in memory, and then exports that copy. The copy of an encrypted
+// writeFromScratchCopy copies the database's files the way a snapshot does, which does not require
+// the database to retain old pages in memory, and then exports that copy. The copy of an encrypted
 // database is encrypted.
 func (s *Source) writeFromScratch(ctx context.Context, clusterTxID string, after Point, begin BeginFunc) (r Result, err error) {
 	dir := path.Join(s.TempDir, "logical-"+rand.Text())

@@ -16,8 +16,8 @@ import (
 type selection struct {
 	collection string
 	ids        map[string]bool // lower case
-	// attachment hashes by lower-case ID; in a file, the contents precede the documents that use
-	// them
+	// attachmentHashes has the hashes of each document's attachments, by lower-case ID. They are
+	// collected in advance because, in a file, the contents precede the documents that use them.
 	contents map[string]map[string]bool
 }
 
@@ -89,7 +89,8 @@ func (s *selection) filter() func(*dump.Item) bool {
 	}
 }
 
-// idOf returns the lower-case ID of the document that an item belongs to, or "" if there is none.
+// documentID returns the lower-case ID of the document that an item belongs to, or "" if there is
+// none.
 func idOf(item *dump.Item) string {
 	path := "Id"
 	if item.Kind == dump.Documents || item.Kind == dump.RevisionDocuments {

@@ -12,8 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
 )
 
-// subscriptions exports subscription definitions in the format that an import reads. It omits their
-// positions, which are meaningless after an import; a restore takes them from the cluster data.
+// subscriptionExporter exports subscription definitions in the format that an import reads. It
+// omits their positions, which are meaningless after an import; a restore takes them from the
+// cluster data.
 type subscriptions struct{ cluster clusterdata.Cluster }
 
 // All yields the definition of each subscription as JSON.
@@ -49,7 +50,7 @@ func (subscriptions) Put(context.Context, jsondoc.Value) ([]string, error) {
 	return nil, errors.ErrUnsupported
 }
 
-// formatSpan formats a duration as d.hh:mm:ss.fffffff, and returns nil for 0.
+// formatTimeSpan formats a duration as d.hh:mm:ss.fffffff, and returns nil for 0.
 func formatSpan(d time.Duration) *string {
 	if d == 0 {
 		return nil

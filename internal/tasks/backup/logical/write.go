@@ -56,15 +56,15 @@ type Result struct {
 }
 
 // A BeginFunc returns the writer for the backup file. It is called as soon as the state to export
-// is chosen, with the last cluster-wide transaction that this state is known to include. That is
-// the time to capture cluster data. If it is called a second time, everything written so far must
-// be discarded.
+// is chosen, with the last cluster-wide transaction that this state is known to include. The
+// function should capture the cluster data at that moment. If it is called a second time,
+// everything written so far must be discarded.
 type BeginFunc func(lastClusterTx uint64) (io.Writer, error)
 
 // Write exports one state of a database: all of it, or the changes after a point. It never blocks
 // the database, nor causes it to reject writes.
 //
-// Errors are *FullNeededError, *clusterdata.ClearTextError, and those of begin and its writer.
+// Errors are *FullNeededError, *clusterdata.ClearTextError, and the errors of begin and its writer.
 func Write(ctx context.Context, src Source, after Point, begin BeginFunc) (Result, error) {
 	dbCluster := clusterdata.ForDatabase(src.Cluster, src.DB.Name())
 	record, err := dbCluster.Record()

@@ -5,9 +5,9 @@
 // Retain (retain.go) keeps the files that they need. All three use the same view of the catalog
 // (view.go), so they cannot disagree.
 //
-// A restore never gets an earlier point than the requested one unless it allows that explicitly:
-// Find fails, and names the nearest restore points. Within a timeline, order is defined by
-// transaction IDs. Times are only labels, since clocks can go back.
+// If the requested point cannot be restored, Find fails and names the nearest restore points. It
+// falls back to an earlier point only if the request allows that explicitly. Within a timeline,
+// order is defined by transaction IDs. Times are only labels, since clocks can go back.
 //
 // The package is pure: it does no I/O and never reads the clock.
 package plan

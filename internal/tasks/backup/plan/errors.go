@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// NoPointError reports that the requested point cannot be restored.
+// UnrestorableError reports that the requested point cannot be restored.
 type NoPointError struct {
 	Reason        string
 	Cause         error  // the error of the file that prevents the restore, if one is known

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// filterCatalog returns the part of a catalog that matches w. It fails unless that part belongs to
-// exactly one database.
+// filterCatalog returns the part of a catalog that matches request. It fails unless that part
+// belongs to exactly one database.
 func filterCatalog(c *archive.Catalog, w Request) (*archive.Catalog, error) {
 	chosen := &archive.Catalog{Logs: c.Logs}
 	for _, u := range c.Unreadable {
@@ -33,7 +33,9 @@ func filterCatalog(c *archive.Catalog, w Request) (*archive.Catalog, error) {
 		return nil, notFoundError(c, chosen, w)
 	}
 	for _, u := range chosen.Unreadable {
-		// A user who gives a key means a database that the key decrypts.
+		// An unreadable manifest of another database makes the request ambiguous, unless the user
+		// gave a key that does not decrypt it: the user then means a database that the key
+		// decrypts.
 		key, isKeyError := errors.AsType[*archive.KeyError](u.Err)
 		if len(ids) == 1 && !w.isSpecific() && !u.ID.IsOfDatabase(ids[0]) && (!isKeyError || key.Given == "") {
 			return nil, &AmbiguousError{append(descriptions, fmt.Sprintf("one that cannot be read (%v)", u.Err))}

@@ -30,12 +30,12 @@ type Request struct {
 // Path lists the files that a restore reads to reach a point.
 type Path struct {
 	Backups []*archive.Backup // the full backup and the incremental backups that follow it
-	// if Log.NotAfter is set, Tx is only an upper bound, and the last record read has the actual
-	// value
+	// Point is the restore point. If Log.NotAfter is set, Point.Tx is only an upper bound, and the
+	// last record read has the actual value.
 	Point Point
 
-	// These fields are set for a snapshot.
-	// has the parts of all Backups, in order; archive.Stages groups them for concurrent writing
+	// The following fields are set for a snapshot. Documents has the parts of all Backups, in
+	// order; archive.Stages groups them for concurrent writing.
 	Documents archive.Environment
 	Indexes   []archive.Environment // merged likewise; omits indexes whose files are known to be damaged
 	Log       archive.Log           // all records of Documents, from its Start to the point
@@ -80,9 +80,9 @@ func (p Path) Objects() []archive.Object {
 	return all
 }
 
-// Find returns the files for a restore. It refuses with a *NoPointError, an *AmbiguousError, an
-// error of kind fault.Invalid, or the error of a manifest that cannot be read. It knows only what
-// the catalog does: a file of the right size can still turn out to be damaged.
+// Find returns the files for a restore. It fails with an *UnrestorableError, an *AmbiguousError, an
+// error of kind fault.Invalid, or the error of a manifest that cannot be read. It relies on the
+// catalog alone: a file of the right size can still turn out to be damaged.
 func Find(c *archive.Catalog, w Request) (Path, error) {
 	if w.Tx != 0 && !w.Time.IsZero() || w.LastFileName != "" && (w.Tx != 0 || !w.Time.IsZero()) {
 		return Path{}, fault.Errorf(fault.Invalid,
@@ -114,6 +114,7 @@ func Find(c *archive.Catalog, w Request) (Path, error) {
 	return f.path(at)
 }
 
+// finder holds the state of one call to Find.
 type finder struct {
 	*view
 	catalog *archive.Catalog
@@ -131,7 +132,7 @@ type route struct {
 }
 
 func (f *finder) byName() (route, *NoPointError) {
-	// filterCatalog has checked that it exists
+	// filterCatalog has checked that the backup exists.
 	l := f.links[slices.IndexFunc(f.links, func(l *link) bool { return f.request.namesBackup(l.ID) })]
 	if l.broken != nil {
 		return route{}, f.withNearest(l.point().Time, &NoPointError{
@@ -194,7 +195,7 @@ func (f *finder) routeToPoint(p Point) route {
 	return route{link: l, point: p}
 }
 
-// blockingFault returns the error of a damaged file between the restorable point before and tx, or
+// blockingDamage returns the error of a damaged file between the restorable point before and tx, or
 // nil if none is known.
 func (f *finder) blockingFault(t *timeline, before *Point, tx storage.TxID) error {
 	var after storage.TxID
@@ -246,8 +247,8 @@ func (f *finder) byTime() (route, *NoPointError) {
 	return route{}, noPoint
 }
 
-// fileAt returns the log file that has the last transaction at or before when, or a zero LogFile if
-// there is none.
+// findLogFile returns the log file that has the last transaction committed no later than when, or a
+// zero LogFile if there is none.
 func (t *timeline) fileAt(when time.Time) archive.LogFile {
 	var found archive.LogFile
 	for _, f := range t.log.Files {
@@ -258,7 +259,7 @@ func (t *timeline) fileAt(when time.Time) archive.LogFile {
 	return found
 }
 
-// lastNotAfter returns the last transaction that may have committed at or before when.
+// lastPossibleTx returns the last transaction that may have committed no later than when.
 func (t *timeline) lastNotAfter(when time.Time) storage.TxID {
 	tx := t.fileAt(when).Last
 	for _, l := range t.links {
@@ -269,8 +270,8 @@ func (t *timeline) lastNotAfter(when time.Time) storage.TxID {
 	return tx
 }
 
-// routeToTime returns the route to the state at when. It succeeds only if the files prove that no
-// transaction committed between the point and when.
+// routeToTime returns the route to the state at the given time. It succeeds only if the files prove
+// that no transaction committed between the point and that time.
 func (t *timeline) routeToTime(when time.Time) (route, bool) {
 	tx, file := t.lastNotAfter(when), t.fileAt(when)
 	exact := slices.ContainsFunc(t.links, func(l *link) bool { return l.end() == tx && !l.stateTime().After(when) })
@@ -287,8 +288,8 @@ func (t *timeline) routeToTime(when time.Time) (route, bool) {
 	return at, ok && proven
 }
 
-// routeIntoFile returns the route to the state at when, which is inside a log file. The exact
-// transaction is known only once the file is read.
+// routeIntoFile returns the route to the state at the given time, which falls inside a log file.
+// The exact transaction is known only once the file is read.
 func (t *timeline) routeIntoFile(file archive.LogFile, when time.Time) (route, bool) {
 	if !slices.ContainsFunc(t.intact, func(f archive.LogFile) bool { return f.Name == file.Name }) {
 		return route{}, false
@@ -305,7 +306,8 @@ func (t *timeline) routeIntoFile(file archive.LogFile, when time.Time) (route, b
 	return route{}, false
 }
 
-// withNearest adds the restore points nearest to when to noPoint, and returns it.
+// addNearestPoints records in unrestorable the restore points nearest to the given time, and
+// returns unrestorable.
 func (f *finder) withNearest(when time.Time, noPoint *NoPointError) *NoPointError {
 	consider := func(p Point) {
 		if !p.Time.After(when) && (noPoint.Before == nil || !p.Time.Before(noPoint.Before.Time)) {
@@ -355,6 +357,8 @@ func (v *view) newestPoint() *Point {
 	return best
 }
 
+// findNewest returns the route to the newest restorable point. It fails if the catalog shows a
+// later backup or transaction that cannot be restored, so that a restore never loses data silently.
 func (f *finder) newest() (route, *NoPointError) {
 	best := f.newestPoint()
 	if best == nil {

@@ -47,8 +47,8 @@ func newHistory(seed uint64) *history {
 	return h
 }
 
-// eachSeed calls run for a number of seeds: few under -short, and ROOKERY_PLAN_HISTORIES if that is
-// set.
+// forEachSeed calls run for a number of seeds: shortCount under -short, 15 times as many otherwise,
+// and ROOKERY_PLAN_HISTORIES if that is set.
 func eachSeed(t *testing.T, short int, run func(t *testing.T, seed uint64)) {
 	t.Helper()
 	n := 15 * short
@@ -131,7 +131,7 @@ func (h *history) shipCluster(delta bool) {
 	log.Cluster, h.index = append(log.Cluster, f), f.Index
 }
 
-// backup adds a backup, and commits during transactions while it runs.
+// addBackup adds a backup, and commits concurrentCommits transactions while it runs.
 func (h *history) backup(kind archive.Kind, full bool, during int) *archive.Backup {
 	h.wait(time.Second)
 	b := &archive.Backup{Manifest: archive.Manifest{Kind: kind, Owner: h.owner, Database: "Shop", Node: "A"}}
@@ -170,7 +170,7 @@ func (h *history) corruptManifest(b *archive.Backup) {
 	h.Unreadable = append(h.Unreadable, archive.Unreadable{ID: b.ID, Name: b.Name(), Err: &archive.DamagedError{Name: b.Name(), Damage: archive.Changed}})
 }
 
-// step performs a random action. Damage and clocks that go back occur only if faulty is set.
+// randomStep performs a random action. Damage and clocks that go back occur only if faulty is set.
 func (h *history) step(faulty bool) {
 	switch n := h.rng.IntN(40); {
 	case n < 14:
@@ -214,7 +214,7 @@ func (h *history) isClusterFile(name string) bool {
 	})
 }
 
-// namesOf returns the names of the files that exist.
+// fileNames returns the names of the files that exist.
 func namesOf(c *archive.Catalog) []string {
 	var all []string
 	for _, b := range c.Backups {
@@ -254,7 +254,7 @@ func present(b *archive.Backup) (files []objstore.Object) {
 	return files
 }
 
-// without returns the catalog that a listing would return after the named files are deleted.
+// catalogWithout returns the catalog that a listing would return after the named files are deleted.
 func without(c *archive.Catalog, names []string) *archive.Catalog {
 	gone := func(o objstore.Object) bool { return slices.Contains(names, o.Name) }
 	remaining := &archive.Catalog{Unreadable: slices.Clone(c.Unreadable), Other: slices.DeleteFunc(slices.Clone(c.Other), gone)}

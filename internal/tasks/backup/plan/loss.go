@@ -36,8 +36,8 @@ func (l Loss) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// LossOf returns the restore points that the damage f makes unrestorable, assuming that no other
-// file of a backup or log is damaged.
+// LossOf returns the restore points that damage makes unrestorable, assuming that no other file of
+// a backup or log is damaged.
 func LossOf(c *archive.Catalog, f *archive.DamagedError) Loss {
 	before, after := Points(c.WithFaults()), Points(c.WithFaults(f))
 	var loss Loss

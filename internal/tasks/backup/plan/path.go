@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// path returns the Path with all files that a route needs.
+// buildPath returns the Path with all files that a route needs.
 func (f *finder) path(at route) (Path, error) {
 	p := Path{Backups: at.link.chain(), Point: at.point, Request: f.request, Notes: f.notes}
 	for _, u := range f.catalog.Unreadable {
@@ -51,9 +51,9 @@ func (f *finder) path(at route) (Path, error) {
 	return p, nil
 }
 
-// laterClusterFiles returns the two files that follow the cluster data of p. The first was read
-// after the point. The second is needed because replication can deliver a document just after the
-// first has waited for the cluster's log.
+// laterClusterFiles returns up to two files that follow the cluster data of p. The first was
+// captured after the point. The second is needed because replication can deliver a document just
+// after the first capture has waited for the Raft log.
 func (f *finder) laterClusterFiles(at route, p *Path) (files []archive.ClusterFile) {
 	const filesMax = 2
 	after := at.link.ClusterIndex

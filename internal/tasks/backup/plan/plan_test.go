@@ -15,7 +15,7 @@ func wantFindError(t *testing.T, h *history, w plan.Request, phrases ...string) 
 	_, err := plan.Find(&h.Catalog, w)
 	for _, phrase := range phrases {
 		if err == nil || !strings.Contains(err.Error(), phrase) {
-			t.Errorf("got %v, want %q", err, phrase)
+			t.Errorf("Find() = %v, want an error that contains %q", err, phrase)
 		}
 	}
 }
@@ -31,7 +31,7 @@ func TestFind_ReportsGapAndNearestPoints(t *testing.T) {
 	before := "earlier restore point is transaction 3 of timeline " + h.timeline.Name() + " at 2026-12-01T00:00:06Z"
 	wantFindError(t, h, plan.Request{}, "the newest transaction, 7, cannot be restored", before)
 	if gaps := plan.Points(&h.Catalog).Gaps; len(gaps) != 1 || !gaps[0].Open {
-		t.Errorf("got %+v", gaps)
+		t.Errorf("Gaps = %+v, want one gap after transaction 3, open until a later backup closes it", gaps)
 	}
 	h.backup(archive.Snapshot, false, 0)
 	wantFindError(t, h, plan.Request{Tx: 6}, before, "later restore point is transaction 7")
@@ -39,7 +39,7 @@ func TestFind_ReportsGapAndNearestPoints(t *testing.T) {
 	wantFindError(t, h, plan.Request{Time: h.now.Add(time.Hour)}, "the backups end before", "earlier restore point is transaction 7")
 	wantFindError(t, h, plan.Request{Time: h.now, Tx: 3}, "only one of them")
 	if gaps := plan.Points(&h.Catalog).Gaps; len(gaps) != 1 || gaps[0].Open || gaps[0].From.Time != h.at(3).Time || gaps[0].To.Time != h.at(7).Time {
-		t.Errorf("got %+v", gaps)
+		t.Errorf("Gaps = %+v, want one gap after transaction 3, open until a later backup closes it", gaps)
 	}
 }
 
@@ -55,7 +55,7 @@ func TestFind_NeverSkipsADamagedBackup(t *testing.T) {
 			wantFindError(t, h, plan.Request{}, second.Name(), "earlier restore point")
 			wantFindError(t, h, plan.Request{LastFileName: second.FileName()}, second.Name())
 			if p, err := plan.Find(&h.Catalog, plan.Request{LastFileName: `C:\backups\` + first.FileName()}); err != nil || !strings.Contains(p.Notes[0], second.Name()) {
-				t.Errorf("got %q, %v", p.Notes, err)
+				t.Errorf("Find(first backup) = notes %q, %v; want a note about the damaged manifest", p.Notes, err)
 			}
 		}
 	}
@@ -69,7 +69,7 @@ func TestFind_RebuildsADamagedIndexButRefusesDamagedClusterData(t *testing.T) {
 	h.shipCluster(false)
 	h.shipCluster(true)
 	if p, err := plan.Find(&h.Catalog, plan.Request{}); err != nil || len(p.Indexes) != 1 || len(p.Notes) != 1 || len(p.Cluster) != 2 {
-		t.Errorf("got %+v, %v", p, err)
+		t.Errorf("Find() = %+v, %v; want 1 index, 1 note and 2 files of cluster data", p, err)
 	}
 	h.lose(h.Logs[0].Cluster[0].Name)
 	wantFindError(t, h, plan.Request{}, "cluster data", "is missing", b.FileName())
@@ -85,7 +85,7 @@ func TestFind_RequiresOneDatabase(t *testing.T) {
 	wantFindError(t, h, plan.Request{Database: "shoq"}, `no backup with database "shoq"`)
 	for _, w := range []plan.Request{{Database: "shop-id"}, {Chain: first.Folder}, {LastFileName: first.FileName()}} {
 		if p, err := plan.Find(&h.Catalog, w); err != nil || p.Last().ID != first.ID {
-			t.Errorf("%+v: %v", w, err)
+			t.Errorf("Find(%+v) returned error %v or another backup, want the first backup", w, err)
 		}
 	}
 	h.corruptManifest(second)
@@ -107,14 +107,14 @@ func TestRetain_RemovesFilesOutsideTheRule(t *testing.T) {
 	h.lose(plan.Retain(&h.Catalog, rule, plan.TaskInfo{Owner: shop, Timeline: h.timeline.Name()}, h.now).Files()...)
 	if len(h.Backups) != 7+9 || h.Backups[0].ID != locked.ID || len(h.Logs[0].Files) != 3 || len(h.Logs[0].Cluster) != 4 ||
 		len(plan.Points(&h.Catalog).Gaps) > 0 {
-		t.Errorf("%d backups, %d log files and %d of cluster data are left", len(h.Backups), len(h.Logs[0].Files), len(h.Logs[0].Cluster))
+		t.Errorf("%d backups, %d log files and %d files of cluster data remain; want 16, 3 and 4, the locked backup, and no gaps", len(h.Backups), len(h.Logs[0].Files), len(h.Logs[0].Cluster))
 	}
 	h.branch()
 	last := h.backup(archive.Snapshot, true, 0)
 	h.wait(99 * day)
 	h.lose(plan.Retain(&h.Catalog, rule, plan.TaskInfo{Owner: shop, Timeline: h.timeline.Name()}, h.now).Files()...)
 	if names := namesOf(&h.Catalog); slices.ContainsFunc(names, func(name string) bool { return !strings.HasPrefix(name, last.Folder) }) {
-		t.Errorf("left: %q", names)
+		t.Errorf("remaining files = %q, want only the last chain", names)
 	}
 }
 

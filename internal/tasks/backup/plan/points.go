@@ -14,7 +14,8 @@ import (
 type Point struct {
 	Timeline string       `json:",omitempty"` // empty for a logical backup
 	Tx       storage.TxID `json:",omitempty"`
-	// a time at which the database was in this state; zero if only reading the log would show it
+	// Time is a time at which the database was in this state. It is zero if it cannot be known
+	// without reading the log.
 	Time     time.Time
 	FileName string `json:",omitempty"` // the backup that has exactly this state, if there is one
 }

@@ -18,7 +18,7 @@ func (h *history) replay(t *testing.T, names []string, p plan.Path) storage.TxID
 	t.Helper()
 	for _, o := range p.Objects() {
 		if !slices.Contains(names, o.Name) {
-			t.Fatalf("the path to %v has %s, which is not there", p.Point, o.Name)
+			t.Fatalf("the path to %v has %s, which does not exist", p.Point, o.Name)
 		}
 	}
 	for i, b := range p.Backups {
@@ -44,7 +44,7 @@ func (h *history) replay(t *testing.T, names []string, p plan.Path) storage.TxID
 	}
 	for i, f := range p.Cluster {
 		if f.Tx > p.Log.UpTo || f.Delta != (i > 0) || i > 0 && f.Previous != p.Cluster[i-1].Index {
-			t.Fatalf("the path to %v has the cluster data %v", p.Point, p.Cluster)
+			t.Fatalf("the path to %v has the cluster data %v, want a full file and consecutive deltas up to the point", p.Point, p.Cluster)
 		}
 	}
 	return end
@@ -62,7 +62,7 @@ func (h *history) mustFind(t *testing.T, c *archive.Catalog, names []string, poi
 	for _, point := range points {
 		p, err := plan.Find(c, requestFor(point))
 		if err != nil || h.replay(t, names, p) != point.Tx {
-			t.Fatalf("%v: got %v, %v", point, p.Point, err)
+			t.Fatalf("Find(%v) = %v, %v; want that point", point, p.Point, err)
 		}
 	}
 }
@@ -108,10 +108,10 @@ func TestFind_AgreesWithPointsAndBruteForce(t *testing.T) {
 			for tx := storage.TxID(1); int(tx) <= len(commits); tx++ {
 				p, err := plan.Find(&h.Catalog, plan.Request{Timeline: timeline, Tx: tx})
 				if listed := slices.Contains(points, plan.Point{Timeline: timeline, Tx: tx}); can[tx] != (err == nil) || can[tx] != listed {
-					t.Fatalf("transaction %d: restorable %t, listed %t, Find says %v", tx, can[tx], listed, err)
+					t.Fatalf("transaction %d: restorable %t, listed %t, Find error %v; want all three to agree", tx, can[tx], listed, err)
 				}
 				if err == nil && h.replay(t, names, p) != tx {
-					t.Fatalf("transaction %d: got %v", tx, p.Point)
+					t.Fatalf("Find(transaction %d) = %v, want that transaction", tx, p.Point)
 				}
 				h.mustOfferGoodPoints(t, names, err)
 			}
@@ -135,20 +135,20 @@ func TestFind_GivesTheStateAtATimeOrRefuses(t *testing.T) {
 					refused++
 					h.mustOfferGoodPoints(t, names, err)
 					if !faulty && slices.ContainsFunc(spans, func(s plan.Span) bool { return !when.Before(s.From.Time) && !when.After(s.To.Time) }) {
-						t.Fatalf("a span has %v, but: %v", when, err)
+						t.Fatalf("Find(%v) = %v, want success, because a span covers that time", when, err)
 					}
 					continue
 				}
 				found++
 				tx, commits := h.replay(t, names, p), h.commits[p.Point.Timeline]
 				if commits != nil && (commits[tx].After(when) || !faulty && int(tx)+1 < len(commits) && !commits[tx+1].After(when)) {
-					t.Fatalf("%v: got transaction %d of %v", when, tx, commits)
+					t.Fatalf("Find(%v) = transaction %d, want the last one by that time in %v", when, tx, commits)
 				}
 			}
 		}
 	})
 	if found == 0 || refused == 0 {
-		t.Errorf("%d times were found, %d refused", found, refused)
+		t.Errorf("Find succeeded for %d times and failed for %d, want some of each", found, refused)
 	}
 }
 
@@ -164,7 +164,7 @@ func TestFind_NewestIsNeverSilentlyOlder(t *testing.T) {
 		h.mustOfferGoodPoints(t, names, err)
 		if earlier, err2 := plan.Find(&h.Catalog, plan.Request{OrEarlier: true}); (err2 == nil) != (len(listedPoints(&h.Catalog)) > 0) ||
 			err != nil && err2 == nil && len(earlier.Notes) == 0 {
-			t.Fatalf("refused with %v; with OrEarlier %v and %v", err, earlier.Notes, err2)
+			t.Fatalf("Find() = %v; with OrEarlier: notes %v, error %v; want a fallback with a note if any point is restorable", err, earlier.Notes, err2)
 		}
 		if err != nil || p.Last().Kind == archive.Logical {
 			return
@@ -173,7 +173,7 @@ func TestFind_NewestIsNeverSilentlyOlder(t *testing.T) {
 		if log := h.Log(p.Point.Timeline); log != nil && slices.ContainsFunc(log.Files, func(f archive.LogFile) bool { return f.Last > tx }) ||
 			slices.ContainsFunc(h.Backups, func(b *archive.Backup) bool { return b.Timeline == p.Point.Timeline && b.Documents.End.Tx > tx }) ||
 			len(p.Notes) < len(h.Unreadable) {
-			t.Fatalf("got %v with %q", p.Point, p.Notes)
+			t.Fatalf("Find() = %v with notes %q, want the newest transaction and a note for each unreadable file", p.Point, p.Notes)
 		}
 	})
 }
@@ -196,20 +196,20 @@ func TestRetain_KeepsRequiredPoints(t *testing.T) {
 			remaining := without(&h.Catalog, files)
 			h.mustKeep(t, remaining, rule, task)
 			if again := plan.Retain(remaining, rule, task, h.now).Files(); len(again) > 0 {
-				t.Fatalf("a second pass deletes %q", again)
+				t.Fatalf("a second Retain deletes %q, want nothing", again)
 			}
 			points, problems := listedPoints(remaining), len(plan.Points(&h.Catalog).Problems)
 			for n := range len(files) {
 				c := without(&h.Catalog, files[:n+1])
 				h.mustFind(t, c, namesOf(c), points...)
 				if now := plan.Points(c).Problems; len(now) > problems {
-					t.Fatalf("after %s: %v", files[n], now)
+					t.Fatalf("problems after deleting %s = %v, want no new ones", files[n], now)
 				}
 			}
 			other := task
 			other.Task++
 			if foreign := plan.Retain(&h.Catalog, rule, other, h.now.Add(99*day)).Files(); len(foreign) > 0 {
-				t.Fatalf("another task deletes %q", foreign)
+				t.Fatalf("Retain for another task deletes %q, want nothing", foreign)
 			}
 			h.Catalog, removed = *remaining, removed+len(files)
 		}
@@ -219,7 +219,7 @@ func TestRetain_KeepsRequiredPoints(t *testing.T) {
 	}
 }
 
-// mustKeep checks that the remaining files satisfy the rule.
+// mustSatisfyRule checks that the remaining files satisfy the rule.
 func (h *history) mustKeep(t *testing.T, remaining *archive.Catalog, rule plan.Rule, task plan.TaskInfo) {
 	t.Helper()
 	names := namesOf(remaining)
@@ -236,7 +236,7 @@ func (h *history) mustKeep(t *testing.T, remaining *archive.Catalog, rule plan.R
 		kept := slices.Contains(names, b.Name())
 		young := rule.MinAge > 0 && h.now.Sub(b.Time) < rule.MinAge
 		if !kept && (young || slices.Contains(task.Keep, b.ID) || rule.MinAge == 0 && rule.MinimumChains == 0) {
-			t.Fatalf("%s is deleted", b.Name())
+			t.Fatalf("%s was deleted, but the rule keeps it", b.Name())
 		}
 		if b.Problem == nil && b.Full() {
 			if chains++; kept {
@@ -245,7 +245,7 @@ func (h *history) mustKeep(t *testing.T, remaining *archive.Catalog, rule plan.R
 		}
 	}
 	if chainsLeft < min(chains, max(rule.MinimumChains, 1)) {
-		t.Fatalf("%d of %d chains are left", chainsLeft, chains)
+		t.Fatalf("%d of %d chains remain, want at least MinimumChains", chainsLeft, chains)
 	}
 	if newest, err := plan.Find(&h.Catalog, plan.Request{OrEarlier: true}); err == nil {
 		h.mustFind(t, remaining, names, newest.Point)
@@ -253,7 +253,7 @@ func (h *history) mustKeep(t *testing.T, remaining *archive.Catalog, rule plan.R
 	for _, u := range h.Unreadable {
 		for _, name := range namesOf(&h.Catalog) {
 			if path.Dir(name) == path.Dir(u.Name) && !slices.Contains(names, name) {
-				t.Fatalf("%s is deleted beside an unreadable manifest", name)
+				t.Fatalf("%s was deleted although its folder has an unreadable manifest", name)
 			}
 		}
 	}

@@ -19,7 +19,8 @@ const UnfinishedAgeMax = 7 * 24 * time.Hour
 // Rule is a retention policy. If neither MinAge nor MinimumChains is set, every chain is kept.
 type Rule struct {
 	MinAge time.Duration // a chain is kept until its last backup is this old
-	// this many of the newest undamaged chains are kept regardless of age; at least one always is
+	// MinimumChains is the number of newest undamaged chains that are kept regardless of age. At
+	// least one chain is always kept.
 	MinimumChains int
 	// PointInTimeFor is the recovery window: each transaction stays restorable for this long, with
 	// the chains that it needs. If it is 0, a transaction stays restorable as long as its chain is
@@ -31,13 +32,14 @@ type Rule struct {
 // show.
 type TaskInfo struct {
 	archive.Owner
-	// the current timeline; its newest point is kept, and so is its log, even without a snapshot
+	// Timeline is the current timeline. Its newest point is kept, and so is its log, even without a
+	// snapshot.
 	Timeline string
-	// backups to keep with their chains: the newest that passed a drill, and running or resumable
-	// ones
+	// Keep lists backups to keep with their chains: the newest backup that passed a drill, and
+	// running or resumable backups.
 	Keep []archive.ID
-	// backups that restores are reading; they are kept with their chains and the log that follows
-	// them
+	// Pinned lists the backups that restores are reading. They are kept with their chains and the
+	// log that follows them.
 	Pinned []archive.ID
 }
 
@@ -65,6 +67,7 @@ type chain struct {
 	kept       bool
 }
 
+// retainer holds the state of one call to Retain.
 type retainer struct {
 	*view
 	Retention
@@ -142,7 +145,8 @@ func (r *retainer) keepByRule(chains []*chain) {
 	all := r.rule.MinAge <= 0 && r.rule.MinimumChains <= 0
 	wanted := max(r.rule.MinimumChains, 1)
 	for _, ch := range slices.Backward(chains) {
-		// Until enough undamaged chains are found, keep damaged ones too: they may be all there is.
+		// Until enough undamaged chains are found, keep damaged chains too: they may be the only
+		// backups left.
 		ch.kept = ch.kept || all || wanted > 0 || slices.ContainsFunc(ch.links, func(l *link) bool {
 			return r.rule.MinAge > 0 && r.now.Sub(l.Time) < r.rule.MinAge || l.KeepUntil.After(r.now) ||
 				slices.Contains(r.task.Keep, l.ID) || r.isPinned(l)
@@ -158,9 +162,9 @@ func (r *retainer) keepByRule(chains []*chain) {
 	}
 }
 
-// keepForLog keeps the chains that are needed to restore a timeline's transactions in the recovery
-// window, and its newest point if withNewest is set. It returns the snapshot after which the log is
-// needed, or nil if none of the log is.
+// keepChainsForLog keeps the chains that are needed to restore a timeline's transactions in the
+// recovery window, and its newest point if withNewest is set. It returns the snapshot after which
+// the log is needed, or nil if none of the log is needed.
 func (r *retainer) keepForLog(t *timeline, withNewest bool) *link {
 	from := len(t.usable)
 	if withNewest {
@@ -237,8 +241,8 @@ func (r *retainer) removeUnfinished() {
 	}
 }
 
-// trimLog plans the removal of the start of a log, up to the snapshot from, or of the whole log if
-// from is nil.
+// trimLog plans the removal of the start of a log, up to the snapshot base, or of the entire log if
+// base is nil.
 func (r *retainer) trimLog(log *archive.LogFolder, from *link) {
 	if r.mustKeepWholeLog(log, from) {
 		return
@@ -284,8 +288,8 @@ func (r *retainer) mustKeepWholeLog(log *archive.LogFolder, from *link) bool {
 	return r.now.Sub(log.ID.Time()) < UnfinishedAgeMax
 }
 
-// mayBuildOn reports whether transactions that must stay restorable could need the backup with the
-// unreadable manifest u.
+// mayNeedUnreadableBackup reports whether transactions that must stay restorable could need the
+// backup with the unreadable manifest u.
 func (r *retainer) mayBuildOn(log *archive.LogFolder, from *link, u archive.Unreadable) bool {
 	if from != nil && u.ID > from.ID {
 		return false
@@ -336,7 +340,7 @@ func (r *retainer) recoveryWindowStart(from *link) time.Time {
 	return r.now.Add(-r.rule.PointInTimeFor)
 }
 
-// Files returns all names of Remove in order.
+// Files returns the file names of all removals, in order.
 func (r Retention) Files() []string {
 	var all []string
 	for _, removal := range r.Remove {

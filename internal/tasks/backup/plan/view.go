@@ -17,7 +17,7 @@ type view struct {
 	faults    map[string]*archive.DamagedError
 }
 
-// link is a backup within its chain.
+// chainLink is a backup within its chain.
 type link struct {
 	*archive.Backup
 	parent   *link
@@ -27,13 +27,14 @@ type link struct {
 
 // timeline holds the snapshots and the log of one timeline.
 type timeline struct {
-	name      string
-	links     []*link // sorted by their last transaction
-	usable    []*link // the links that can be restored
-	log       *archive.LogFolder
-	intact    []archive.LogFile // the log files that have the right size
-	runs      []logRun
-	idleUntil map[storage.TxID]time.Time // for a transaction, the time until which it is known to have been the latest
+	name   string
+	links  []*link // sorted by their last transaction
+	usable []*link // the links that can be restored
+	log    *archive.LogFolder
+	intact []archive.LogFile // the log files that have the right size
+	runs   []logRun
+	// for a transaction, the time until which it is known to have been the latest
+	idleUntil map[storage.TxID]time.Time
 }
 
 // logRun is a sequence of log files without a hole.
@@ -162,7 +163,7 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// end returns the last transaction of a snapshot.
+// lastTx returns the last transaction of a snapshot.
 func (l *link) end() storage.TxID { return l.Documents.End.Tx }
 
 // stateTime returns when the database reached the state of the backup, as far as that is known.
@@ -192,7 +193,8 @@ func (l *link) chain() []*archive.Backup {
 }
 
 // baseIndex returns the index in usable of the best snapshot from which to restore tx, or -1 if all
-// are later. If the log leads to tx from any snapshot, it does from this one.
+// snapshots are later. If the log leads to tx from any snapshot, it also leads there from this
+// snapshot.
 func (t *timeline) baseIndex(tx storage.TxID) int {
 	return sort.Search(len(t.usable), func(i int) bool { return t.usable[i].end() > tx }) - 1
 }
@@ -208,8 +210,8 @@ func (t *timeline) furthestPoint(l *link) Point {
 	return p
 }
 
-// files returns the fewest intact log files that cover the transactions in (after, upTo]. ok is
-// false if there is a hole.
+// coveringLogFiles returns the fewest intact log files that cover the transactions in (after,
+// upTo]. ok is false if there is a hole.
 func (t *timeline) files(after, upTo storage.TxID) (files []archive.LogFile, ok bool) {
 	for i := 0; after < upTo; {
 		best := archive.LogFile{Last: after}
@@ -226,7 +228,7 @@ func (t *timeline) files(after, upTo storage.TxID) (files []archive.LogFile, ok 
 	return files, true
 }
 
-// last returns the last transaction that any file of the timeline mentions, intact or not.
+// lastKnownTx returns the last transaction that any file of the timeline mentions, intact or not.
 func (t *timeline) last() storage.TxID {
 	tx := t.links[len(t.links)-1].end()
 	for _, f := range t.log.Files {

@@ -100,8 +100,8 @@ func (b *Backup) Find() (plan.Path, error) {
 	return p, err
 }
 
-// lastFile returns the name of the backup that the Source selects, if any. A location that is a
-// file selects that file, unless another point is given.
+// selectedFileName returns the name of the backup that the Source selects, if any. A location that
+// is a file selects that file, unless another point is given.
 func (b *Backup) lastFile() string {
 	if b.source.PointInTime != "" || b.source.Transaction != 0 {
 		return ""
@@ -159,8 +159,8 @@ func (b *Backup) ClusterData(ctx context.Context, p plan.Path, add func(io.Reade
 	return nil
 }
 
-// LaterClusterData passes each file of p.LaterCluster to add. It skips damaged files, since a
-// restore reports what it lacks without them.
+// LaterClusterData passes each file of p.LaterCluster to add. It skips damaged files, because the
+// restore can proceed without them and reports any data that is then missing.
 func (b *Backup) LaterClusterData(ctx context.Context, p plan.Path, add func(io.Reader) error) error {
 	for _, f := range p.LaterCluster {
 		data, err := archive.ReadClusterFile(ctx, b.Target, b.keyOf(p.Last()), f)

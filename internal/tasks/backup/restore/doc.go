@@ -3,11 +3,12 @@
 //
 // Start at Open (backup.go), which lists a Source, and at Files (files.go). exports.go handles
 // folders of export files without manifests. Pins (pins.go) records the backups that are being
-// read, so that retention spares them.
+// read, so that retention does not delete them.
 //
 // A restore has no recovery code of its own: Files only writes pages and journal records, and
-// storage.Open recovers them to a consistent state, as after a power cut. The package knows nothing
-// of the cluster; the server turns the files into a database.
+// storage.Open recovers them to a consistent state, as after a power cut. The package does not use
+// the cluster; the server turns the files into a database.
 //
-// Files starts one goroutine for the log and up to fetchers for the parts, and waits for them.
+// Files starts one goroutine for the log and up to concurrentFetchesMax goroutines for the parts,
+// and waits for them.
 package restore

@@ -12,7 +12,7 @@ func Invalidf(format string, args ...any) error {
 	return fault.Errorf(fault.Invalid, format, args...)
 }
 
-// joinNames joins up to namedMax names for an error message.
+// joinNames joins up to listedNamesMax names for an error message.
 func joinNames(names []string) string {
 	text := strings.Join(names[:min(len(names), namedMax)], ", ")
 	if more := len(names) - namedMax; more > 0 {

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// Export is an export file that has the official name of a backup, but no manifest. Other programs
+// Export is an export file that is named like a RavenDB backup, but has no manifest. Other programs
 // write such folders, and users assemble them by hand.
 type Export struct {
 	objstore.Object
@@ -111,7 +111,7 @@ func (b *Backup) FindExports() ([]Export, error) {
 	return chainOf(all[:last+1])
 }
 
-// chainOf returns the last export, preceded by the exports in its folder that it builds on.
+// exportChain returns the last export, preceded by the exports in its folder that it builds on.
 func chainOf(all []Export) (chain []Export, err error) {
 	last := all[len(all)-1]
 	for _, e := range slices.Backward(all) {

@@ -69,7 +69,8 @@ func (c Copy) Run(ctx context.Context, p plan.Path) (Result, error) {
 		run.addToTotal(e.Parts, e.Tail)
 	}
 	var notes []string
-	// indexes first, so that the documents' data file is the last file to get its final name
+	// Write the indexes first, so that the documents' data file is the last file to get its final
+	// name.
 	for _, e := range p.Indexes {
 		dir := database.IndexDir(c.Dir, e.Name)
 		_, err := run.writeEnvironment(ctx, dir, e, e.TailLog(p.Last().Encrypted))
@@ -119,7 +120,7 @@ type copier struct {
 	Copy
 	readers [fetchers]archive.PartReader
 
-	mu   sync.Mutex // guards done, and serializes the calls to Progress
+	mu   sync.Mutex // guards progress, and serializes the calls to Copy.Progress
 	done Progress
 }
 

@@ -28,8 +28,8 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// snapshot backs up env in parts of partPages pages, as a full backup if parent is nil. meanwhile
-// runs between copying the pages and the tail.
+// takeSnapshot backs up env in parts of partPages pages, as a full backup if parent is nil.
+// beforeTail runs after the pages are copied and before the log tail is copied.
 func snapshot(t testing.TB, env *storage.Env, to objstore.Target, parent *archive.Manifest, partPages int, meanwhile func()) *archive.Manifest {
 	t.Helper()
 	x, err := env.Export()
@@ -83,8 +83,8 @@ func newest(t testing.TB, from objstore.Target) plan.Path {
 	return p
 }
 
-// chain returns a database, a target with a full and an incremental snapshot of it, and the path to
-// its current state.
+// newChain returns a database, a target with a full and an incremental snapshot of it, and the path
+// to its current state.
 func chain(t *testing.T) (*database.DB, *targettest.Memory, plan.Path) {
 	t.Helper()
 	db, rng, to := backuptest.Open(t, memfs.New(), "Shop"), rand.New(rand.NewPCG(1, 2)), targettest.New()
@@ -98,7 +98,7 @@ func chain(t *testing.T) (*database.DB, *targettest.Memory, plan.Path) {
 func wantNoDatabase(t *testing.T, disk vfs.FS) {
 	t.Helper()
 	if _, err := disk.Stat("copy/" + storage.DataFileName); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("a failed restore has left a data file: %v", err)
+		t.Errorf("Stat(data file) after a failed restore = %v, want ErrNotExist", err)
 	}
 }
 
@@ -130,7 +130,7 @@ func TestFiles_NamesTheDamagedFile(t *testing.T) {
 		}
 		_, err := restore.Files(t.Context(), from, p, nil, disk, "copy", nil)
 		if damaged, ok := errors.AsType[*archive.DamagedError](err); !ok || damaged.Name != o.Name {
-			t.Errorf("damage %d of %s: %v", i%3, o.Name, err)
+			t.Errorf("damage of kind %d in %s: Files() = %v, want a DamagedError for that file", i%3, o.Name, err)
 		}
 		wantNoDatabase(t, disk)
 	}
@@ -142,7 +142,7 @@ func TestFiles_StopsWhenCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	if _, err := restore.Files(ctx, from, p, nil, disk, "copy", func(restore.Progress) { cancel() }); !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v", err)
+		t.Errorf("Files() = %v, want context.Canceled", err)
 	}
 	wantNoDatabase(t, disk)
 }
@@ -152,6 +152,6 @@ func TestFiles_RejectsNewerFormatBeforeWriting(t *testing.T) {
 	p.Documents.Identity.Format = storage.FormatVersion + 1
 	disk := memfs.New()
 	if _, err := restore.Files(t.Context(), nil, p, nil, disk, "copy", nil); !errors.As(err, new(*storage.NewerFormatError)) || len(disk.Files()) > 0 {
-		t.Errorf("got %v, and the files %v", err, disk.Files())
+		t.Errorf("Files() = %v and wrote %v, want a NewerFormatError and no files", err, disk.Files())
 	}
 }

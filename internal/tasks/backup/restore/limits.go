@@ -1,9 +1,10 @@
 package restore
 
 const (
-	// fetchers is the number of parts that are fetched concurrently. Each is held in memory until
-	// its hash is verified, so this limits a restore to about 130 MiB plus one log file.
+	// concurrentFetchesMax is the number of parts that are fetched concurrently. Each part is held
+	// in memory until its hash is verified, so this limits a restore to about 130 MiB plus one log
+	// file.
 	fetchers = 4
-	// namedMax limits the databases or files that an error lists.
+	// listedNamesMax limits the databases or files that an error lists.
 	namedMax = 20
 )

@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// Pins records which backups the restores of one process are reading, so that retention can spare
-// them. The zero value is ready to use, and it is safe for concurrent use.
+// Pins records which backups the restores of one process are reading, so that retention does not
+// delete them. The zero value is ready to use, and it is safe for concurrent use.
 //
 // A restore takes its pin before it lists the target, and resolves the pin once it has chosen a
 // backup. List waits for unresolved pins, so it cannot miss a backup that is about to be chosen.

@@ -111,8 +111,8 @@ func (b *Backup) Points() *Points {
 	return p
 }
 
-// database returns the entry for a database, adding it if necessary. A database without an ID is
-// identified by its name.
+// findOrAddDatabase returns the entry for a database, adding it if necessary. A database without an
+// ID is identified by its name.
 func (p *Points) database(id, name string) *DatabasePoints {
 	for _, d := range p.Databases {
 		if d.ID == id && (id != "" || d.Name == name) {

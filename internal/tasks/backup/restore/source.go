@@ -99,7 +99,7 @@ func cutFile(location *string, defaultFolder string) (file string) {
 	return file
 }
 
-// The official suffixes of backup files, without "encrypted-".
+// The suffixes that RavenDB gives to backup files, without "encrypted-".
 const (
 	fullExport        = "full-backup"
 	incrementalExport = "incremental-backup"
@@ -119,7 +119,7 @@ func backupSuffix(name string) string {
 	return ""
 }
 
-// check rejects conflicting properties.
+// validate rejects conflicting properties.
 func (s *Source) check() error {
 	points := 0
 	for _, given := range []bool{s.PointInTime != "", s.Transaction != 0, s.LastFileNameToRestore != ""} {
@@ -139,7 +139,7 @@ func (s *Source) check() error {
 	return err
 }
 
-// time parses PointInTime, and returns zero if it is empty.
+// parsePointInTime parses PointInTime, and returns zero if it is empty.
 func (s *Source) time() (time.Time, error) {
 	if s.PointInTime == "" {
 		return time.Time{}, nil

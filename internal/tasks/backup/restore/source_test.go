@@ -29,7 +29,7 @@ func TestSource_Destination(t *testing.T) {
 			got = d.Location() + " | " + file + "."
 		}
 		if !strings.Contains(got, want) {
-			t.Errorf("%s: got %q, want %q", source, got, want)
+			t.Errorf("source %s: got %q, want it to contain %q", source, got, want)
 		}
 	}
 	f(`{"BackupLocation":"/b"}`, "/b | .")
@@ -74,7 +74,7 @@ func TestFindExports(t *testing.T) {
 			got = err.Error()
 		}
 		if !strings.Contains(got, want) {
-			t.Errorf("%s: got %q, want %q", properties, got, want)
+			t.Errorf("source %s: got %q, want it to contain %q", properties, got, want)
 		}
 	}
 	f(``, "several databases: My-Shop, Lost, Other")

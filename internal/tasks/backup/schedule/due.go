@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 )
 
-// Resume returns the status with which schedule b continues at now. If the definition has changed,
-// a failed backup is retried immediately.
+// Resume returns the status with which schedule b continues at time now. If the definition has
+// changed, a failed backup is retried immediately.
 func (s Status) Resume(b state.Backup, now time.Time) Status {
 	if s.Etag != b.Etag {
 		s.Etag, s.Failures = b.Etag, 0
@@ -26,8 +26,8 @@ func (s Status) Resume(b state.Backup, now time.Time) Status {
 	return s
 }
 
-// resetFutureTimes resets times that are more than futureMax ahead to now. Otherwise a clock that
-// was once years ahead would stop all backups until then.
+// resetFutureTimes resets times that are more than clockSkewMax ahead to now. Otherwise a clock
+// that was once years ahead would stop all backups until then.
 func (s *Status) resetFutureTimes(now time.Time) {
 	for _, t := range []*time.Time{&s.FullUntil, &s.IncrementalUntil, &s.RetryAt} {
 		if t.Sub(now) > futureMax {
@@ -53,7 +53,7 @@ func (s *Status) Due(times backupdef.Timetable, kind Kind) time.Time {
 }
 
 // Next returns the next scheduled backup; at is zero if there is none. Any number of missed backups
-// are replaced by a single one, which is a full backup if any of them was.
+// are replaced by a single backup, which is full if any of the missed ones was full.
 func (s *Status) Next(times backupdef.Timetable, now time.Time) (kind Kind, at time.Time) {
 	full, incremental := s.Due(times, Full), s.Due(times, Incremental)
 	if incremental.IsZero() || !full.IsZero() && !full.After(later(now, incremental)) {
@@ -62,8 +62,8 @@ func (s *Status) Next(times backupdef.Timetable, now time.Time) (kind Kind, at t
 	return Incremental, incremental
 }
 
-// markDone records that a backup started at began, which covers all backups of its kind that were
-// due until then. A full backup also covers the incremental ones.
+// markDone records a backup that started at startedAt, and so covers all backups of its kind that
+// were due until then. A full backup also covers the incremental backups.
 func (s *Status) markDone(kind Kind, began time.Time) {
 	s.IncrementalUntil = later(s.IncrementalUntil, began)
 	if kind == Full {

@@ -10,10 +10,10 @@ const (
 	// sleepMax is the longest sleep before the clock is read again, since it may have been
 	// adjusted. It is also the retry interval for a task that cannot be opened.
 	sleepMax = time.Minute
-	// futureMax is how far in the future a time in a status may be before it is attributed to a
+	// clockSkewMax is how far in the future a time in a status may be before it is attributed to a
 	// wrong clock.
 	futureMax = 24 * time.Hour
-	// saveEvery is how often a status is written to the cluster's log when only its metrics have
+	// saveInterval is how often a status is written to the Raft log when only its metrics have
 	// changed.
 	saveEvery = time.Minute
 	// staleAfter is the age of a saved status at which its owner is assumed to have stopped.

@@ -26,7 +26,7 @@ type LocalFile struct{ BackupDirectory, FileName string }
 // TargetReport is the status of one target.
 type TargetReport struct {
 	Target, Location                           string
-	Folder, FileName                           *string // of the last backup
+	Folder, FileName                           *string // location of the last backup
 	LastFull, LastIncremental, RestorableUntil *time.Time
 	UnprotectedSec                             *float64 // nil without a continuous log
 	Gaps                                       []GapReport

@@ -60,6 +60,8 @@ func NewRunner(o backup.Options, c backup.Config) Runner {
 	return &runner{Runner: backup.New(o, c), o: o, c: c}
 }
 
+// slotRunner is a *backup.Runner that acquires one of the node's backup slots for each backup and
+// drill.
 type runner struct {
 	*backup.Runner
 	o backup.Options
@@ -91,7 +93,8 @@ func (r *runner) RunBackground(ctx context.Context) {
 	if !r.c.Continuous {
 		return
 	}
-	// Ship survives target failures, so it has rejected the definition
+	// Ship retries target failures by itself, so an error means that it has rejected the
+	// definition.
 	if err := r.Ship(ctx); err != nil && ctx.Err() == nil {
 		r.o.OnBackup(backup.Result{}, err)
 	}

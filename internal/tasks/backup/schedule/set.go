@@ -38,7 +38,7 @@ type Operations interface {
 	Cancel(id int64)
 	// IsClosing reports whether the node is canceling all operations because it is shutting down.
 	IsClosing() bool
-	// IsWaiting reports whether a reserved ID can still be run.
+	// IsReserved reports whether an ID is reserved, and its operation can still be run.
 	IsWaiting(id int64) bool
 }
 
@@ -82,7 +82,7 @@ func (s *Set) Close() {
 }
 
 // Run runs a schedule until ctx is done. It first waits for any earlier Run with the same ID to
-// return, which can still be running after a task was renamed.
+// return; such a Run can still be active after a task was renamed.
 func (s *Set) Run(ctx context.Context, b state.Backup, ownership Ownership) error {
 	t := newTask(&s.o, b, ownership)
 	err := s.await(ctx, func() bool {
@@ -109,7 +109,7 @@ func (s *Set) notifyLocked() {
 	s.changed = make(chan struct{})
 }
 
-// await calls isDone with s.mu held, immediately and after each change, until it returns true.
+// waitUntil calls isDone with s.mu held, immediately and after each change, until it returns true.
 func (s *Set) await(ctx context.Context, isDone func() bool) error {
 	for {
 		s.mu.Lock()
@@ -129,8 +129,8 @@ func (s *Set) await(ctx context.Context, isDone func() bool) error {
 // Start requests an immediate run of a task, and returns the ID of its operation. If another run is
 // in progress the request is queued, and queued requests of the same kind share one operation.
 // Start waits until this node runs the task with the given etag or a later one, since the task may
-// have been defined a moment ago. It returns a *NotHeldError, or the reason why the task cannot be
-// opened.
+// have been defined a moment ago. It returns a *NotStartedError, or the reason why the task cannot
+// be opened.
 func (s *Set) Start(ctx context.Context, id, etag uint64, kind Kind) (int64, error) {
 	var t *task
 	for previous := t; ; previous = t {
@@ -189,8 +189,8 @@ func (s *Set) find(id uint64) *task {
 	return s.owned[id]
 }
 
-// ReleaseExcept releases the journals and tombstones held for all tasks except the running ones and
-// those in ids. It works in the background, and does nothing while the set of kept tasks is
+// ReleaseExcept releases the journals and tombstones held for all tasks except the running tasks
+// and the tasks in ids. It works in the background, and does nothing while the set of kept tasks is
 // unchanged.
 func (s *Set) ReleaseExcept(ids []uint64) {
 	s.mu.Lock()
@@ -240,7 +240,7 @@ func (s *Set) RunOnce(operation int64, r Runner) {
 	})
 }
 
-// NotHeldError reports a task that its owner has not started yet.
+// NotStartedError reports a task that its owner has not started yet.
 type NotHeldError struct{ Node string }
 
 func (e *NotHeldError) Kind() fault.Kind { return fault.Unavailable }

@@ -49,7 +49,7 @@ func withFixture(t *testing.T, frequencies string, test func(w *fixture)) {
 	})
 }
 
-// own runs the task until the returned function is called.
+// startOwning runs the task until the returned function is called.
 func (f *fixture) own() (stop func()) {
 	ctx, cancel := context.WithCancel(f.t.Context())
 	var running sync.WaitGroup
@@ -174,7 +174,7 @@ func (r fakeRunner) Backup(ctx context.Context, full bool, _ func(backup.Progres
 
 func (r fakeRunner) Status() (s backup.Status) {
 	r.w.withLock(func() { s.Targets = []backup.TargetStatus{{Target: "Local", Location: "/b", Log: new(r.w.log)}} })
-	if log := s.Targets[0].Log; log.Time.IsZero() { // Unless a test says otherwise, all commits are shipped.
+	if log := s.Targets[0].Log; log.Time.IsZero() { // Unless a test sets the log status, all commits are shipped.
 		log.Time = time.Now()
 	}
 	return s
@@ -219,7 +219,7 @@ func TestTask_RetriesWithBackoff(t *testing.T) {
 		w.wantRuns("full 02:00:00, full 02:00:10, full 02:00:30, full 02:01:10, full 02:02:30")
 		s := w.status()
 		if got := s.Warnings("b", time.Now()); len(got) != 1 || got[0].Text != `Backup task "b": the last backup failed: no room.` {
-			t.Errorf("warnings are %v", got)
+			t.Errorf("Warnings() = %v, want one about the failed backup", got)
 		}
 		stop()
 		stop = w.own()
@@ -230,7 +230,7 @@ func TestTask_RetriesWithBackoff(t *testing.T) {
 		defer w.own()()
 		w.sleepUntil("03:59:00")
 		if w.wantRuns("full 03:30:00"); w.status().Error != nil {
-			t.Errorf("the error stays: %v", w.status().Error)
+			t.Errorf("Error after a successful backup = %v, want nil", w.status().Error)
 		}
 		w.withLock(func() { w.failures, w.partialFailure = 1, true })
 		w.sleepUntil("05:00:00")
@@ -245,7 +245,7 @@ func TestTask_IsCanceledDelayedAndRunNow(t *testing.T) {
 		w.Cancel(w.status().Running.OperationID)
 		w.sleepUntil("02:00:30")
 		if !w.set.Delay(w.def.ID, 90*time.Minute) {
-			t.Error("nothing was delayed")
+			t.Error("Delay() = false, want true")
 		}
 		w.sleepUntil("03:40:00")
 		w.wantRuns("incremental 01:00:00, full 02:00:00, full 03:30:30")
@@ -276,7 +276,7 @@ func TestTask_RetriesOpenUntilItSucceeds(t *testing.T) {
 		defer w.own()()
 		w.sleepUntil("02:10:30")
 		if _, err := w.set.Start(w.t.Context(), w.def.ID, w.def.Etag, Full); err == nil || w.status().Error.Message != "no key" {
-			t.Errorf("got %v and %+v", err, w.status())
+			t.Errorf("Start() = %v with status %+v, want the error of Open in both", err, w.status())
 		}
 		w.withLock(func() { w.openErr = nil })
 		w.sleepUntil("02:30:00")
@@ -293,12 +293,12 @@ func TestTask_SavesOnlySignificantChanges(t *testing.T) {
 			})
 			s := w.status()
 			if warned := len(s.Warnings("b", time.Now())) > 0; warned != (lag >= 10) {
-				t.Errorf("%d s behind, the warnings are %v", lag, s.Warnings("b", time.Now()))
+				t.Errorf("with a lag of %d s, Warnings() = %v; want a warning only from 10 s on", lag, s.Warnings("b", time.Now()))
 			}
 			<-time.After(time.Second)
 		}
 		if w.advances != 3 {
-			t.Errorf("it was saved %d times, want at the start, with its target, and with the warning", w.advances)
+			t.Errorf("the status was saved %d times, want 3: at the start, with its target, and with the warning", w.advances)
 		}
 	})
 }
@@ -316,7 +316,7 @@ func TestSet_ReleasesHoldsOfRemovedTasks(t *testing.T) {
 		keep()
 		keep()
 		if got := strings.Join(w.kept, " "); got != "true false" {
-			t.Errorf("the sweeps kept the task's holds: %s", got)
+			t.Errorf("the sweeps kept the task's holds: got %s, want true false", got)
 		}
 	})
 }
@@ -327,6 +327,6 @@ func TestStatus_RecoversFromClockThatWasAhead(t *testing.T) {
 	times, _ := task.Timetable()
 	s := Status{FullUntil: now.AddDate(9, 0, 0)}.Resume(state.Backup{CreatedAt: now}, now)
 	if _, at := s.Next(times, now); at.Sub(now) != 90*time.Minute {
-		t.Errorf("the next backup is at %v", at)
+		t.Errorf("Next() = %v, want 90 minutes from now", at)
 	}
 }

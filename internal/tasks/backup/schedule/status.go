@@ -29,22 +29,24 @@ type Status struct {
 	ID, Etag uint64 // identify the schedule under which the task last ran
 	Node     string `json:",omitempty"` // the node that last ran the task
 
-	// All scheduled times up to these have had their backup.
+	// All scheduled times up to FullUntil and IncrementalUntil have had their backup.
 	FullUntil, IncrementalUntil time.Time
-	// Owed is the kind of a backup that failed or was delayed. It is retried at RetryAt, or at the
-	// next scheduled time if that is earlier.
+	// Owed is the kind of the backup that awaits a retry because it failed or was delayed; empty if
+	// there is none. The backup is retried at RetryAt, or at the next scheduled time if that is
+	// earlier.
 	Owed        Kind      `json:",omitempty"`
 	RetryAt     time.Time `json:",omitzero"`
 	Failures    int       `json:",omitempty"` // consecutive failures
 	DelayUntil  time.Time `json:",omitzero"`  // no scheduled backup starts before this time
 	DelayedFrom time.Time `json:",omitzero"`
 
-	// the newest backup in any target; package job shows it as the position
+	// LastBackup is the time of the newest backup in any target. Package job shows it as the
+	// position.
 	LastBackup   time.Time     `json:",omitzero"`
 	Last         *Run          `json:",omitempty"` // the last backup that finished, successfully or not
 	Running      *Run          `json:",omitempty"`
 	Error        *Failure      `json:",omitempty"` // cleared when a backup succeeds
-	Unopened     bool          `json:",omitempty"` // the task cannot start at all, and Error says why
+	Unopened     bool          `json:",omitempty"` // the task cannot start at all, and Error has the reason
 	Targets      []Target      `json:",omitempty"`
 	Drills       []DrillResult `json:",omitempty"` // newest first
 	Verification *Verification `json:",omitempty"`
@@ -89,8 +91,9 @@ type Target struct {
 	SentBytes                 int64           `json:",omitempty"`
 	Error                     string          `json:",omitempty"` // error of the last backup, or else of the log
 
-	// UnprotectedSince is the time from which UnprotectedFor counts. It outlives the Runner, which
-	// knows only what its own node has shipped. It is zero unless the task is continuous.
+	// UnprotectedSince is the time from which UnprotectedFor, the age of the oldest commit that may
+	// be missing from the target, is measured. It outlives the Runner, which knows only what its
+	// own node has shipped. It is zero unless the task is continuous.
 	UnprotectedSince time.Time `json:",omitzero"`
 	// runnerCaughtUp is set once the current Runner's knowledge is at least as recent as
 	// UnprotectedSince.
@@ -130,7 +133,7 @@ func (s *Status) position() string {
 	return string(text)
 }
 
-// fingerprint is like position, but omits the metrics that change constantly. A status is saved
+// fingerprint is like encode, but omits the metrics that change constantly. A status is saved
 // immediately when its fingerprint changes.
 func (s Status) fingerprint() string {
 	if s.Running != nil {
@@ -183,8 +186,8 @@ func (t *Target) unprotectedSince() time.Time {
 }
 
 // unprotectedSinceOfRemoved returns the earliest unprotectedSince of the targets that are no longer
-// among current, or zero. A new target continues from there: replacing a broken target protects
-// nothing yet.
+// among current, or zero. A new target inherits that time, because replacing a broken target does
+// not yet protect any commit.
 func (s *Status) unprotectedSinceOfRemoved(current []backup.TargetStatus) (earliest time.Time) {
 	for _, t := range s.Targets {
 		since := t.unprotectedSince()
@@ -240,8 +243,8 @@ func (t *Target) Newest() *backup.Summary {
 	return t.LastFull
 }
 
-// observe merges a Runner's status into s. A Runner knows only what its own node did, so the
-// results of earlier owners for the same target are kept.
+// mergeRunnerStatus merges a Runner's status into s. A Runner knows only what its own node did, so
+// the results of earlier owners for the same target are kept.
 func (s *Status) observe(runnerStatus backup.Status, at time.Time) {
 	targets := make([]Target, len(runnerStatus.Targets))
 	for i, reported := range runnerStatus.Targets {
@@ -293,13 +296,13 @@ func (t *Target) observe(reported backup.TargetStatus) {
 	}
 }
 
-// observeProtection updates UnprotectedFor and UnprotectedSince. log is nil unless the task is
+// updateUnprotectedTime updates UnprotectedFor and UnprotectedSince. log is nil unless the task is
 // continuous.
 //
-// A new Runner may have shipped nothing yet, or may remember only an earlier time when its node
-// owned the task. Until it has caught up, the time that the previous Runner left in the status
-// counts. After that the Runner decides, and it may move the time back when it finds damage in the
-// target.
+// A new Runner may have shipped nothing yet, or may remember only an earlier period in which its
+// node owned the task. Until the Runner has caught up, the time that the previous Runner left in
+// the status is used. After that the Runner's own time is used, which may move back when the Runner
+// finds damage in the target.
 func (t *Target) observeProtection(log *backup.LogStatus, now time.Time) {
 	if log == nil {
 		t.UnprotectedFor, t.UnprotectedSince = 0, time.Time{}

@@ -45,7 +45,7 @@ type request struct {
 func newTask(o *Options, b state.Backup, ownership Ownership) *task {
 	t := &task{o: o, def: b, ownership: ownership, opened: make(chan struct{}), wake: make(chan struct{}, 1)}
 	t.status = ParseStatus(ownership.Position(), b.ID).Resume(b, t.now())
-	// a run in progress died with the previous owner, and is still due
+	// A run that was in progress ended with the previous owner, and is still due.
 	t.status.Node, t.status.Running = o.NodeTag, nil
 	return t
 }
@@ -100,8 +100,8 @@ func (t *task) open(ctx context.Context) (Runner, backupdef.Timetable) {
 	return nil, backupdef.Timetable{}
 }
 
-// next returns the request to run now. If there is none, r is zero, and at is when the next backup
-// is due.
+// nextRequest returns the request to run now. If there is none, r is zero, and at is when the next
+// backup is due.
 func (t *task) next(times backupdef.Timetable) (r request, at time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -153,8 +153,8 @@ func (t *task) execute(ownerCtx context.Context, runner Runner, r request) (star
 	return started || !r.scheduled
 }
 
-// work is the body of an operation. It returns after the outcome is saved in the cluster, so that a
-// client that waited for the operation sees the outcome on any node.
+// runOperation is the body of an operation. It returns after the outcome is saved in the cluster,
+// so that a client that waited for the operation sees the outcome on any node.
 func (t *task) work(ctx, ownerCtx context.Context, runner Runner, r request, report func(any)) (result any, err error) {
 	run := Run{Kind: r.kind, OperationID: r.operation, Node: t.o.NodeTag, Started: t.now()}
 	setProgress := func(p Progress) {
@@ -220,7 +220,7 @@ type outcome int
 const (
 	failedEverywhere outcome = iota
 	partial
-	complete // even if the drill failed: another backup would not help, and drills have their own warning
+	complete // also if the drill failed: another backup would not help, and drills have their own warning
 )
 
 func outcomeOf(r backup.Result, err error) outcome {
@@ -237,7 +237,7 @@ func outcomeOf(r backup.Result, err error) outcome {
 
 func succeeded(t backup.TargetResult) bool { return t.Error == "" && t.Method != "" }
 
-// recordBackup updates s for a finished backup, and schedules a retry if a scheduled one failed.
+// recordBackup updates s for a finished backup, and schedules a retry if a scheduled backup failed.
 func (t *task) recordBackup(s *Status, r request, run Run, backupResult backup.Result, err error) {
 	began, outcome := later(run.Started, backupResult.Started), outcomeOf(backupResult, err)
 	if run.Duration = backupResult.Duration; backupResult.Full {
@@ -264,7 +264,7 @@ func (t *task) recordBackup(s *Status, r request, run Run, backupResult backup.R
 }
 
 // onRunnerBackup records a backup that the Runner took for the continuous log. The Runner retries
-// those by itself.
+// such backups by itself.
 func (t *task) onRunnerBackup(backupResult backup.Result, err error) {
 	if errors.Is(err, context.Canceled) || err == nil && len(backupResult.Targets) == 0 {
 		return
@@ -285,7 +285,7 @@ func (t *task) fail(s *Status, err error) {
 }
 
 // updateStatus merges the Runner's status into t.status and calls update, with t.mu held. It passes
-// the result to the ownership if it has changed significantly or saveEvery has passed, and returns
+// the result to t.ownership if it has changed significantly or saveInterval has passed, and returns
 // the status to show.
 func (t *task) updateStatus(update func(*Status)) Status {
 	t.mu.Lock()

@@ -23,6 +23,7 @@ const (
 	NotProven    WarningKind = "NotProven"
 )
 
+// kindsBySeverity lists the kinds of warnings, worst first.
 var worstFirst = []WarningKind{Failed, DrillFailed, VerifyFailed, Unprotected, NotRunning, Gap, NoSchedule, NotProven}
 
 // Warning is a problem with backups that an operator should investigate.

@@ -14,8 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
 )
 
-// BenchmarkDrill runs unthrottled drills of 40,000 in-memory documents of 1 KB, which is more than
-// one transaction may hold here.
+// BenchmarkDrill runs unthrottled drills of 40,000 in-memory documents of 1 KB. Together they
+// exceed the page limit that the benchmark sets for one transaction.
 func BenchmarkDrill(b *testing.B) {
 	const documents = 40_000
 	for _, encrypted := range []bool{false, true} {

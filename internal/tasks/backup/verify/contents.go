@@ -25,7 +25,8 @@ func appendAttachmentList(lists [][]byte, c *bundle.Change) [][]byte {
 }
 
 // verifyContents reads the attachments in lists from the restored copy, and checks them against the
-// SHA-256 in the lists, which were already compared with the database's.
+// SHA-256 hashes in the lists. The lists themselves have already been compared with the running
+// database.
 func (d *drill) verifyContents(ctx context.Context, lists [][]byte) error {
 	for _, text := range lists {
 		list, err := attachment.ParseList(text)

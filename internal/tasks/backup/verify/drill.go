@@ -35,7 +35,8 @@ type DrillOptions struct {
 	FS      vfs.FS
 	TempDir string // the copy is created in ScratchDir below this directory, and always removed
 
-	// limit for reading and writing the copy; default DrillBytesPerSecond, negative for no limit
+	// BytesPerSecond limits reading and writing the copy. The default is DrillBytesPerSecond; a
+	// negative value means no limit.
 	BytesPerSecond   int64
 	SampleAboveBytes int64 // default SampleAboveBytes
 	Round            int   // selects the sample; increment it for each drill, and 16 drills cover everything
@@ -88,8 +89,8 @@ type drill struct {
 }
 
 // Drill restores a point to a scratch directory, checks it, and compares it with the running
-// database, which may be written to concurrently. Errors are *MismatchError, *NoSpaceError, and
-// those of the packages plan, archive and objstore.
+// database, which may be written to concurrently. Errors are *MismatchError, *NoSpaceError, and the
+// errors of the packages plan, archive and objstore.
 func Drill(ctx context.Context, o DrillOptions) (DrillResult, error) {
 	if o.Now == nil {
 		o.Now = time.Now
@@ -178,7 +179,7 @@ func (d *drill) chooseSample(dir string) error {
 	} else if d.path.Documents.DataBytes > cmp.Or(d.SampleAboveBytes, SampleAboveBytes) || known && free < withReserve(needed) {
 		d.Sampled, needed = true, 0
 		for _, f := range d.path.Log.Files {
-			needed += 8 * f.Size // stored both as journals and as pages
+			needed += 8 * f.Size // an estimate: the log is stored both as journals and as pages
 		}
 	}
 	if known && free < withReserve(needed) {
@@ -222,7 +223,7 @@ func (d *drill) restore(ctx context.Context) (err error) {
 	return nil
 }
 
-// check walks all pages of the copy and of its indexes.
+// checkAllPages walks all pages of the copy and of its indexes.
 func (d *drill) check() error {
 	if d.Sampled {
 		return nil

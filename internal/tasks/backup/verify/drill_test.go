@@ -24,7 +24,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
-// command adapts a function to database.Command.
+// commandFunc adapts a function to database.Command.
 type command func(tx *storage.WriteTx, s *bundle.Store) error
 
 func (c command) Run(tx *storage.WriteTx, s *bundle.Store) error { return c(tx, s) }
@@ -70,7 +70,7 @@ func TestDrill_ReportsNoFalseMismatch(t *testing.T) {
 			f.backup(kind, true)
 			stats := must(f.db.Stats())
 			if r := f.mustProve(); r.Compared.Documents != stats.Documents.Documents || r.ChangedSince != 0 || r.Compared.Other == 0 || r.Sampled {
-				t.Fatalf("of %d documents: %+v", stats.Documents.Documents, r)
+				t.Fatalf("want an unsampled drill that compares all %d documents and some other rows, got %+v", stats.Documents.Documents, r)
 			}
 			f.change(20)
 			f.backup(kind, false)
@@ -89,7 +89,7 @@ func TestDrill_ReportsNoFalseMismatch(t *testing.T) {
 	}
 }
 
-// keepWriting writes, deletes and purges in the background until stop is called.
+// startWriter writes, deletes and purges in the background until stop is called.
 func (f *fixture) keepWriting() (stop func()) {
 	ctx, cancel := context.WithCancel(f.t.Context())
 	rng := rand.New(rand.NewPCG(f.rng.Uint64(), 0))
@@ -194,7 +194,7 @@ func TestDrill_FindsMissingPagesAndDamagedFiles(t *testing.T) {
 	f.change(5)
 	log := f.ship()
 	if r := f.mustProve(); r.Point.Tx != log.Last || r.Backup != m.ID {
-		t.Errorf("got %+v", r)
+		t.Errorf("Drill() = %+v, want the snapshot and the last shipped transaction", r)
 	}
 	for _, name := range []string{m.Documents.Parts[0].Name, m.Indexes[0].Parts[0].Name, log.Name, m.Name()} {
 		before := f.target.File(name)
@@ -208,7 +208,7 @@ func TestDrill_FindsMissingPagesAndDamagedFiles(t *testing.T) {
 	f.skip = func(no storage.PageNo) bool { return no > 8 }
 	f.snapshot(true)
 	if _, err := f.drill(); err == nil {
-		t.Error("a backup without most of its pages has passed")
+		t.Error("Drill() succeeded for a backup without most of its pages, want an error")
 	}
 }
 
@@ -263,14 +263,14 @@ func TestDrill_StopsOnCancelOrTargetFailure(t *testing.T) {
 		}})
 		cancel()
 		if !errors.Is(err, context.Canceled) || r.Proven || len(must(f.temp.List("temp"))) > 0 {
-			t.Errorf("%s: %v", stage, err)
+			t.Errorf("canceled in stage %s: Drill() = %v, want context.Canceled and no scratch files", stage, err)
 		}
 	}
 	for no := range 3 {
 		m := f.target.Clone()
 		m.SetFaults(targettest.At(no, targettest.FailAfter))
 		if _, err := f.drill(func(o *verify.DrillOptions) { o.Target = m }); !errors.Is(err, targettest.ErrInjected) {
-			t.Errorf("call %d: %v", no, err)
+			t.Errorf("failure in call %d: Drill() = %v, want ErrInjected", no, err)
 		}
 	}
 }
@@ -279,7 +279,7 @@ func stopClock(o *database.Options) {
 	o.Now = func() time.Time { return time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC) }
 }
 
-// smallDisk reports a fixed amount of free space, and passes all written bytes to written.
+// smallDisk reports a fixed amount of free space, and passes all written bytes to onWrite.
 type smallDisk struct {
 	vfs.FS
 	free    int64

@@ -108,7 +108,8 @@ func (o *Options) list(ctx context.Context, t objstore.Target, key *archive.Key)
 	return archive.List(ctx, t, key)
 }
 
-// objects returns all files whose hash is recorded in a manifest or in their name, sorted by name.
+// hashedObjects returns all files whose hash is recorded in a manifest or in their name, sorted by
+// name.
 func objects(c *archive.Catalog) []archive.Object {
 	var all []archive.Object
 	for _, b := range c.Backups {
@@ -164,8 +165,8 @@ func (r *Report) read(ctx context.Context, t objstore.Target, c *archive.Catalog
 	return found, nil
 }
 
-// confirmed returns the findings that both listings show, and the files that failed to read and are
-// still needed.
+// confirmFindings returns the findings that both listings show, and the findings for files that
+// failed to read and are still needed.
 func confirmed(c *archive.Catalog, first, second, read []finding) []finding {
 	inFirst, inSecond, needed := namesOf(first), namesOf(second), objects(c)
 	all := slices.DeleteFunc(second, func(f finding) bool { return !inFirst[f.Name] })

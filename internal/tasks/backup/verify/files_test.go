@@ -66,7 +66,7 @@ func TestFiles_FindsEachFault(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
 		f := newFullFixture(t, encrypted)
 		if r := f.verify(); r.Err() != nil || len(r.Warnings) > 0 || r.Files != r.TotalFiles || r.Files == 0 {
-			t.Fatalf("without a fault: %+v", r)
+			t.Fatalf("Files() without a fault = %+v, want all files read and no problems", r)
 		}
 		names := slices.DeleteFunc(f.target.Names(), func(name string) bool { return path.Base(name) == "README.txt" })
 		for n := iterations("ROOKERY_VERIFY_FAULTS", 30, 5000) / 2; n > 0; {
@@ -81,7 +81,7 @@ func TestFiles_FindsEachFault(t *testing.T) {
 			r := f.verify()
 			if r.ProblemCount != 1 || r.Err() == nil || !must(path.Match(r.Problems[0].File, name)) ||
 				(after == nil) != (r.Problems[0].Damage == archive.Missing) {
-				t.Fatalf("%s has %d bytes instead of %d, and the report: %+v", name, len(after), len(before), r)
+				t.Fatalf("%s has %d bytes instead of %d: Files() = %+v, want one problem for that file", name, len(after), len(before), r)
 			}
 			f.target.SetFile(name, before)
 			n--
@@ -116,7 +116,7 @@ func TestFiles_ReportsAffectedRestorePoints(t *testing.T) {
 		f.target.SetFile(c.name, before)
 	}
 
-	t.Run("rolling", func(t *testing.T) {
+	t.Run("cursor visits each file once", func(t *testing.T) {
 		whole, files, calls := f.verify(), 0, 0
 		o := verify.Options{Owner: &owner, BudgetBytes: 1}
 		for calls == 0 || o.Cursor != "" {
@@ -124,7 +124,7 @@ func TestFiles_ReportsAffectedRestorePoints(t *testing.T) {
 			o.Cursor, files, calls = r.Cursor, files+r.Files, calls+1
 		}
 		if files != whole.Files || calls != files {
-			t.Errorf("%d of %d files in %d calls", files, whole.Files, calls)
+			t.Errorf("read %d of %d files in %d calls, want all files, one per call", files, whole.Files, calls)
 		}
 	})
 
@@ -135,7 +135,7 @@ func TestFiles_ReportsAffectedRestorePoints(t *testing.T) {
 				m.SetFaults(targettest.At(no, fault))
 				if r, err := verify.Files(t.Context(), m, nil, verify.Options{Expect: f.expect}); r.Err() != nil ||
 					err != nil && !errors.Is(err, targettest.ErrInjected) {
-					t.Errorf("fault %d in call %d: %v, %v", fault, no, r.Err(), err)
+					t.Errorf("fault %d in call %d: damage = %v, error = %v; want no damage", fault, no, r.Err(), err)
 				}
 			}
 		}
@@ -157,7 +157,7 @@ func TestFiles_ReportsAffectedRestorePoints(t *testing.T) {
 			if r := must(verify.Files(t.Context(), m, nil, verify.Options{
 				Expect: verify.Expect{Timeline: f.expect.Timeline, Tx: f.expect.Tx, LogSince: now},
 			})); r.Err() != nil || len(files) == 0 {
-				t.Errorf("%d files to delete in call %d: %v", len(files), no, r.Err())
+				t.Errorf("deleting up to %d files during call %d: damage = %v, want none", len(files), no, r.Err())
 			}
 		}
 	})
@@ -177,6 +177,6 @@ func TestFiles_AcceptsGapsAndRequiresKey(t *testing.T) {
 		t.Error(r.Err())
 	}
 	if _, err := verify.Files(t.Context(), f.target, nil, verify.Options{}); err == nil || !strings.Contains(err.Error(), "no key was given") {
-		t.Errorf("without the key: %v", err)
+		t.Errorf("Files() without the key = %v, want an error about the missing key", err)
 	}
 }

@@ -42,8 +42,8 @@ func ok(t testing.TB, err error) {
 	}
 }
 
-// iterations returns the value of the environment variable if it is set, and otherwise short under
-// -short, or normal.
+// iterations returns the value of the environment variable if it is set. Otherwise it returns short
+// under -short, and normal in a full run.
 func iterations(variable string, short, normal int) int {
 	if n, err := strconv.Atoi(os.Getenv(variable)); err == nil {
 		return n
@@ -69,7 +69,7 @@ type fixture struct {
 	index    uint64
 	last     map[archive.Kind]*archive.Manifest
 	expect   verify.Expect
-	// skip selects pages to omit from a snapshot.
+	// omitPage selects pages to omit from a snapshot.
 	skip func(storage.PageNo) bool
 }
 
@@ -100,7 +100,7 @@ func (f *fixture) source() clusterdata.Source {
 
 func (f *fixture) begin(kind archive.Kind, full bool) *archive.Manifest {
 	m := &archive.Manifest{Kind: kind, Owner: owner, Database: "shop", Node: "A", ReplicaID: f.db.ID(), Encrypted: f.key != nil}
-	// keeps the IDs in order, however fast the test runs
+	// A synthetic time keeps the IDs in order, however fast the test runs.
 	now := f.timeline.ID.Time().Add(time.Duration(len(f.expect.Backups)) * time.Millisecond)
 	if full {
 		m.StartChain(now, nil)
@@ -240,7 +240,7 @@ func (f *fixture) drill(change ...func(*verify.DrillOptions)) (verify.DrillResul
 	}
 	r, err := verify.Drill(f.t.Context(), o)
 	if left, _ := f.temp.List("temp"); len(left) > 0 || err != nil && r.Proven {
-		f.t.Fatalf("after %v: proven %t, and %q is left", err, r.Proven, left)
+		f.t.Fatalf("Drill() = %v, proven %t, remaining files %q; want no files, and no proof after an error", err, r.Proven, left)
 	}
 	return r, err
 }
@@ -254,7 +254,7 @@ func (f *fixture) mustProve(change ...func(*verify.DrillOptions)) verify.DrillRe
 	return r
 }
 
-// change makes n random changes, some of which may do nothing, and one that is sure to commit.
+// makeChanges makes n random changes, some of which may do nothing, and one that is sure to commit.
 func (f *fixture) change(n int) {
 	backuptest.Change(f.t, f.db, f.rng, n)
 	f.store("changed", `{}`)

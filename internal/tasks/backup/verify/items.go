@@ -29,9 +29,9 @@ type item struct {
 	sum      xxh3.Uint128
 }
 
-// compareItems compares the database with a restored logical backup that ends at etag last. The
+// compareItems compares the database with a restored logical backup that ends at backupEtag. The
 // restore has already checked the numbers of documents, revisions and conflicts against the backup,
-// so the copy has no extra ones.
+// so the copy has no extra items of these kinds.
 func (d *drill) compareItems(ctx context.Context, last int64) error {
 	kinds := bundle.KindsOf(bundle.Documents, bundle.Revisions, bundle.Conflicts, bundle.Counters, bundle.TimeSeries)
 	for after := int64(0); after < last; {
@@ -122,7 +122,7 @@ func (d *drill) compareItem(it *item, last int64) error {
 
 // seriesChanged reports whether a time series has a segment that was written after the given etag.
 // In an incremental series, such a segment can have entries at the first or last timestamp of an
-// earlier one.
+// earlier segment.
 func (d *drill) seriesChanged(it *item, after int64) (changed bool, err error) {
 	upTo, err := lastEtag(d.DB)
 	for err == nil && !changed && after < upTo {
@@ -135,7 +135,8 @@ func (d *drill) seriesChanged(it *item, after int64) (changed bool, err error) {
 	return changed, err
 }
 
-// sumIn returns the hash of the item in the given store, or zero if the store does not have it.
+// computeHash returns the hash of the item in the given store, or zero if the store does not have
+// it.
 func (it *item) sumIn(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, err error) {
 	switch it.kind {
 	case bundle.Counters:

@@ -20,7 +20,7 @@ var kindNames = map[bundle.Kind]string{
 	bundle.DeletedRanges: "deleted time series range", bundle.RemovedRevisions: "revision tombstone", bundle.Receipts: "receipt",
 }
 
-// visit calls read for the changes with etags in (after, upTo], as many as fit in one short
+// visitChanges calls read for the changes with etags in (after, upTo], as many as fit in one short
 // transaction. It returns the etag that it reached.
 func visit(
 	db *database.DB, after, upTo int64, kinds bundle.Kinds, read func(*storage.ReadTx, *bundle.Change) error,
@@ -60,7 +60,7 @@ type rowDigest struct {
 	counters *countrow.Group // compared separately from sum
 }
 
-// digestOf returns the digest of a row. The hash omits the three things that the database changes
+// digestRow returns the digest of a row. The hash omits the three parts that the database changes
 // without a new etag: the flag that marks a document's expiration as tracked, the attachments of a
 // conflicting version, and the counters that move out of a group when it is split.
 func digestOf(h *xxh3.Hasher, c *bundle.Change) rowDigest {
@@ -99,7 +99,7 @@ func (d rowDigest) matches(copied rowDigest) bool {
 		slices.Equal(old.Replicas, live.Replicas[:len(old.Replicas)])
 }
 
-// compareRows compares the database with a restored snapshot that ends at etag last.
+// compareRows compares the database with a restored snapshot that ends at backupEtag.
 func (d *drill) compareRows(ctx context.Context, last int64) error {
 	if !d.Sampled {
 		return d.compareWindow(ctx, 0, last, last)
@@ -167,9 +167,9 @@ func (d *drill) count(kind bundle.Kind) {
 	}
 }
 
-// checkUnmatched checks the rows that only the copy has. A document must have been written or
-// deleted since. Other rows can disappear without a tombstone, as purged revisions do, but not
-// without a commit.
+// checkUnmatched checks the rows that only the copy has. For a document, the running database must
+// have written or deleted it after the backup. Other rows can disappear without a tombstone, as
+// purged revisions do, but only if the database has committed since the backup.
 func (d *drill) checkUnmatched(unmatched map[rowID]rowDigest, last int64) error {
 	d.ChangedSince += int64(len(unmatched))
 	commit := d.restored.Env().LastCommit()
@@ -194,7 +194,7 @@ func (d *drill) checkUnmatched(unmatched map[rowID]rowDigest, last int64) error 
 	return nil
 }
 
-// writtenAfter reports whether a document was, or may have been, written or deleted after etag.
+// isWrittenAfter reports whether a document was, or may have been, written or deleted after etag.
 func writtenAfter(s *bundle.Store, tx storage.Tx, id string, etag int64) (bool, error) {
 	for _, err := range s.Versions(tx, id) {
 		return true, err

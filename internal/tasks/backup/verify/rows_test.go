@@ -32,7 +32,7 @@ func TestDigest_IgnoresOnlyFlagsThatChangeWithoutAnEtag(t *testing.T) {
 		{bundle.Conflicts, docrow.HasRevisions, true},
 	} {
 		if got := digest(c.kind, c.flags).matches(digest(c.kind, 0)); got != c.same {
-			t.Errorf("%+v: got %t", c, got)
+			t.Errorf("%+v: matches() = %t, want wantMatch", c, got)
 		}
 	}
 }

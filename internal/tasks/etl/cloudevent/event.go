@@ -14,8 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// The default event types, which a script can override. Consumers written for RavenDB filter by the
-// first.
+// The default event types, which a script can override. Consumers written for RavenDB filter by
+// PutType.
 const (
 	PutType    = "ravendb.etl.put"
 	DeleteType = "ravendb.etl.delete"
@@ -36,13 +36,14 @@ type Event struct {
 
 // Builder builds the events of one transform.
 type Builder struct {
-	source   string
-	suffix   string         // distinguishes this transform's event IDs from those of the task's other transforms
+	source string
+	// distinguishes this transform's event IDs from the event IDs of the task's other transforms
+	suffix   string
 	deletes  []etldef.Queue // the queues that receive deletes
 	noScript bool           // there is no script, so a document goes to the queue named after its collection
 }
 
-// NewBuilder returns the maker for a destination. The error is of kind fault.Invalid.
+// NewBuilder returns the Builder for a destination. The error is of kind fault.Invalid.
 func NewBuilder(o load.Options) (*Builder, error) {
 	m := &Builder{source: o.Source, noScript: strings.TrimSpace(o.Transform.Script) == ""}
 	if all := o.Definition.Transforms; len(all) > 0 && all[0].Name != o.Transform.Name {
@@ -108,7 +109,7 @@ func (bu *Builder) appendDeletes(events []Event, c *load.Change) []Event {
 	return events
 }
 
-// complete fills in the attributes that the script has not set, for the nth event of a change.
+// fillDefaults fills in the attributes that the script has not set, for the nth event of a change.
 func (bu *Builder) complete(e *Event, c *load.Change, nth int) {
 	id := c.ChangeVector + bu.suffix
 	if nth > 0 {

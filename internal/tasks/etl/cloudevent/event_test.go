@@ -55,6 +55,6 @@ func TestEvents(t *testing.T) {
 	batch.Changes[0].Rows[1].Attributes.Subject = strings.Repeat("x", 1<<16)
 	_, err := m.Events(batch, func(*cloudevent.Event) error { return nil })
 	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || len(refused.Changes) != 1 || refused.Changes[0] == nil {
-		t.Errorf("long attributes: %v", err)
+		t.Errorf("Events() with long attributes = %v, want the first change refused", err)
 	}
 }

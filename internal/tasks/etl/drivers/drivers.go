@@ -2,10 +2,10 @@ package drivers
 
 import "github.com/rookerydb/rookery/internal/tasks/etl/load"
 
-// build has one method for each included driver. Each method is in its own file, which a build tag
-// can exclude:
+// includedDrivers has one method for each included driver. Each method is in its own file, which a
+// build tag can exclude:
 //
-//	func (build) kafka() load.Driver { return kafka.New }
+//	func (includedDrivers) kafka() load.Driver { return kafka.NewDestination }
 type build struct{}
 
 // All returns the destinations of this build.

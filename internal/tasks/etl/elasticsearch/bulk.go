@@ -38,7 +38,7 @@ func (d *destination) Load(ctx context.Context, batch load.Rendered, _ load.Chec
 	return nil
 }
 
-// send writes entries in as few requests as their size allows, and adds the ones that the server
+// send writes entries in as few requests as their size allows, and adds the entries that the server
 // rejects to refused.
 func (d *destination) send(ctx context.Context, x index, entries []entry, refused map[int]error) error {
 	var body []byte
@@ -96,15 +96,15 @@ func (d *destination) bulk(ctx context.Context, x index, body []byte, entries []
 	return nil
 }
 
-// remove deletes the entries that match a query. It does not use _delete_by_query, which accepts no
-// version.
+// deleteMatching deletes the entries that match a query. It does not use _delete_by_query, which
+// accepts no version.
 func (d *destination) remove(ctx context.Context, x index, query object) error {
 	search := marshal(object{"query": query, "size": hitsMax, "_source": false, "track_total_hits": false})
 	for {
 		var refreshed struct {
 			Shards struct{ Failed int } `json:"_shards"`
 		}
-		// otherwise the search could miss the previous batch
+		// Refresh first, or the search could miss the previous batch.
 		if err := d.client.do(ctx, http.MethodPost, x.path("/_refresh"), nil, &refreshed); err != nil {
 			return err
 		}

@@ -56,7 +56,7 @@ func (e *serverError) Error() string {
 	return fmt.Sprintf("%.100s: %.*s", e.Type, reasonBytesMax, reason)
 }
 
-// statusOf returns the HTTP status of a server error, or 0 for any other error.
+// httpStatus returns the HTTP status of a server error, or 0 for any other error.
 func statusOf(err error) int {
 	if f, ok := errors.AsType[*serverError](err); ok {
 		return f.Status
@@ -100,8 +100,8 @@ func newClient(settings connection.ElasticSettings, node connection.Node) (*clie
 	return c, nil
 }
 
-// addCertificates adds the certificates that have a private key as client certificates. If there
-// are others, they replace the trusted authorities.
+// addCertificates adds the certificates that have a private key as client certificates. Any other
+// certificates replace the trusted authorities.
 func addCertificates(config *tls.Config, list []string) error {
 	trusted := x509.NewCertPool()
 	for i, text := range list {

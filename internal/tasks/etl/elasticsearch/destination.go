@@ -53,7 +53,7 @@ func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) 
 	return load.Resume{Guarantee: load.Idempotent}, err
 }
 
-// product returns the server's name and version.
+// fetchProduct returns the server's name and version.
 func (d *destination) product(ctx context.Context) (string, error) {
 	var root struct {
 		Version struct{ Number, Distribution string }

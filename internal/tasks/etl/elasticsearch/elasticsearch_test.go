@@ -43,7 +43,7 @@ func order(id string, targets ...string) load.Change {
 	return c
 }
 
-// serve starts a server that responds to each path that ends in a key of responses with that
+// startServer starts a server that responds to each path that ends in a key of responses with that
 // entry's status and body.
 func serve(t *testing.T, responses map[string]string) string {
 	t.Helper()

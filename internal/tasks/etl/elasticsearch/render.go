@@ -106,8 +106,8 @@ func entryID(document, version string, n int) string {
 	return id
 }
 
-// outdated returns queries for the entries that documents produced earlier but no longer produce,
-// skipping refused changes. A document is never split across queries.
+// outdatedQueries returns queries for the entries that documents produced earlier but no longer
+// produce, skipping refused changes. A document is never split across queries.
 func (o *indexOps) outdated(field string, refused map[int]error) (queries []object) {
 	entryIDs := map[int][]string{}
 	for _, e := range o.entries {

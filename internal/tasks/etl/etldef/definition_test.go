@@ -45,7 +45,7 @@ func TestCheck_NamesTheInvalidProperty(t *testing.T) {
 func TestParse_FillsInNames(t *testing.T) {
 	d, err := etldef.Parse([]byte("{" + plain + "}"))
 	if err != nil || d.Transforms[0].Name != "Script #1" || !d.QuoteTables {
-		t.Fatalf("got %+v, %v", d, err)
+		t.Fatalf("Parse() = %+v, %v; want the default name and QuoteTables", d, err)
 	}
 }
 
@@ -57,7 +57,7 @@ func FuzzParse(f *testing.F) {
 			err = d.Check()
 		}
 		if err != nil && fault.Of(err) != fault.Invalid {
-			t.Errorf("got %v", err)
+			t.Errorf("error = %v, want kind Invalid", err)
 		}
 	})
 }

@@ -12,6 +12,6 @@ const (
 	NameBytesMax = 128
 	// TargetBytesMax bounds the names of collections, tables, columns, indexes and queues.
 	TargetBytesMax = 255
-	// timeoutSecondsMax is a day.
+	// timeoutSecondsMax limits the timeouts of a definition to one day.
 	timeoutSecondsMax = 24 * 60 * 60
 )

@@ -38,7 +38,7 @@ func (d *destination) Check(ctx context.Context) load.Report {
 }
 
 func (d *destination) missingFor(t *kmsg.MetadataResponseTopic) string {
-	reportsOps := t.AuthorizedOperations > 0 // older brokers do not report them
+	reportsOps := t.AuthorizedOperations > 0 // older brokers do not report authorized operations
 	switch err := kerr.ErrorForCode(t.ErrorCode); {
 	case errors.Is(err, kerr.UnknownTopicOrPartition) && d.createsTopics():
 		return fmt.Sprintf("Topic %q does not exist: create it, unless the brokers have auto.create.topics.enable.", nameOf(t))
@@ -50,8 +50,8 @@ func (d *destination) missingFor(t *kmsg.MetadataResponseTopic) string {
 	return ""
 }
 
-// mayTransact reports whether the account may use the transactional ID. It finds out by requesting
-// the ID's coordinator.
+// mayUseTransactionalID reports whether the account may use the transactional ID. It finds out by
+// requesting the ID's coordinator.
 func (d *destination) mayTransact(ctx context.Context, client *kgo.Client) bool {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

@@ -80,7 +80,7 @@ func (c *consumer) Open(ctx context.Context, stored map[string]consume.Offsets) 
 }
 
 // Receive returns the next batch of messages, which may be empty. It also checks for new partitions
-// every refreshEvery.
+// once per refreshInterval.
 func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
 	if time.Since(c.refreshedAt) >= refreshEvery {
 		if err := c.refreshPartitions(ctx, nil); err != nil {

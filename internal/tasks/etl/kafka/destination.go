@@ -152,7 +152,8 @@ func (d *destination) transact(ctx context.Context, events rendered) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, abortTimeout)
 	defer cancel()
-	// so that consumers need not wait; if this fails, the next producer aborts it
+	// Abort, so that consumers need not wait. If this fails, the next producer aborts the
+	// transaction.
 	_ = d.producer.EndTransaction(ctx, kgo.TryAbort)
 	return d.classifyFailures(results, changes)
 }
@@ -182,8 +183,8 @@ func (d *destination) classifyFailures(results kgo.ProduceResults, changes map[*
 	return cmp.Or(refused.Err(false), other)
 }
 
-// isComputed reports whether the name of a topic comes from a document. If a missing topic is named
-// in the definition instead, the task waits for it.
+// isComputedTopic reports whether the name of a topic comes from a document. If a missing topic is
+// named in the definition instead, the task waits for the topic to be created.
 func (d *destination) isComputed(topic string) bool {
 	return !slices.Contains(d.o.Targets, topic) && !slices.Contains(d.o.Transform.Collections, topic)
 }

@@ -29,7 +29,7 @@ const (
 	abortTimeout = 2 * time.Second
 	// commitTimeout limits how long a sink waits for the coordinator of its group.
 	commitTimeout = 2 * time.Second
-	// refreshEvery is how often a consumer checks for new partitions, which also detects
+	// refreshInterval is how often a consumer checks for new partitions, which also detects
 	// unreachable brokers.
 	refreshEvery = 10 * time.Second
 )

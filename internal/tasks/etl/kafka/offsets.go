@@ -63,8 +63,8 @@ func (c *consumer) refreshPartitions(ctx context.Context, stored map[string]cons
 	return c.assign(ctx, added, stored, unread)
 }
 
-// logIDOf returns an ID that distinguishes a topic from others of the same name: its topic ID, or
-// the cluster ID if the brokers are too old to have topic IDs.
+// topicLogID returns an ID that distinguishes a topic from other topics of the same name: its topic
+// ID, or the cluster ID if the brokers are too old to have topic IDs.
 func logIDOf(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) string {
 	switch {
 	case t.TopicID != [16]byte{}:

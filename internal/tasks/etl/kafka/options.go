@@ -126,7 +126,7 @@ func hint(name string) string {
 	return "remove it; the options are " + strings.Join(names, ", ")
 }
 
-// number returns the value of a numeric option, or fallback if it is not set.
+// intOption returns the value of a numeric option, or fallback if it is not set.
 func (o parsedOptions) number(name string, fallback int) int {
 	if n, err := strconv.Atoi(o[name]); err == nil {
 		return n

@@ -66,7 +66,7 @@ func (events rendered) Steps() []load.Step {
 	return steps
 }
 
-// headersOf returns the last value of each header.
+// headerMap returns the last value of each header.
 func headersOf(r *kgo.Record) map[string]string {
 	headers := make(map[string]string, len(r.Headers))
 	for _, h := range r.Headers {

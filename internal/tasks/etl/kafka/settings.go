@@ -120,7 +120,7 @@ func (s *settings) readSASL() error {
 	return nil
 }
 
-// client creates a client, which connects on first use.
+// newClient creates a client, which connects on first use.
 func (s *settings) client(more ...kgo.Opt) (*kgo.Client, error) {
 	all := []kgo.Opt{
 		kgo.SeedBrokers(s.seeds...), kgo.Dialer(s.dial), kgo.ClientID(cmp.Or(s.parsedOptions["client.id"], "rookery")),

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// optionsWith returns options with the given ConnectionOptions, each written as name=value.
+// newOptions returns options with the given ConnectionOptions, each written as name=value.
 func optionsWith(servers string, options ...string) (o load.Options) {
 	o.Connection.Kafka = &connection.KafkaSettings{BootstrapServers: servers, ConnectionOptions: map[string]string{}}
 	for _, option := range options {

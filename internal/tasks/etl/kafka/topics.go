@@ -23,8 +23,8 @@ func checkTopic(name string) error {
 	return nil
 }
 
-// describe requests the partitions of topics and the account's permissions on them. It creates no
-// topics.
+// describeTopics requests the partitions of topics and the account's permissions on them. It
+// creates no topics.
 func describe(ctx context.Context, client *kgo.Client, topics []string) (*kmsg.MetadataResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

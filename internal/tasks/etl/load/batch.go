@@ -93,7 +93,7 @@ type Series struct {
 	Deleted []Range
 	Entries []Entry
 	// Missed is for a destination that lacks the series. It returns all entries of the series,
-	// unless they are still to come as changes. It may be nil.
+	// unless the feed will still deliver them as changes. It may be nil.
 	Missed func() ([]Entry, error)
 }
 

@@ -11,8 +11,8 @@ import (
 // Destination receives the batches of one transform. Render may be called while Load is running;
 // otherwise calls are made one at a time. Calls must return soon after their context is done.
 //
-// Any error other than those in errors.go means that the destination is unavailable: the task backs
-// off, calls Begin again, and resumes from its result.
+// Any error that is not defined in errors.go means that the destination is unavailable: the task
+// backs off, calls Begin again, and resumes from its result.
 type Destination interface {
 	// Check connects and tests everything that the task needs, without changing anything.
 	Check(ctx context.Context) Report
@@ -79,7 +79,8 @@ type Report struct {
 	Reachable bool   // the destination responded, and accepted the credentials
 	Server    string // its product and version
 	Error     string // why it is not reachable
-	// permissions, tables or topics that the task lacks, each as a sentence that says how to add it
+	// Missing lists the permissions, tables or topics that the task lacks, each as a sentence that
+	// explains how to add it.
 	Missing   []string
 	Guarantee Guarantee
 	Note      string // as in Resume

@@ -100,7 +100,8 @@ var kinds = map[string]sql.Kind{
 
 func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
 	rows, err := s.Query(ctx, "SHOW COLUMNS FROM "+t.Quoted)
-	if n := errorNumber(err); n == 1146 || n == 1049 || classifyError(err) == sql.Denied { // no such table, no such database
+	// no such table, no such database
+	if n := errorNumber(err); n == 1146 || n == 1049 || classifyError(err) == sql.Denied {
 		return nil, nil
 	}
 	for _, row := range rows {
@@ -161,12 +162,12 @@ func classifyError(err error) sql.Cause {
 	switch e.Number {
 	case 1044, 1142, 1143:
 		return sql.Denied
-	// row too large, data truncated, not in the character set, no default, wrong value, check
-	// option
+	// In order: row too large, data truncated, not in the character set, no default, wrong value,
+	// check option, wrong value for a function.
 	case 1118, 1265, 1300, 1364, 1366, 1369, 1411,
 		1526, 1644, 1906, 3105, 3819, 3854, 3988:
-		// no partition, SIGNAL in a trigger, generated column, check constraint, not
-		// convertible
+		// The second line, in order: no partition, SIGNAL in a trigger, generated column (two
+		// numbers), check constraint, not convertible (two numbers).
 		return sql.BadRow
 	case 1267, 1270, 1271: // an ID with characters that the column's character set lacks
 		return sql.BadRow

@@ -134,7 +134,7 @@ func (c *column) observe(k kind, isExact bool) error {
 	return nil
 }
 
-// value converts v, which must not be null, to the column's type.
+// convert converts v, which must not be null, to the column's type.
 func (c *column) value(v jsondoc.Value) pq.Value {
 	switch c.kind {
 	case kindBoolean:

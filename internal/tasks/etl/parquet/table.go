@@ -107,7 +107,7 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	return all, nil
 }
 
-// tablesOf returns the tables that may contain rows of the document c.
+// candidateTables returns the tables that may contain rows of the document c.
 func (d *destination) tablesOf(c *load.Change) []string {
 	names := slices.Clone(d.o.Targets)
 	switch {

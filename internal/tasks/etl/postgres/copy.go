@@ -46,8 +46,8 @@ func (s session) Insert(ctx context.Context, st *sql.Statement, columns []sql.Co
 	return addErrorDetail(err)
 }
 
-// errorHidingReader replaces read errors with a fixed one, because pgconn sends the text of such an
-// error to the server.
+// errorHidingReader replaces read errors with a fixed error, because pgconn sends the text of a
+// read error to the server.
 type errorHidingReader struct{ io.Reader }
 
 func (r errorHidingReader) Read(b []byte) (int, error) {
@@ -107,7 +107,8 @@ func (e *copyEncoder) appendValue(row int, c sql.Column, v sql.Value) (err error
 	case c.Kind == sql.Array && v.Kind() == jsondoc.Array:
 		e.scratch = appendArray(e.scratch[:0], v.Value)
 	case c.Kind != sql.Binary && bytes.IndexByte(v.Raw(), '\\') < 0:
-		// JSON escapes every character that COPY escapes.
+		// The value needs no escaping: it has no backslash, and JSON escapes every character that
+		// COPY escapes.
 		if e.buf, err = c.Append(e.buf, v.Value); err != nil {
 			return &sql.RowError{Row: row, Err: err}
 		}

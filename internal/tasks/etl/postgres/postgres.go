@@ -58,7 +58,7 @@ func New(o load.Options) (load.Destination, error) {
 	}, settings, o)
 }
 
-// kinds maps PostgreSQL type names to column kinds.
+// columnKinds maps PostgreSQL type names to column kinds.
 var kinds = map[string]sql.Kind{
 	"int2": sql.Integer, "int4": sql.Integer, "int8": sql.Integer, "numeric": sql.Decimal, "date": sql.Date,
 	"timestamp": sql.Timestamp, "bytea": sql.Binary,

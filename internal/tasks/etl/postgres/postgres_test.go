@@ -91,7 +91,7 @@ func FuzzSyntax(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		s, err := syntax.Parse(sqltest.Options(text))
 		if err != nil && fault.Of(err) != fault.Invalid || err == nil && (s.Hosts[0].Port == 0 || strings.HasPrefix(s.Hosts[0].Host, "/")) {
-			t.Errorf("%q: %+v, %v", text, s, err)
+			t.Errorf("Parse(%q) = %+v, %v; want a TCP address or an Invalid error", text, s, err)
 		}
 	})
 }

@@ -35,7 +35,7 @@ func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address
 		return nil, errors.New("the node's environment has a PGSERVICE that cannot be read: unset it")
 	}
 	config.Host, config.Port, config.Database, config.User, config.Password = address.Host, address.Port, s.Database, s.User, s.Password
-	// The policy resolves the name.
+	// Skip the DNS lookup here, because the egress policy resolves the name when it dials.
 	config.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
 	config.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return policy.Dial(ctx, "tcp", address.String())

@@ -47,7 +47,7 @@ func TestRender_EnforcesAMQPLimits(t *testing.T) {
 		t.Fatal(err)
 	}
 	if h := r.Steps()[0].Headers; h["cloudEvents_id"] != long || len(h["message-id"]) != 64 || h["routing-key"] != "k" {
-		t.Errorf("got the headers %v", h)
+		t.Errorf("headers = %v, want the full event ID, a hashed message ID and the routing key", h)
 	}
 	_, err = d.Render(&load.Batch{Changes: []load.Change{put("", "q"), put("", ""), put(long, ""), put("e", long)}})
 	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || len(refused.Changes) != 3 || refused.Changes[0] != nil {

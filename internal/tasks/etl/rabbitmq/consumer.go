@@ -33,7 +33,8 @@ type consumer struct {
 	stop       chan struct{}
 	forwarders sync.WaitGroup
 
-	// for each queue, the last delivery that Receive returned and that is not yet acknowledged
+	// lastUnacked has, for each queue, the last delivery that Receive returned and that is not yet
+	// acknowledged.
 	lastUnacked map[string]amqp.Delivery
 	hadBacklog  bool
 	backlog     int64

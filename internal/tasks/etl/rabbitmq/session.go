@@ -66,14 +66,15 @@ var errNoResponse = errors.New("no answer from RabbitMQ")
 func (s *session) withTimeout(ctx context.Context, timeout time.Duration, work func() error) error {
 	timeoutCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	stop := context.AfterFunc(timeoutCtx, func() { _ = s.socket.Close() }) // the context's error is reported instead
+	// the context's error is reported instead
+	stop := context.AfterFunc(timeoutCtx, func() { _ = s.socket.Close() })
 	if err := work(); stop() {
 		return err
 	}
 	return cmp.Or(ctx.Err(), fmt.Errorf("%w within %s", errNoResponse, timeout))
 }
 
-// withTempChannel calls do with a new channel, because the broker closes any channel on which it
+// withTempChannel calls fn with a new channel, because the broker closes any channel on which it
 // rejects a request.
 func (s *session) withTempChannel(do func(ch *amqp.Channel) error) error {
 	ch, err := s.conn.Channel()
@@ -85,7 +86,8 @@ func (s *session) withTempChannel(do func(ch *amqp.Channel) error) error {
 }
 
 func (s *session) close() {
-	_ = s.withTimeout(context.Background(), closeTimeout, s.conn.Close) // the broker notices the disconnect either way
+	// the broker notices the disconnect either way
+	_ = s.withTimeout(context.Background(), closeTimeout, s.conn.Close)
 	_ = s.socket.Close()
 }
 

@@ -34,7 +34,7 @@ type existingDocuments map[string]*existingDocument
 func fold(name string) string { return string(docstore.Folded(name)) }
 
 // lookUpExisting looks up the documents on which the commands may depend. It returns nil if the
-// commands are correct as they are. If all is true, it looks up the IDs in c.optionalLookups
+// commands are correct as they are. If lookUpAll is true, it looks up the IDs in c.optionalLookups
 // regardless of the destination's statistics.
 func (d *destination) lookUpExisting(ctx context.Context, c *commands, all bool) (existingDocuments, error) {
 	if all = all || len(c.optionalLookups) <= unconditionalLookupMax; !all {

@@ -117,7 +117,7 @@ func testScript(to *testDatabase) {
 		function loadTimeSeriesOfOrdersBehavior(id, name) { return {from: new Date('2030-01-02T00:00:00Z')} }`))
 	from.put("o", "Orders", `"open":false`)
 	from.want(201, "PUT", "/attachments?id=o&name=a", "one")
-	for day := 1; day <= 2; day++ { // The first changes arrive before their document, the second ones alone.
+	for day := 1; day <= 2; day++ { // On day 1 the changes arrive before their document, on day 2 without it.
 		from.changeCounter("o", "Increment", "likes")
 		from.changeCounter("o", "Increment", "secret")
 		from.changeSeries("o", "heat", "Appends", day)

@@ -31,7 +31,7 @@ func testRepeat(s *testDatabase) {
 	options.Transform.DocumentIDPostfix = "/eu"
 	o := s.owner(options, 1)
 	if resume := o.begin(); resume != (load.Resume{Guarantee: load.ExactlyOnce}) {
-		t.Errorf("Begin() = %+v", resume)
+		t.Errorf("Begin() = %+v, want ExactlyOnce for one node and Idempotent for several", resume)
 	}
 	first := order("o/1", `{"n":1.50,"@metadata":{"@collection":"Old","@id":"x"}}`, "Lines", "Orders", "Lines")
 	first.Rows[1].Counters = []load.Counter{{Name: "likes", Value: 5}}
@@ -60,19 +60,19 @@ func testFence(s *testDatabase) {
 	old.begin()
 	must(t, old.send("one", order("o", `{"n":1}`, "Orders")))
 	if resume := next.begin(); resume.Position != "one" {
-		t.Errorf("the next owner resumes at %q", resume.Position)
+		t.Errorf("the next owner resumes at %q, want the old owner's position", resume.Position)
 	}
 	if err := old.send("two", order("o", `{"n":2}`, "Orders")); !errors.Is(err, load.ErrFenced) {
-		t.Errorf("Load() of the old owner = %v", err)
+		t.Errorf("Load() of the old owner = %v, want ErrFenced", err)
 	}
 	if _, err := old.Begin(t.Context(), 1); !errors.Is(err, load.ErrFenced) {
-		t.Errorf("Begin() of the old owner = %v", err)
+		t.Errorf("Begin() of the old owner = %v, want ErrFenced", err)
 	}
 	s.wantContents(`o Orders{"n":1}`)
 
 	s.want(204, "DELETE", "/docs?id=@etl/task", "")
 	if err := next.send("three"); err == nil || errors.Is(err, load.ErrFenced) || next.begin().Position != "" {
-		t.Errorf("Load() without the position = %v", err)
+		t.Errorf("Load() without the position document = %v, want an error other than ErrFenced", err)
 	}
 	must(t, next.send("three"))
 }
@@ -99,10 +99,10 @@ func testRefused(s *testDatabase) {
 	changed := order("o", `{}`, "Orders")
 	changed.Rows[0].Attachments = []load.Attachment{{Name: "a", Open: func() (io.ReadCloser, error) { return nil, load.ErrChanged }}}
 	if err := o.send("moved", changed); !errors.Is(err, load.ErrChanged) {
-		t.Errorf("Load() with a deleted attachment: %v", err)
+		t.Errorf("Load() with a deleted attachment = %v, want ErrChanged", err)
 	}
 	if s.wantContents(); o.begin().Position != "" {
-		t.Error("the position has moved")
+		t.Error("the position has moved, although every batch failed")
 	}
 }
 
@@ -117,21 +117,21 @@ func testLostResponse(s *testDatabase) {
 		panic(http.ErrAbortHandler)
 	})
 	if err := o.send("one", order("o", `{}`, "Orders")); err == nil || o.begin().Position != "one" {
-		t.Errorf("after a lost response, and %v, the batch's position was not stored", err)
+		t.Errorf("Load() with a lost response = %v; want an error, and the batch's position stored", err)
 	}
 	p.interceptNext(func(w http.ResponseWriter, _ func(http.ResponseWriter)) {
 		w.Header().Set("Retry-After", "7")
 		w.WriteHeader(http.StatusTooManyRequests)
 	})
 	if busy, ok := errors.AsType[*load.BusyError](o.send("two")); !ok || busy.RetryAfter != 7*time.Second {
-		t.Errorf("429 is %+v", busy)
+		t.Errorf("Load() after status 429 = %+v, want a BusyError with RetryAfter 7s", busy)
 	}
 	p.interceptNext(func(w http.ResponseWriter, _ func(http.ResponseWriter)) {
 		http.Error(w, "private", http.StatusBadRequest)
 	})
 	err := o.send("two", order("o", `{}`, "Orders"))
 	if _, refused := errors.AsType[*load.RefusedError](err); refused || err == nil || strings.Contains(err.Error(), "private") {
-		t.Errorf("400 of a proxy is %v", err)
+		t.Errorf("Load() after a proxy's status 400 = %v, want an error that is not a refusal and does not quote the body", err)
 	}
 	s.wantContents(`o Orders{}`)
 }
@@ -148,7 +148,7 @@ func testMoved(s *testDatabase) {
 	}
 	must(t, o.send("", changes...))
 	if got := s.contents(); !strings.Contains(got, "o/7 Orders") || !strings.Contains(got, "other Quotes") {
-		t.Errorf("contents:\n%s", got)
+		t.Errorf("want o/7 in Orders and other in Quotes, got:\n%s", got)
 	}
 }
 
@@ -195,7 +195,7 @@ func TestDestination_FailsOverToAnotherNode(t *testing.T) {
 	s := newTestDatabase(t, nodes[0], 3)
 	o := s.owner(s.options("", "Orders"), 1)
 	if resume := o.begin(); resume.Guarantee != load.Idempotent {
-		t.Errorf("Begin() = %+v", resume)
+		t.Errorf("Begin() = %+v, want ExactlyOnce for one node and Idempotent for several", resume)
 	}
 	must(t, o.send("one", order("o/1", `{}`, "Orders")))
 	topology := s.node.Want(s.node.Admin, 200, "GET", "/topology?name="+s.name, "")
@@ -212,6 +212,6 @@ func TestDestination_FailsOverToAnotherNode(t *testing.T) {
 	o.begin()
 	must(t, o.send("two", order("o/2", `{}`, "Orders")))
 	if position := o.begin().Position; position != "two" {
-		t.Errorf("the position is %q", position)
+		t.Errorf("position after the failover = %q, want two", position)
 	}
 }

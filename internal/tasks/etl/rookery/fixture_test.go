@@ -57,7 +57,7 @@ func (td *testDatabase) commands(list string) {
 	td.want(201, "POST", "/bulk_docs", `{"Commands":[`+list+`]}`)
 }
 
-// options returns the options for a transform that reads Orders and loads into s.
+// newOptions returns the options for a transform that reads Orders and loads into td.
 func (td *testDatabase) options(script string, targets ...string) load.Options {
 	pair, err := td.node.Admin.PEM()
 	must(td.t, err)
@@ -101,7 +101,7 @@ func (o *owner) send(position string, changes ...load.Change) error {
 	return o.Load(o.t.Context(), rendered, o.at)
 }
 
-// order returns a change with one row for each target.
+// orderChange returns a change with one row for each target.
 func order(id, body string, targets ...string) load.Change {
 	doc, _ := jsondoc.Parse([]byte(body))
 	c := load.Change{ID: id, Collection: "Orders", ChangeVector: body, Replaces: true}

@@ -19,8 +19,8 @@ const noCollection = docrow.EmptyCollection
 type idScheme struct {
 	keepsAll        bool     // IDs may be kept in any collection
 	keptCollections []string // otherwise, the collections in which IDs may be kept
-	// for each collection, the text between the source ID and the number of a derived document,
-	// such as "/lines/"
+	// derivedInfixes has, for each collection, the text between the source ID and the number of a
+	// derived document, such as "/lines/".
 	derivedInfixes []string
 }
 

@@ -38,8 +38,8 @@ func (d *destination) discover(ctx context.Context) error {
 	return errors.Join(failures...)
 }
 
-// topology returns the nodes of the database, members first. Every owner of a task uses the first
-// node that responds, so that they all read and write the same copy of the position.
+// fetchTopology returns the nodes of the database, members first. Every owner of a task uses the
+// first node that responds, so that all owners read and write the same copy of the position.
 func (d *destination) topology(ctx context.Context, address string) (nodes []string, err error) {
 	var response struct {
 		Nodes []struct{ URL, ServerRole string }
@@ -68,8 +68,8 @@ func (d *destination) topology(ctx context.Context, address string) (nodes []str
 	return nodes, nil
 }
 
-// singleNode chooses the address for a database with one node. It prefers address, which returned
-// the topology, provided that the database is hosted there.
+// chooseSingleNode chooses the address for a database with one node. It prefers address, which
+// returned the topology, provided that the database is hosted there.
 func (d *destination) singleNode(ctx context.Context, address string, nodes []string) []string {
 	if len(nodes) == 0 || nodes[0] == address {
 		return []string{address}

@@ -14,9 +14,9 @@ import (
 
 var allTime = load.Range{From: timeseries.InstantMin.Time(), To: timeseries.InstantMax.Time()}
 
-// deleteStaleParts deletes the attachments, counters and time series that the existing document has
-// and the row does not. For a revision it deletes only attachments, because a revision carries no
-// information about counters and time series.
+// deleteStaleExtensions deletes the attachments, counters and time series that the existing
+// document has and the row does not. For a revision it deletes only attachments, because a revision
+// carries no information about counters and time series.
 func (r *renderer) deleteStaleParts(id string, c *load.Change, row *load.Row, existing *existingDocument) {
 	for _, name := range namesNotIn(existing.attachments, row.Attachments, func(a *load.Attachment) string { return a.Name }) {
 		r.beginCommand("AttachmentDELETE", c.Collection, id)
@@ -41,7 +41,7 @@ func (r *renderer) deleteStaleParts(id string, c *load.Change, row *load.Row, ex
 	}
 }
 
-// namesNotIn returns, sorted, the keys of names that are not the name of any element of list.
+// missingNames returns, sorted, the keys of names that are not the name of any element of list.
 func namesNotIn[V, T any](names map[string]V, list []T, nameOf func(*T) string) []string {
 	if len(names) == 0 {
 		return nil

@@ -71,7 +71,8 @@ func (d *destination) claim(ctx context.Context, node string, term uint64) (at p
 		expected := &at.Metadata.ChangeVector
 		switch {
 		case isServerError(err, "DocumentConflictException"):
-			// Two nodes were written to, and the database keeps conflicts.
+			// The position was written on two nodes, and the database keeps conflicts. Overwrite it
+			// unconditionally.
 			expected = nil
 		case err != nil:
 			return at, err

@@ -19,9 +19,9 @@ type commands struct {
 	list     []command
 	contents []load.Attachment // attachments to send, in the order of their commands
 
-	requiredLookups []string // IDs whose commands depend on what the destination has
-	// IDs whose commands depend on the destination only if the document there has attachments,
-	// counters or time series, or is in another collection
+	requiredLookups []string // IDs whose commands depend on the documents at the destination
+	// optionalLookups lists the IDs whose commands depend on the destination only if the document
+	// there has attachments, counters or time series, or is in another collection.
 	optionalLookups []string
 }
 
@@ -49,7 +49,8 @@ func (c *commands) Steps() []load.Step {
 type renderer struct {
 	*commands
 	d *destination
-	// known state of the destination, updated as commands are written; nil if nothing was looked up
+	// existing is the known state of the destination, updated as commands are written. It is nil if
+	// nothing was looked up.
 	existing existingDocuments
 	change   int
 }
@@ -129,8 +130,8 @@ func (r *renderer) add(c *load.Change) error {
 	return r.putCountersAndSeries(id, c.Collection, c.Counters, c.Series, existing)
 }
 
-// existingFor returns the destination's document with the given ID, or nil if the ID was not looked
-// up.
+// findExisting returns the destination's document with the given ID, or nil if the ID was not
+// looked up.
 func (r *renderer) existingFor(id string) *existingDocument {
 	if r.existing == nil {
 		return nil
@@ -151,8 +152,8 @@ func (r *renderer) delete(id, collection string, existing *existingDocument) {
 	}
 }
 
-// deleteOwn deletes the document that has the source's ID. It leaves a document in a collection
-// that the transform does not write, because that belongs to another writer.
+// deleteSourceID deletes the document that has the source's ID. It leaves a document in a
+// collection that the transform does not write, because that document belongs to another writer.
 func (r *renderer) deleteOwn(id string, c *load.Change) {
 	r.requiredLookups = append(r.requiredLookups, id)
 	collection, existing := c.Collection, r.existingFor(id)
@@ -164,7 +165,7 @@ func (r *renderer) deleteOwn(id string, c *load.Change) {
 	}
 }
 
-// putOwn writes the document that keeps the source's ID.
+// putSourceID writes the document that keeps the source's ID.
 func (r *renderer) putOwn(id string, c *load.Change, row *load.Row) error {
 	if len(row.Attachments)+len(row.Series) > 0 {
 		r.requiredLookups = append(r.requiredLookups, id)

@@ -14,7 +14,7 @@ import (
 // running a statement that matches no row, because only the server knows the combined effect of
 // roles and policies.
 func (d *destination) Check(ctx context.Context) load.Report {
-	// a copy with its own session
+	// Check a copy of the destination, which has its own session.
 	c := checker{destination: &destination{dialect: d.dialect, catalog: d.catalog, keepCase: d.keepCase, settings: d.settings}}
 	defer c.Close()
 	if err := c.run(ctx); err != nil && c.report.Reachable {

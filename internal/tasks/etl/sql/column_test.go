@@ -50,7 +50,7 @@ func FuzzColumn_KeepsNumbers(f *testing.F) {
 		}
 		want, _ := new(big.Rat).SetString(string(doc.Text()))
 		if got, ok := new(big.Rat).SetString(string(written)); !ok || got.Cmp(want) != 0 {
-			t.Errorf("%s is written as %s", text, written)
+			t.Errorf("Append(%s) = %s, want the same numeric value", text, written)
 		}
 	})
 }

@@ -134,8 +134,8 @@ func newCatalog(d *Dialect, o *load.Options) (*catalog, error) {
 	}
 	targets, all := o.Targets, o.AnyTarget
 	if strings.TrimSpace(o.Transform.Script) == "" && len(o.Transform.Collections) > 0 {
-		// Otherwise it would delete the rows that other transforms produced from the same
-		// documents.
+		// A transform without a script uses only the tables of its collections. Otherwise it would
+		// delete the rows that other transforms produced from the same documents.
 		targets, all = o.Transform.Collections, false
 	}
 	named := map[*Table]bool{}

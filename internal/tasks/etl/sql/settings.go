@@ -82,8 +82,8 @@ var commonKeys = map[Key]string{
 type Syntax struct {
 	Example string
 	Schemes []string // URL schemes
-	// spellings of each key in addition to the common ones, separated by spaces and normalized like
-	// connection.Pair.Name
+	// Keys has the spellings of each key in addition to the common spellings, separated by spaces
+	// and normalized like connection.Pair.Name.
 	Keys map[Key]string
 	Port uint16
 	// NeedsDatabase means that accounts have no default database.
@@ -93,8 +93,8 @@ type Syntax struct {
 	Finish func(s *Settings, o *load.Options) error
 }
 
-// Parse reads the connection string of o. Errors are of kind fault.Invalid, and quote no value: a
-// password may have ended up anywhere.
+// Parse parses the connection string of o. Errors are of kind fault.Invalid. They quote no value,
+// because a badly escaped password may end up in any of them.
 func (x *Syntax) Parse(o load.Options) (*Settings, error) {
 	pairs, err := x.parsePairs(strings.TrimSpace(o.Connection.ConnectionString))
 	if err != nil {

@@ -129,7 +129,7 @@ func (s *fakeServer) setReply(prefix string, r reply) (seen []string) {
 func TestLoad_OverTheWire(t *testing.T) {
 	s, d := newFakeServer(t, "Encrypt=False")
 	if resume, err := d.Begin(t.Context(), 7); err != nil || resume != (load.Resume{Position: "stored", Guarantee: load.ExactlyOnce}) {
-		t.Fatalf("begin: %+v, %v", resume, err)
+		t.Fatalf("Begin() = %+v, %v; want the stored position and ExactlyOnce", resume, err)
 	}
 	c := sqltest.Change(t, "é/1", `Orders {"At":"2024-02-29T23:30:00.1234567Z","Paid":true,"Total":1e21,"File":null}`,
 		`Orders {"At":null,"Paid":false,"Total":0.10,"File":null}`)
@@ -156,14 +156,14 @@ func TestLoad_OverTheWire(t *testing.T) {
 	}
 	for number, refused := range map[int32]bool{2628: true, 515: true, 50000: true, 1205: false, 208: false, 229: false} {
 		if err := send("INSERT", reply{errorNumber: number}); err == nil || errors.As(err, new(*load.RefusedError)) != refused {
-			t.Errorf("error %d: got %T %v", number, err, err)
+			t.Errorf("server error %d: Load() = %T %v, want a RefusedError only for a bad row", number, err, err)
 		}
 		if seen := s.setReply("INSERT", reply{}); !strings.Contains(seen[len(seen)-1], "ROLLBACK") {
-			t.Errorf("error %d is followed by %q", number, seen[len(seen)-1])
+			t.Errorf("server error %d is followed by %q, want a ROLLBACK", number, seen[len(seen)-1])
 		}
 	}
 	if err := send("UPDATE", reply{}); !errors.Is(err, load.ErrFenced) {
-		t.Errorf("after a later term has claimed the row: %v", err)
+		t.Errorf("Load() after a later term has claimed the row = %v, want ErrFenced", err)
 	}
 }
 
@@ -174,9 +174,9 @@ func TestCheck_OverTheWire(t *testing.T) {
 	if r.Server != "SQL Server 16.0" || len(r.Missing) != 1 ||
 		!strings.Contains(r.Missing[0], "GRANT DELETE ON [Orders] TO [etl]") ||
 		!strings.Contains(r.Note, "CREATE INDEX") {
-		t.Errorf("got %+v", r)
+		t.Errorf("Check() = %+v, want the missing DELETE privilege and a note about the index", r)
 	}
 	if _, d := newFakeServer(t, ""); !strings.Contains(d.Check(t.Context()).Error, "does not support encryption") {
-		t.Error("logged in without TLS by default")
+		t.Error("Check() logged in without TLS by default, want an error")
 	}
 }

@@ -34,7 +34,7 @@ type run struct {
 
 	out             Result
 	inBehavior      bool     // a behavior function is running
-	computedTargets []string // numbered after Transformer.targets
+	computedTargets []string // targets whose names the script computed; numbered after Transformer.targets
 	loadedParts     []loadedPart
 	bodyBytes       int
 	loadedEntries   int // number of time series entries that the script has loaded

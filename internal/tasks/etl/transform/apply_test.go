@@ -47,7 +47,7 @@ func TestApply_Rows(t *testing.T) {
 
 	k := s.task(sql, ordersTransform("console.log('at', this.Lines[0]); loadToOrders()"))
 	if k.want(failed + "script, line 1, column 47: loadTo() takes an object, not undefined"); !slices.Equal(k.last.Output, []string{`at {"n":1}`}) {
-		t.Errorf("the output is %q", k.last.Output)
+		t.Errorf("Output = %q, want the line logged before the failure", k.last.Output)
 	}
 }
 

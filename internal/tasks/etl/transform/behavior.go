@@ -77,7 +77,7 @@ func (t *Transformer) checkBehavior(f javascript.Token, b behavior) error {
 }
 
 // findBehavior returns the index of the behavior function of a kind for a collection, or -1. A
-// function for that collection takes precedence over one for all collections.
+// function for that collection takes precedence over a function for all collections.
 func (t *Transformer) findBehavior(kind, collection string) int {
 	found := -1
 	for i, b := range t.behaviors {

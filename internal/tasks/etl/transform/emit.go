@@ -87,7 +87,7 @@ func (r *run) addRow(target string, body jsondoc.Doc) (err error) {
 	return nil
 }
 
-// ownRow returns the row that keeps the ID of the document, or nil.
+// sourceIDRow returns the row that keeps the ID of the source document, or nil.
 func (r *run) ownRow() *load.Row {
 	for i := range r.rows {
 		if strings.EqualFold(r.rows[i].Target, r.row.Collection) {

@@ -36,7 +36,7 @@ func TestApply_FastPathMatchesEngine(t *testing.T) {
 		for _, def := range []etldef.Definition{raven, sql, kafka} {
 			fast, slow := s.task(def, ordersTransform(source)), s.task(def, ordersTransform(source+"\n;;void 0"))
 			if fast.HasFastPath() != wantFastPath || slow.HasFastPath() {
-				t.Fatalf("%s: HasFastPath() = %t", source, fast.HasFastPath())
+				t.Fatalf("%s: HasFastPath() = %t, want the value in the table, and false with a suffix", source, fast.HasFastPath())
 			}
 			must(t, s.View(func(tx *storage.ReadTx) error {
 				for row, err := range fast.cursor.Read(tx) {

@@ -79,7 +79,7 @@ func (s source) put(id, collection, properties string) {
 	s.do(&database.Put{In: docstore.Put{ID: id, Data: doc}})
 }
 
-// task is a transform with its cursor.
+// testTask is a transform with its cursor.
 type task struct {
 	*transform.Transformer
 	s      source
@@ -97,8 +97,8 @@ func (s source) task(def etldef.Definition, t etldef.Transform) *task {
 	return &task{Transformer: compiled, s: s, cursor: cursor}
 }
 
-// want transforms the rows since the previous call, and compares the results to lines, one for each
-// change.
+// wantChanges transforms the rows since the previous call, and compares the results to lines, one
+// for each change.
 func (k *task) want(lines ...string) {
 	t := k.s.t
 	t.Helper()

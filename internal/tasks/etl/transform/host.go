@@ -139,8 +139,8 @@ func metadataOf(doc *docstore.Document) (script.Value, error) {
 	return script.Value{Doc: metadata.Doc()}, err
 }
 
-// callPartFunction implements the functions that take the name of an attachment, a counter or a
-// time series.
+// callExtensionFunction implements the functions that take the name of an attachment, a counter or
+// a time series.
 func (r *run) callPartFunction(c hostCall) (script.Value, error) {
 	name, err := c.stringArg(0)
 	if err != nil {
@@ -176,7 +176,7 @@ func (r *run) callPartFunction(c hostCall) (script.Value, error) {
 }
 
 // callAddFunction implements addAttachment, addCounter and addTimeSeries. The arguments are the
-// index of the row, an optional new name, and the loaded part or null.
+// index of the row, an optional new name, and the loaded extension or null.
 func (r *run) callAddFunction(c hostCall) (err error) {
 	i, ok := c.arg(0).Int64()
 	if !ok || i < 0 || i >= int64(len(r.rows)) || len(c.args) < 2 || len(c.args) > 3 {

@@ -13,22 +13,23 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// loadedPart is the result of loadAttachment, loadCounter or loadTimeSeries. Exactly one field is
-// set. The script holds a marker object, whose marker property is an index into run.loadedParts.
+// loadedExtension is the result of loadAttachment, loadCounter or loadTimeSeries. Exactly one field
+// is set. The script holds a marker object, whose marker property is an index into
+// run.loadedExtensions.
 type loadedPart struct {
 	attachment *load.Attachment
 	counter    *load.Counter
 	series     *load.Series
 }
 
-// newMarker records l, and returns the marker object that represents it in the script.
+// newMarker records loaded, and returns the marker object that represents it in the script.
 func (r *run) newMarker(l loadedPart) (script.Value, error) {
 	r.loadedParts = append(r.loadedParts, l)
 	return jsonValue(append(strconv.AppendInt([]byte(`{"`+marker+`":`), int64(len(r.loadedParts)-1), 10), '}'))
 }
 
-// resolveMarker returns the part that v represents, or the zero value if v is not the marker of a
-// loaded part.
+// resolveMarker returns the extension that v represents, or the zero value if v is not the marker
+// of a loaded extension.
 func (r *run) resolveMarker(v jsondoc.Value) loadedPart {
 	mark, _ := v.Field(marker)
 	if i, ok := mark.Int64(); ok && i >= 0 && i < int64(len(r.loadedParts)) {

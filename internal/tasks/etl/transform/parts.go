@@ -15,8 +15,9 @@ import (
 // entryBytes is the approximate JSON size of a time series entry or a counter.
 const entryBytes = 64
 
-// addParts adds attachments, counters and time series to the row that keeps the document's ID: all
-// of them if there is no script, and otherwise the ones that a behavior function selects.
+// addExtensions adds attachments, counters and time series to the row that keeps the document's ID:
+// all of them if there is no script, and otherwise only the counters and time series that a
+// behavior function selects.
 func (r *run) addParts() (err error) {
 	if own := r.ownRow(); own != nil && r.row.Extensions.Flags() != 0 {
 		if r.t.program == nil {
@@ -63,8 +64,8 @@ func (r *run) addCounters(own *load.Row) error {
 	return nil
 }
 
-// addSeries adds the names of the wanted series, so that a destination that lacks one can fetch its
-// entries. A series is sent whole only when the row replaces a change that failed.
+// addSeries adds the names of the wanted series, so that a destination that lacks a series can
+// fetch its entries. A series is sent whole only when the row replaces a change that failed.
 func (r *run) addSeries(own *load.Row) error {
 	for record, err := range r.db.Store().SeriesOf(r.tx, r.row.ID) {
 		if err != nil {
@@ -89,8 +90,8 @@ func (r *run) addSeries(own *load.Row) error {
 	return nil
 }
 
-// applyPart builds the change for counters or a time series that changed independently of their
-// document.
+// applyExtensionChange builds the change for counters or a time series that changed independently
+// of their document.
 func (r *run) applyPart() error {
 	change, part := &r.out.Change, r.row.Part
 	r.out.Skip = true

@@ -36,7 +36,7 @@ func TestApply_Parts(t *testing.T) {
 	opened, err := table.last.Change.Rows[0].Blobs["f"].Open()
 	must(t, err)
 	if text, err := io.ReadAll(opened); string(text) != "one" || err != nil || opened.Close() != nil {
-		t.Errorf("the content is %q, %v", text, err)
+		t.Errorf("attachment content = %q, %v; want one", text, err)
 	}
 
 	const body = `Orders{"a":1,"@metadata":{"@collection":"Orders"}}`
@@ -47,7 +47,7 @@ func TestApply_Parts(t *testing.T) {
 		must(t, err)
 		retried, err := whole.Apply(t.Context(), s.DB, tx, &row)
 		if got := describe(&retried.Change); !strings.HasSuffix(got, "Heat(cleared[1][2])") {
-			t.Errorf("a retry has %s", got)
+			t.Errorf("retried change = %s, want the series cleared and sent whole", got)
 		}
 		return err
 	}))

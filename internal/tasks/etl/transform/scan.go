@@ -14,7 +14,8 @@ const loadPrefix = "loadTo"
 type scriptInfo struct {
 	first map[string]javascript.Token // first occurrence of each name, including property names
 	uses  map[string]int              // number of occurrences of each name
-	// names that occur other than as the callee of a call, so the script may define them
+	// maybeDefined has the names that occur other than as the callee of a call, so the script may
+	// define them.
 	maybeDefined   map[string]bool
 	calls          []javascript.Token // function calls, excluding method calls
 	loaders        []string           // names such as loadToOrders

@@ -44,6 +44,8 @@ type sender struct{ http.RoundTripper }
 
 func (s sender) Do(req *http.Request) (*http.Response, error) { return s.RoundTrip(req) }
 
+// cachedClient returns the client for s. It creates a new one if the settings have changed, as they
+// do when credentials are renewed.
 func (c *Container) clientFor(s objstore.AzureSettings) (*container.Client, error) {
 	c.clientMu.Lock()
 	defer c.clientMu.Unlock()
@@ -183,6 +185,7 @@ func (c *Container) Location() string { return c.session.Destination.Location() 
 
 func (c *Container) Close() error { return c.transport.Close() }
 
+// deref returns *p, or the zero value if p is nil.
 func valueOf[T any](p *T) (v T) {
 	if p != nil {
 		v = *p

@@ -15,15 +15,16 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// Put uploads a blob. It first checks whether the name exists, because a token that may only create
-// blobs would be refused without that explanation.
+// Put uploads a blob. It first checks whether the name exists, because with a token that may only
+// create blobs, Azure would refuse the upload without saying that the name is taken.
 func (c *Container) Put(ctx context.Context, name string, content objstore.Content, keepUntil time.Time) error {
 	if err := objstore.CheckName(name); err != nil {
 		return err
 	}
 	_, err := c.stat(ctx, "write", name)
 	_, missing := errors.AsType[*objstore.MissingError](err)
-	// the upload may still be allowed, and if not, its response has the reason
+	// If the check was refused, the upload may still be allowed. If it is not, its response gives
+	// the reason.
 	_, refused := errors.AsType[*objstore.RefusedError](err)
 	options := blockblob.CommitBlockListOptions{
 		AccessConditions: &blob.AccessConditions{

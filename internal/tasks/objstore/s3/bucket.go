@@ -40,6 +40,8 @@ func New(session *objstore.Session) *Bucket {
 	return &Bucket{session: session, transport: transport.New(session), name: s.BucketName, prefix: objstore.Prefix(s.RemoteFolderName)}
 }
 
+// cachedClient returns the client for s. It creates a new one if the settings have changed, as they
+// do when credentials are renewed.
 func (b *Bucket) clientFor(s objstore.S3Settings) (*minio.Core, error) {
 	b.clientMu.Lock()
 	defer b.clientMu.Unlock()

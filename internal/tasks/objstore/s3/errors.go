@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore/transport"
 )
 
-// These errors do not leave the package. Their kind is one that is not retried.
+// These errors do not leave the package. They are InvalidErrors so that they are not retried.
 var (
 	errNameTaken = objstore.Invalidf("the name is taken, or the upload is over")
 	errBeyondEnd = objstore.Invalidf("the range starts beyond the end of the file")

@@ -26,7 +26,8 @@ func (b *Bucket) Put(ctx context.Context, name string, c objstore.Content, keepU
 	}
 	_, err := b.stat(ctx, "write", name)
 	_, missing := errors.AsType[*objstore.MissingError](err)
-	// the upload may still be allowed, and if not, its response has the reason
+	// If the check was refused, the upload may still be allowed. If it is not, its response gives
+	// the reason.
 	_, refused := errors.AsType[*objstore.RefusedError](err)
 	options := minio.PutObjectOptions{DisableContentSha256: true}
 	if time.Until(keepUntil) > 0 {

@@ -25,12 +25,12 @@ const chunkBytes = 1 << 20
 type Folder struct {
 	remote *objstore.Session
 	root   string
-	// renameSem is held from checking that a name is free until the rename, for servers whose
-	// rename replaces files although SFTP forbids it.
+	// renameSem is held from the check that a name is free until the rename is done. It protects
+	// against servers whose rename replaces an existing file, although SFTP forbids that.
 	renameSem chan struct{}
 
-	// guards the fields below; unlike with a mutex, a waiter can give up while another call signs
-	// in
+	// sem guards the fields below. It is not a mutex, so that a waiter can give up while another
+	// call logs in.
 	sem         chan struct{}
 	current     *session
 	hostKeyType int // index in hostKeyTypes of the type to try first
@@ -46,6 +46,8 @@ func New(remote *objstore.Session) *Folder {
 
 func (f *Folder) path(name string) string { return path.Join(f.root, name) }
 
+// currentConnection returns the shared connection, and opens a new one if there is none or it has
+// broken.
 func (f *Folder) session(ctx context.Context) (*session, error) {
 	select {
 	case f.sem <- struct{}{}:

@@ -21,8 +21,8 @@ const cancelGrace = time.Second
 
 var errLost = errors.New("the connection was lost")
 
-// session is one SFTP connection. Its stall timer runs while any call waits, and restarts with each
-// response.
+// connection is one SFTP connection. Its stall timer runs while any call waits, and restarts with
+// each response.
 type session struct {
 	conn         net.Conn
 	ssh          *ssh.Client
@@ -32,7 +32,7 @@ type session struct {
 
 	mu      sync.Mutex
 	waiting int
-	err     error // why the session ended; nil while it is open
+	err     error // why the connection ended; nil while it is open
 }
 
 func (s *session) start(address string, config *ssh.ClientConfig) error {
@@ -69,7 +69,8 @@ func (s *session) receive(from io.Reader, p []byte) (int, error) {
 	return n, err
 }
 
-// withClient runs a few requests. Any error other than a status from the server ends the session.
+// withClient runs a few requests. Any error other than a status from the server ends the
+// connection.
 func (s *session) withClient(ctx context.Context, requests func(*sftp.Client) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -94,7 +95,8 @@ func (s *session) run(ctx context.Context, requests func(*sftp.Client) error) er
 		!errors.Is(err, fs.ErrPermission) {
 		s.end(err)
 	}
-	// even if err is nil: the library mistakes some errors for the end of a listing
+	// Check the connection even if err is nil, because the library mistakes some errors for the end
+	// of a listing.
 	if cause := s.ended(); cause != nil {
 		return cause
 	}
@@ -113,7 +115,8 @@ func (s *session) addWaiting(delta int) {
 }
 
 func (s *session) end(cause error) {
-	if errors.Is(cause, io.EOF) || errors.Is(cause, io.ErrUnexpectedEOF) { // must not be mistaken for the end of a file
+	// must not be mistaken for the end of a file
+	if errors.Is(cause, io.EOF) || errors.Is(cause, io.ErrUnexpectedEOF) {
 		cause = errLost
 	}
 	s.mu.Lock()
@@ -130,7 +133,7 @@ func (s *session) ended() error {
 	return s.err
 }
 
-// close ends the session and waits for the libraries' goroutines. It ignores their errors, which
+// close ends the connection and waits for the libraries' goroutines. It ignores their errors, which
 // only say that the connection is closed.
 func (s *session) close() {
 	s.end(errLost)

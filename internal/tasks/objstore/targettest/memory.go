@@ -20,10 +20,10 @@ import (
 // ErrInjected is the error of an injected fault. Like a lost connection, it is retried.
 var ErrInjected = errors.New("injected fault: the connection was lost")
 
-// Verb is a method of a target.
+// Verb names a method of objstore.Target.
 type Verb string
 
-// The verbs.
+// The methods that a Memory records and can inject faults into.
 const (
 	Put    Verb = "Put"
 	Get    Verb = "Get"
@@ -42,7 +42,7 @@ type Call struct {
 // effect.
 type Fault int
 
-// The faults.
+// The faults that can be injected.
 const (
 	None       Fault = iota
 	FailBefore       // ErrInjected, without any effect
@@ -103,12 +103,12 @@ func (m *Memory) SetFaults(f func(Call) Fault) {
 	m.faults = f
 }
 
-// At injects f into the call with the given number.
+// At injects f into the call with the given Call.Index.
 func At(no int, f Fault) func(Call) Fault {
 	return when(f, func(c Call) bool { return c.No == no })
 }
 
-// From injects f into the call with the given number and all later calls.
+// From injects f into the call with the given Call.Index and into all later calls.
 func From(no int, f Fault) func(Call) Fault {
 	return when(f, func(c Call) bool { return c.No >= no })
 }

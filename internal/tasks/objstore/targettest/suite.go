@@ -73,7 +73,7 @@ func (s suite) want(name string, from, length int64, want []byte) {
 	}
 	got, err := io.ReadAll(r)
 	if err = errors.Join(err, r.Close()); err != nil || !bytes.Equal(got, want) {
-		s.Errorf("get %q at %d+%d: %d bytes, %v; want %d others", name, from, length, len(got), err, len(want))
+		s.Errorf("Get(%q, %d, %d) = %d bytes, error %v; want the %d bytes that were stored there", name, from, length, len(got), err, len(want))
 	}
 }
 
@@ -82,7 +82,7 @@ func (s suite) wantMissing(name string) {
 	for _, length := range []int64{-1, 0, 5} {
 		_, err := s.to.Get(s.Context(), name, 0, length)
 		if _, ok := errors.AsType[*objstore.MissingError](err); !ok {
-			s.Errorf("get %d bytes of %q: %v, want it missing", length, name, err)
+			s.Errorf("Get of %d bytes of %q = %v, want *MissingError", length, name, err)
 		}
 	}
 }
@@ -93,7 +93,7 @@ func (s suite) wantList(prefix string, want ...string) {
 	var got []string
 	for o, err := range s.to.List(s.Context(), prefix) {
 		if err != nil || o.Size != int64(len(o.Name)) {
-			s.Fatalf("list %q: %+v, %v", prefix, o, err)
+			s.Fatalf("List(%q) yielded %+v, %v; want no error, and a size equal to the length of the name", prefix, o, err)
 		}
 		got = append(got, o.Name)
 	}
@@ -128,7 +128,7 @@ func (s suite) neverOverwrites() {
 	for _, other := range []string{"other", "firs", "first and more", ""} {
 		err := s.try("file", []byte(other))
 		if _, ok := errors.AsType[*objstore.ExistsError](err); !ok {
-			s.Errorf("put %q over it: %v", other, err)
+			s.Errorf("Put(%q) over different content = %v, want *ExistsError", other, err)
 		}
 	}
 	s.want("file", 0, -1, []byte("first"))
@@ -205,7 +205,7 @@ func (s suite) failedPuts() {
 	ctx, cancel := context.WithCancel(s.Context())
 	cancel()
 	if err := s.to.Put(ctx, "canceled", objstore.Bytes([]byte("x")), time.Time{}); !errors.Is(err, context.Canceled) {
-		s.Errorf("canceled put: %v", err)
+		s.Errorf("Put with a canceled context = %v, want context.Canceled", err)
 	}
 	s.wantList("")
 }
@@ -213,7 +213,7 @@ func (s suite) failedPuts() {
 func (s suite) badArguments() {
 	invalid := func(what string, err error) {
 		if fault.Of(err) != fault.Invalid {
-			s.Errorf("%s: %v, want it refused", what, err)
+			s.Errorf("%s: got %v, want an error of kind Invalid", what, err)
 		}
 	}
 	for _, name := range []string{"", "/a", "a/", "a//b", "../a", "a/../b", "a/.", `a\b`, "a\x00", "\xff", "a.in-progress"} {

@@ -19,8 +19,8 @@ import (
 // idleConnectionsMax covers the concurrent uploads and read-backs of a backup.
 const idleConnectionsMax = 16
 
-// Transport is an http.RoundTripper with a stall timeout. It has no timeout for a whole request,
-// which may be large and throttled.
+// Transport is an http.RoundTripper with a stall timeout. It does not limit the total time of a
+// request, which may be large and throttled.
 type Transport struct {
 	next         *http.Transport
 	stallTimeout time.Duration

@@ -11,8 +11,8 @@ import (
 // soon after their context is canceled. After an error, the sink calls Close and starts over with
 // Open.
 type Consumer interface {
-	// Open connects to the broker. A broker with offsets resumes from those in stored, which is
-	// keyed by queue name.
+	// Open connects to the broker. A broker with offsets resumes from the offsets in stored, which
+	// is keyed by queue name.
 	Open(ctx context.Context, stored map[string]Offsets) error
 	// Receive waits for messages and returns at most BatchMax. It returns an empty batch if none
 	// arrived for a few seconds and the broker is still responsive.
@@ -43,7 +43,8 @@ type Batch struct {
 	// Redelivered is set if the broker has delivered one of the messages before.
 	Redelivered bool
 	// Draining is set if the consumer has failed, and is returning the messages that it already
-	// holds. Such a batch is never empty, and Receive reports the failure after the last of them.
+	// holds. Such a batch is never empty, and Receive reports the failure after the last such
+	// batch.
 	Draining bool
 }
 
@@ -59,7 +60,7 @@ type Message struct {
 	// Tombstone marks a Kafka record without a value.
 	Tombstone bool `json:",omitempty"`
 
-	Place *Position `json:",omitempty"` // nil if the broker has no offsets
+	Place *Position `json:",omitempty"` // the position in the topic; nil if the broker has no offsets
 	// Marker marks an entry that is not a real message and only advances the offset: the end of a
 	// Kafka transaction, or the position before the first message to read.
 	Marker bool `json:"-"`

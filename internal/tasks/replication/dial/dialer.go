@@ -17,8 +17,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
 
-// Topology is what the other cluster has reported about itself. The task's owner saves it, so that
-// the next owner can connect even if the nodes in the connection string are unavailable.
+// Topology holds the database ID and the addresses that the other cluster has reported. The task's
+// owner saves it, so that the next owner can connect even if the nodes in the connection string are
+// unavailable.
 type Topology struct {
 	DatabaseID string   `json:",omitempty"`
 	URLs       []string `json:",omitempty"`
@@ -65,7 +66,7 @@ func (d *Dialer) Close() {
 // attempt is one connection attempt.
 type attempt struct {
 	url   string
-	force bool // ask the node to serve even though it prefers another
+	force bool // ask the node to serve the connection even though it prefers another node
 }
 
 // Connect tries each address once, in this order: the last one that worked, those in the connection

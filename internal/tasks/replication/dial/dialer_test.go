@@ -70,7 +70,7 @@ func wantConnect(t *testing.T, d *Dialer, outcome string) {
 		_ = conn.Close()
 	}
 	if err == nil && conn.URL != outcome || err != nil && (strings.HasPrefix(outcome, "http") || !strings.Contains(err.Error(), outcome)) {
-		t.Errorf("got %+v, %v; want %s", conn, err, outcome)
+		t.Errorf("Connect() = %+v, %v; want %s", conn, err, outcome)
 	}
 }
 
@@ -127,7 +127,7 @@ func TestConnect_EnforcesPolicyAndTLS(t *testing.T) {
 func TestParseResponse_DropsUnsafeAddresses(t *testing.T) {
 	response := Response{DatabaseID: "one", URLs: []string{"http://a", "https://b", "https://u:p@c", "https://d/?x", "https:///e"}}
 	if got, _ := parseResponse(response.Header(), "https"); !slices.Equal(got.URLs, []string{"https://b"}) {
-		t.Errorf("got %q", got.URLs)
+		t.Errorf("URLs = %q, want only https://b", got.URLs)
 	}
 }
 
@@ -136,7 +136,7 @@ func FuzzParseAnswer(f *testing.F) {
 	f.Fuzz(func(t *testing.T, header string) {
 		a, ok := parseResponse(header, "https")
 		if again, _ := parseResponse(a.Header(), "https"); ok && (len(a.URLs) > LearnedMax || fmt.Sprint(again) != fmt.Sprint(a)) {
-			t.Errorf("%+v reads again as %+v", a, again)
+			t.Errorf("%+v has too many URLs, or changed in a round trip to %+v", a, again)
 		}
 	})
 }

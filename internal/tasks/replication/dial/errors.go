@@ -47,7 +47,8 @@ type misdirectedError struct{ Response }
 
 func (e *misdirectedError) Error() string { return e.Why }
 
-// attempts returns the attempts to make after the node at the address from has sent this response.
+// nextAttempts returns the attempts to make after the node at the address from has sent this
+// response.
 func (e *misdirectedError) attempts(from string) (list []attempt) {
 	if e.Otherwise {
 		if len(e.URLs) > 0 {
@@ -66,8 +67,8 @@ var (
 	errOldRelease = errors.New("the server is a release of Rookery without replication between clusters: upgrade it, or use an ETL task")
 )
 
-// explain asks a server that has refused the connection for its product and version, and returns a
-// more helpful error if they are the cause.
+// explainRefusal asks a server that has refused the connection for its product and version. If they
+// are the cause, it returns an error that says so, and otherwise fallback.
 func (d *Dialer) explain(ctx context.Context, address string, refusal *remote.RefusedError, fallback error) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address+"/build/version", nil)
 	if err != nil {

@@ -27,20 +27,21 @@ type Response struct {
 	URLs       []string     // the nodes that serve this connection, the preferred one first
 	Mode       repldef.Mode `json:",omitzero"` // the directions that a hub grants
 
-	// With status 421, Why is the reason why this node does not serve the connection. Otherwise
-	// indicates that it will serve it if the first of URLs is unreachable.
+	// With status 421, Why is the reason why this node does not serve the connection. The field
+	// Otherwise is true if the node is willing to serve it as a fallback, in case the first of URLs
+	// is unreachable. Both names are part of the wire format.
 	Why       string `json:",omitempty"`
 	Otherwise bool   `json:",omitempty"`
 }
 
-// Header encodes a as the value of ResponseHeader.
+// Header encodes r as the value of ResponseHeader.
 func (r Response) Header() string {
 	text, _ := json.Marshal(r) // cannot fail for these field types
 	return base64.RawURLEncoding.EncodeToString(text)
 }
 
-// parseResponse decodes the value of ResponseHeader. It drops malformed addresses and those whose
-// scheme differs from that of the request, so that a response cannot downgrade the connection.
+// parseResponse decodes the value of ResponseHeader. It drops addresses that are malformed or have
+// a scheme other than the request's, so that a response cannot downgrade the connection.
 func parseResponse(header, scheme string) (a Response, ok bool) {
 	text, err := base64.RawURLEncoding.DecodeString(header)
 	if err != nil || json.Unmarshal(text, &a) != nil || a.DatabaseID == "" ||

@@ -46,8 +46,8 @@ type Sink struct {
 	Password    string `json:"CertificatePassword"`
 }
 
-// ParseExternal reads and checks a definition. The error is of kind fault.Invalid, as for the other
-// kinds.
+// ParseExternal parses and validates the definition of an external replication task. As with
+// ParseHub and ParseSink, errors are of kind fault.Invalid.
 func ParseExternal(text []byte) (e External, err error) { return e, decode(text, &e) }
 
 // ParseHub parses and validates a hub definition.

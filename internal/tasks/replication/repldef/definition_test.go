@@ -36,7 +36,7 @@ func FuzzParse(f *testing.F) {
 		_, err3 := repldef.ParseSink([]byte(text))
 		for _, err := range []error{err1, err2, err3} {
 			if err != nil && fault.Of(err) != fault.Invalid {
-				t.Errorf("%v is not of the kind Invalid", err)
+				t.Errorf("got error %v, want one of kind fault.Invalid", err)
 			}
 		}
 	})

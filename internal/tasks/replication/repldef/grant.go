@@ -12,8 +12,8 @@ type Rights struct {
 	Paths // if a direction in Mode has no paths, all documents are allowed
 }
 
-// RightsOf returns the rights of a registered certificate. A certificate that has any paths is
-// limited to them, even if the hub no longer requires filtering.
+// CertificateRights returns the rights of a certificate that is registered with the given paths. A
+// certificate that has any paths is limited to them, even if the hub no longer requires filtering.
 func (h Hub) RightsOf(registered Paths) Rights {
 	if m := registered.Directions(); m != 0 || h.WithFiltering {
 		return Rights{Mode: m, Paths: registered}

@@ -14,8 +14,8 @@ const (
 	SinkToHub
 )
 
-// ParseMode reads None, HubToSink, SinkToHub, or both with a comma between them. The error is of
-// kind fault.Invalid.
+// ParseMode parses "None", "HubToSink", "SinkToHub", or both directions separated by a comma. The
+// error is of kind fault.Invalid.
 func ParseMode(text string) (m Mode, err error) {
 	for part := range strings.SplitSeq(text, ",") {
 		switch strings.ToLower(strings.TrimSpace(part)) {

@@ -24,7 +24,7 @@ func (p Paths) Directions() (m Mode) {
 	return m
 }
 
-// Check refuses paths that do not mean what their author thinks. The error is of kind
+// Check validates the paths of both directions with replication.ParsePaths. The error is of kind
 // fault.Invalid.
 func (p Paths) Check() error {
 	return cmp.Or(checkPaths("AllowedHubToSinkPaths", p.HubToSink), checkPaths("AllowedSinkToHubPaths", p.SinkToHub))

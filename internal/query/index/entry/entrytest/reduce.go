@@ -21,9 +21,9 @@ type group struct {
 	rows []jsondoc.Value
 }
 
-// RunReduce passes the items of a case to d as map results, and returns the keys and reduce results
-// as text. It also reports if a result changes when the group is first reduced in two halves, or
-// when the result is reduced again on its own.
+// RunReduce passes the items of a case to reducer as map results, and returns the keys and reduce
+// results as text. The text also reports if a result changes when the group is first reduced in two
+// halves, or when the result is reduced again on its own.
 func RunReduce(t testing.TB, d Reducer, c Case) string {
 	t.Helper()
 	var groups []*group

@@ -26,7 +26,7 @@ func Run(t *testing.T, pattern string, eval func(t testing.TB, c Case) string) {
 	t.Helper()
 	names, err := filepath.Glob(pattern)
 	if err != nil || len(names) == 0 {
-		t.Fatalf("no scripts %s: %v", pattern, err)
+		t.Fatalf("no scripts match %s: %v", pattern, err)
 	}
 	for _, name := range names {
 		t.Run(filepath.Base(name), func(t *testing.T) {
@@ -51,8 +51,8 @@ func Run(t *testing.T, pattern string, eval func(t testing.TB, c Case) string) {
 	}
 }
 
-// updating reports whether the test was started with -update. The calling test package must declare
-// that flag.
+// isUpdateMode reports whether the test was started with -update. The calling test package must
+// declare that flag.
 func updating() bool {
 	f := flag.Lookup("update")
 	return f != nil && f.Value.String() == "true"

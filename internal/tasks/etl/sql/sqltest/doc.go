@@ -1,3 +1,3 @@
 // Package sqltest provides the batches and options that the tests of all relational databases
-// share. Start at Shop.
+// share. Start at SampleBatch.
 package sqltest

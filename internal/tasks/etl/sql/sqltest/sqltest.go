@@ -42,7 +42,7 @@ func Change(t testing.TB, id string, rows ...string) load.Change {
 	return c
 }
 
-// Shop returns a batch that exercises every feature of statements.
+// SampleBatch returns a batch that exercises every feature of statements.
 func Shop(t *testing.T) *load.Batch {
 	t.Helper()
 	b := &load.Batch{Changes: []load.Change{
@@ -79,7 +79,7 @@ func Steps(t *testing.T, driver load.Driver, o load.Options, b *load.Batch) stri
 	return text.String()
 }
 
-// WantGolden compares the statements for Shop, with and without QuoteTables, to
+// WantGolden compares the statements for SampleBatch, with and without QuoteTables, to
 // testdata/shop.golden.
 func WantGolden(t *testing.T, driver load.Driver, o load.Options, update bool) {
 	t.Helper()
